@@ -10,9 +10,13 @@ const ERRORS_BYTES_MAX = 2_500_000;
 
 /** Without an ending, the job is given back and uses no attempt. */
 export function answerLine(run: Run, ending: Ending | undefined, logger: Logger): string {
-  const fields = commonFields(run, logger);
-
   const isGivenBack = !ending || run.isSuspended;
+  const hasOnlyReturned = !isGivenBack && "output" in ending && ending.output === undefined;
+  if (hasOnlyReturned && !run.batch && !run.isInTransaction) {
+    return `{"type":"done","id":${JSON.stringify(run.id)}}`;
+  }
+
+  const fields = commonFields(run, logger);
   if (isGivenBack) return JSON.stringify({ type: "snoozed", ...fields });
 
   if ("thrown" in ending) {

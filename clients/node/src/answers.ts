@@ -22,12 +22,23 @@ interface Answer<O extends Outcome = Outcome> {
   release(): void;
 }
 
+type OtherAnswer = Answer<Extract<Outcome, { fields: object }>>;
+
+/** One request, with the answers that it reports. */
+interface Report {
+  action: string;
+  answers: Answer[];
+  path: string;
+  body: object;
+}
+
 export class Answers {
   readonly #api: Api;
   readonly #logger: Logger;
   readonly #abandoned = new AbortController();
   readonly #done: Answer<Extract<Outcome, { action: "acknowledge" }>>[] = [];
-  readonly #others: Answer<Extract<Outcome, { fields: object }>>[] = [];
+  readonly #others: OtherAnswer[] = [];
+  readonly #sending = new Set<Report>();
   #isAcknowledging = false;
   #senders = 0;
 
@@ -53,39 +64,57 @@ export class Answers {
     this.#others.length = 0;
   }
 
+  /** Returns the requests for all outcomes that the server has not confirmed, to be sent at once. */
+  takeUnconfirmed(): Report[] {
+    const reports = [...this.#sending];
+    while (this.#done.length > 0) reports.push(this.#nextSuccesses());
+    while (this.#others.length > 0) reports.push(this.#nextOthers());
+
+    return reports;
+  }
+
   async #acknowledge(): Promise<void> {
     this.#isAcknowledging = true;
     await nextTurn();
-    while (this.#done.length > 0) {
-      const hasOutputs = this.#done.some(({ outcome }) => outcome.outputJson);
-      const answers = this.#done.splice(0, hasOutputs ? OUTPUTS_MAX : RECEIPTS_MAX);
-      const outputs = () => answers.map(({ outcome }) => parse(outcome.outputJson ?? "null"));
-      await this.#send("acknowledge", answers, hasOutputs ? { outputs: outputs() } : {});
-    }
+    while (this.#done.length > 0) await this.#send(this.#nextSuccesses());
     this.#isAcknowledging = false;
   }
 
-  /** Equal outcomes in a row, as those of a batch, share a request. */
   async #sendOthers(): Promise<void> {
     this.#senders++;
     await nextTurn();
-    while (this.#others[0]) {
-      const { outcome } = this.#others[0];
-      let count = 1;
-      while (count < RECEIPTS_MAX && isDeepStrictEqual(this.#others[count]?.outcome, outcome))
-        count++;
-      await this.#send(outcome.action, this.#others.splice(0, count), outcome.fields);
-    }
+    while (this.#others.length > 0) await this.#send(this.#nextOthers());
     this.#senders--;
   }
 
+  #nextSuccesses(): Report {
+    const hasOutputs = this.#done.some(({ outcome }) => outcome.outputJson);
+    const answers = this.#done.splice(0, hasOutputs ? OUTPUTS_MAX : RECEIPTS_MAX);
+    const outputs = () => answers.map(({ outcome }) => parse(outcome.outputJson ?? "null"));
+
+    return report("acknowledge", answers, hasOutputs ? { outputs: outputs() } : {});
+  }
+
+  /** Equal outcomes in a row, as those of a batch, share a request. */
+  #nextOthers(): Report {
+    const { outcome } = this.#others[0] as OtherAnswer;
+    const isEqual = (index: number) => isDeepStrictEqual(this.#others[index]?.outcome, outcome);
+
+    let count = 1;
+    while (count < RECEIPTS_MAX && isEqual(count)) count++;
+
+    return report(outcome.action, this.#others.splice(0, count), outcome.fields);
+  }
+
   /** Retries until the server answers, because the session may outlast an outage. */
-  async #send(action: string, answers: Answer[], fields: object): Promise<void> {
-    const body = { receipts: answers.map(({ attempt }) => attempt.leased.receipt), ...fields };
+  async #send(sent: Report): Promise<void> {
+    const { action, answers, path, body } = sent;
+    this.#sending.add(sent);
+
     let [results, failures] = [[] as string[], 0];
     do {
       try {
-        results = await this.#api.send("POST", `pull/${action}`, body);
+        results = await this.#api.send("POST", path, body);
         break;
       } catch (error) {
         const more = answers.length > 1 ? ` and ${answers.length - 1} more` : "";
@@ -93,6 +122,8 @@ export class Answers {
         if (error instanceof RejectedError) break;
       }
     } while (await pause(backoff(failures++), this.#abandoned.signal));
+
+    this.#sending.delete(sent);
     for (const [index, { attempt, release }] of answers.entries()) {
       if (results[index] !== "taken") {
         const { name } = attempt.leased;
@@ -101,4 +132,9 @@ export class Answers {
       release();
     }
   }
+}
+
+function report(action: string, answers: Answer[], fields: object): Report {
+  const receipts = answers.map(({ attempt }) => attempt.leased.receipt);
+  return { action, answers, path: `pull/${action}`, body: { receipts, ...fields } };
 }

@@ -17,15 +17,16 @@ import {
 import { DAY, milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
 import { checkFleet, type Fleet, fleetOfEnvironment } from "./fleet.js";
-import type { Hook } from "./hooks.js";
+import { flushHooks, type Hook } from "./hooks.js";
 import { stringify } from "./json.js";
-import type { Delivery } from "./messages.js";
+import type { Delivery, Received } from "./messages.js";
 import { checkSchema, checkStored, type StandardSchema, validated } from "./payloads.js";
 import type { Target } from "./program.js";
 import { Recorder } from "./recorder.js";
 import type { Logger } from "./report.js";
 import type { Handler } from "./run.js";
 import type { RunningBatch, RunningBatchOf, RunningDelivery, RunningJob } from "./running.js";
+import { SentryReporter, type SentrySdk } from "./sentry.js";
 import { Session, type Work } from "./session.js";
 import { runUntilSignal, SharedSignals } from "./signals.js";
 
@@ -42,6 +43,8 @@ export interface AppOptions {
   fleet?: Fleet | undefined;
   /** Defaults to standard error. */
   logger?: Logger;
+  /** Gets each failed attempt: `import * as Sentry from "@sentry/node"`. */
+  sentry?: SentrySdk | undefined;
 }
 
 export interface RunOptions {
@@ -70,9 +73,9 @@ type Source = string | { name: string; schema: StandardSchema | undefined };
 type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data> | undefined }
   ? Data
   : OfGlobs;
-type JobHandler<T> = (job: RunningJob<T>) => unknown;
-type EventHandler<T> = (delivery: RunningDelivery<T>) => unknown;
-type BatchHandler<T> = (batch: RunningBatch<T>) => unknown;
+type JobHandler<T> = (job: Received<RunningJob<T>>) => unknown;
+type EventHandler<T> = (delivery: Received<RunningDelivery<T>>) => unknown;
+type BatchHandler<T> = (batch: Received<RunningBatch<T>>) => unknown;
 
 interface Handled {
   section: "kinds" | "subscriptions";
@@ -101,6 +104,7 @@ export class App {
   readonly #fleet: Fleet | undefined;
   readonly #logger: Logger;
   readonly #recorder: Recorder;
+  readonly #reporter: SentryReporter | undefined;
   readonly #types = new Map<string, object>();
   readonly #periodic = new Map<string, { declared: object; check(): Promise<void> }>();
   readonly #handled = new Map<string, Handled>();
@@ -128,6 +132,9 @@ export class App {
     this.#fleet = options.fleet;
     this.#logger = options.logger ?? new Console(process.stderr);
     this.#recorder = new Recorder({ schema });
+
+    this.#reporter = options.sentry === undefined ? undefined : new SentryReporter(options.sentry);
+    if (this.#reporter) this.around(this.#reporter.hook);
   }
 
   /** Declares an event type. */
@@ -189,11 +196,13 @@ export class App {
   ): void;
   subscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
     const [options, handle] = split<SubscriptionOptions<unknown>, EventHandler<unknown>>(rest);
-    const { parse, ...subscription } = subscribed(name, types, options);
-    const call: EventHandler<unknown> = async (delivery) => {
-      await parse(delivery);
-      return handle(delivery);
-    };
+    const { parse, hasSchema, ...subscription } = subscribed(name, types, options);
+    const call: EventHandler<unknown> = !hasSchema
+      ? handle
+      : async (delivery) => {
+          await parse(delivery);
+          return handle(delivery);
+        };
     this.#add(this.#handled, name, { ...subscription, handler: { call, written: handle } });
   }
 
@@ -207,9 +216,9 @@ export class App {
   batchSubscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
     const [options, handle] = split<SubscriptionOptions<unknown>, BatchHandler<unknown>>(rest);
     checkBatch(options.batch);
-    const { parse, ...subscription } = subscribed(name, types, options);
-    const call = async (batch: RunningBatchOf) => {
-      await batch.prepare(parse);
+    const { parse, hasSchema, ...subscription } = subscribed(name, types, options);
+    const call = async (batch: RunningBatchOf & Received<RunningBatch>) => {
+      if (hasSchema) await batch.prepare(parse);
       batch.signal.throwIfAborted();
       if (batch.deliveries.length > 0) await handle(batch);
     };
@@ -390,8 +399,9 @@ export class App {
     stopped.addEventListener("abort", () => session.stop());
 
     this.#sessions.add(session);
-    const end = (error: unknown) => {
+    const end = async (error: unknown) => {
       this.#sessions.delete(session);
+      await flushHooks(this.#reporter);
       role.onEnd?.(session, error);
       if (error) throw error;
     };
@@ -460,9 +470,10 @@ function subscribed(
     const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
     if (schema) event.data = await validated(schema, event.data, "data");
   };
+  const hasSchema = data !== undefined || defined.some((type) => type.schema);
   const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
   const declared = { ...declaration(name, policy), globs, tenant, filter, coalesce, batch };
-  return { section: "subscriptions" as const, declared, backfill, parse };
+  return { section: "subscriptions" as const, declared, backfill, parse, hasSchema };
 }
 
 /** Reads the optional options and the handler that follows them. */

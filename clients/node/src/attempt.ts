@@ -8,6 +8,7 @@ import type { Delivery } from "./messages.js";
 import { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
 import { describe, failure, type Logger, outputJson } from "./report.js";
 import { Scope, stolenMsMax } from "./scope.js";
+import type { Ending } from "./unwinding.js";
 
 export const STOPPING = "the worker is stopping";
 
@@ -43,10 +44,16 @@ export interface LeasedBatch {
 export class Attempt {
   readonly session: string;
   readonly leased: Leased;
+  /** The call of the handler, which the attempts of a batch share. */
+  scope: Scope | undefined;
+
   readonly #context: Context;
   readonly #interrupted = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isOver = false;
+  #hasTimedOut = false;
+  /** Fails the attempt, whatever the handler does. */
+  #fault: Error | undefined;
   /** Interrupts the call that this attempt shares with others, while that runs. */
   #interruptBatch: ((reason: string) => void) | undefined;
 
@@ -71,10 +78,18 @@ export class Attempt {
       logger.warn(`${name} is interrupted: ${reason}`);
       interrupted.abort(new Interrupted(reason));
     };
-    for (const attempt of attempts) attempt.#interruptBatch = interrupt;
 
     const scope = new Scope(name, logger);
-    const timeOut = () => interrupt(`timed out after ${timeoutMs} ms`);
+    for (const attempt of attempts) {
+      attempt.#interruptBatch = interrupt;
+      attempt.scope = scope;
+    }
+
+    let hasTimedOut = false;
+    const timeOut = () => {
+      hasTimedOut = !interrupted.signal.aborted;
+      interrupt(`timed out after ${timeoutMs} ms`);
+    };
     const timer = setTimeout(() => scope.postpone(stolenMsMax(), timeOut), timeoutMs).unref();
 
     let fault: Error | undefined;
@@ -86,16 +101,20 @@ export class Attempt {
 
     const { batch, ended } = scope.run(() => start(interrupted.signal), fail);
     let shared: Outcome | undefined;
+    let ending: Ending;
     try {
-      await ended;
+      const output = await ended;
+      ending = fault ? { thrown: fault } : { output };
       if (!fault) shared = { action: "acknowledge" };
     } catch (thrown) {
+      ending = { thrown: fault ?? thrown };
       if (thrown instanceof Snooze) shared = snoozed(thrown);
       else if (!interrupted.signal.aborted)
         logger.warn(`${name} failed, so each runs alone: ${describe(thrown)}`);
     }
     clearTimeout(timer);
     scope.end();
+    scope.conclude({ ending, fault, interruption: interrupted.signal.reason, hasTimedOut });
 
     const alone: Attempt[] = [];
     for (const [index, attempt] of attempts.entries()) {
@@ -117,9 +136,17 @@ export class Attempt {
     this.#interrupted.abort(new Interrupted(reason));
   }
 
-  /** Makes sure that no outcome follows, and leaves no timer. Returns whether none came before. */
-  end(): boolean {
+  /**
+   * Makes sure that no outcome follows, and leaves no timer. Returns whether none came before.
+   * Without an ending, the job is given back.
+   */
+  end(ending?: Ending): boolean {
     clearTimeout(this.#timer);
+
+    const interruption = this.#interrupted.signal.reason;
+    const [fault, hasTimedOut] = [this.#fault, this.#hasTimedOut];
+    this.scope?.conclude({ ending, fault, interruption, hasTimedOut });
+
     const isFirst = !this.#isOver;
     this.#isOver = true;
     return isFirst;
@@ -131,38 +158,44 @@ export class Attempt {
     const { logger, storeOutputs } = this.#context;
 
     const scope = new Scope(name, logger);
+    this.scope = scope;
     const timeOut = () => this.#isOver || this.#timeOut(answer);
     this.#timer = setTimeout(() => scope.postpone(stolenMsMax(), timeOut), timeoutMs);
 
-    let fault: Error | undefined;
     const fail = (error: Error) => {
       logger.error(describe(error));
-      fault ??= error;
+      this.#fault ??= error;
       this.interrupt(error.message);
     };
 
     let outcome: Outcome = { action: "acknowledge" };
+    let ending: Ending = { output: undefined };
     try {
       this.#interrupted.signal.throwIfAborted();
       const output = await scope.run(() => handle(this.#interrupted.signal), fail);
       if (storeOutputs && output !== undefined)
         outcome.outputJson = outputJson(name, output, logger);
     } catch (thrown) {
+      ending = { thrown };
       outcome = this.#outcome(thrown);
     }
 
     scope.end();
-    if (this.end()) answer(fault ? { action: "refuse", fields: failure(fault) } : outcome);
+
+    const fault = this.#fault;
+    if (!this.end(fault ? { thrown: fault } : ending)) return;
+    answer(fault ? { action: "refuse", fields: failure(fault) } : outcome);
   }
 
   #timeOut(answer: (outcome: Outcome) => void): void {
     const { name, timeoutMs, stuckAfterMs } = this.leased;
     const reason = `timed out after ${timeoutMs} ms`;
+    this.#hasTimedOut = !this.#interrupted.signal.aborted;
     this.interrupt(reason);
     if (stuckAfterMs === undefined) return;
     this.#timer = setTimeout(() => {
       this.#context.logger.error(`${name} did not stop, so its attempt fails while it still runs`);
-      if (this.end())
+      if (this.end({ thrown: this.#fault ?? this.#interrupted.signal.reason }))
         answer({ action: "refuse", fields: { error: `${reason}, and did not stop` } });
     }, stuckAfterMs);
   }

@@ -2,6 +2,7 @@
 
 import { invalid } from "./errors.js";
 import type { Database } from "./fleet.js";
+import { stepKey } from "./idempotency.js";
 import { type Batch, type Delivery, type DeliveryFields, type Event, toEvent } from "./messages.js";
 import { refusedSteps } from "./steps.js";
 
@@ -22,6 +23,7 @@ class Member<T> implements Delivery<T> {
   isLastAttempt?: boolean;
   isReplay: boolean;
   replayId: number | null;
+  idempotencyKey: string;
   signal: AbortSignal;
   subscription: string;
 
@@ -36,12 +38,17 @@ class Member<T> implements Delivery<T> {
     if (fields.is_last_attempt !== undefined) this.isLastAttempt = fields.is_last_attempt;
     this.isReplay = fields.is_replay;
     this.replayId = fields.replay_id ?? null;
+    this.idempotencyKey = fields.idempotency_key;
     this.signal = batch.signal;
     this.subscription = batch.subscription;
   }
 
   get database(): Database | undefined {
     return this.#batch.database;
+  }
+
+  get stepIdempotencyKey(): (name: string) => string {
+    return (name) => stepKey(this.idempotencyKey, name);
   }
 
   get batch(): Batch<T> {

@@ -23,6 +23,7 @@ import {
   checkedTime,
   type Finished,
   type LineId,
+  NAME_BYTES_MAX,
   type Request,
   type Requests,
 } from "./requests.js";
@@ -30,7 +31,6 @@ import type { Scope } from "./scope.js";
 import type { AwaitedType, StepOptions, WaitOptions } from "./steps.js";
 import { Uses, Watched } from "./watched.js";
 
-const NAME_BYTES_MAX = 255;
 const SUBJECT_BYTES_MAX = 1024;
 const PROGRESS_BYTES_MAX = 1024;
 /** The SQLSTATEs of results that the database would refuse after the next attempt too. */

@@ -1,12 +1,29 @@
 // Hooks around handlers.
 
 import type { Delivery, Job } from "./messages.js";
+import { registeredSdk } from "./opentelemetry.js";
+import { flushSpans, spanHook } from "./spans.js";
+import { waitForAll } from "./wait.js";
+
+/** Less than the five seconds after which the engine kills a worker with a stuck handler. */
+const FLUSH_WITHIN_MS = 4_000;
 
 /**
  * Calls `next` to run the handler. It can replace the handler's error, but not its outcome. Around
  * a batch handler it runs once, and gets the first delivery.
  */
 export type Hook = (message: Job | Delivery, next: () => Promise<unknown>) => unknown;
+
+/** Adds the hook for spans as the outermost, if the application has OpenTelemetry now. */
+export function withSpanHook(hooks: readonly Hook[]): readonly Hook[] {
+  const sdk = registeredSdk();
+  return sdk ? [spanHook(sdk), ...hooks] : hooks;
+}
+
+/** Sends the spans and reports of the package's own hooks, because the process may exit next. */
+export function flushHooks(reporter: { flush(): Promise<void> } | undefined): Promise<void> {
+  return waitForAll([flushSpans(), ...(reporter ? [reporter.flush()] : [])], FLUSH_WITHIN_MS);
+}
 
 /** Calls a handler inside hooks, of which the first is the outermost. */
 export function within(

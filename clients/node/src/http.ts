@@ -28,8 +28,9 @@ export class Api {
   }
 
   /** Describes a request for another thread. */
-  request(path: string): { url: string; headers: [string, string][] } {
-    return { url: new URL(path, this.#url).href, headers: [...this.#headers] };
+  request(method: "POST" | "DELETE", path: string, body?: object): RequestInit & { url: string } {
+    const url = new URL(path, this.#url).href;
+    return { url, method, headers: [...this.#headers], body: body ? stringify(body) : null };
   }
 
   /** Sends a request. After any error but `RejectedError`, it may succeed later. */

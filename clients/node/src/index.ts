@@ -29,7 +29,14 @@ export type { Database, Fleet } from "./fleet.js";
 export type { Hook } from "./hooks.js";
 export { type FirstTimeOptions, Inbox } from "./inbox.js";
 export { ExactNumber, parse, stringify } from "./json.js";
-export { type Batch, type Delivery, type Event, type Job, parseEvent } from "./messages.js";
+export {
+  type Batch,
+  type Delivery,
+  type Event,
+  type Job,
+  parseEvent,
+  type Received,
+} from "./messages.js";
 export { Discard, Interrupted, Retry, Snooze, Suspended } from "./outcomes.js";
 export type { StandardSchema } from "./payloads.js";
 export {
@@ -46,6 +53,7 @@ export {
 } from "./recorder.js";
 export type { Logger } from "./report.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./running.js";
+export type { SentrySdk } from "./sentry.js";
 export type { StepOptions, Steps, Stored, WaitOptions } from "./steps.js";
 export { type HandlerOptions, Worker, type WorkerOptions } from "./worker.js";
 

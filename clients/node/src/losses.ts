@@ -20,6 +20,11 @@ export function isError(value: unknown): value is Error {
   return value instanceof Error || isNativeError(value);
 }
 
+/** Returns whether a value is an object whose content is its fields. */
+export function isPlainRecord(value: unknown): boolean {
+  return typeof value === "object" && value !== null && tagOf(value) === "Object";
+}
+
 function isPlain(value: object): boolean {
   return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
 }

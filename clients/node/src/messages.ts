@@ -1,6 +1,7 @@
 // The events and jobs that handlers receive.
 
 import type { Database } from "./fleet.js";
+import { stepKey } from "./idempotency.js";
 import { parse } from "./json.js";
 
 /** A recorded event. If its payload is not JSON, `data` is undefined and `body` has the bytes. */
@@ -27,11 +28,26 @@ interface Message {
   signal: AbortSignal;
   /** The database that holds the job. Missing over HTTP. */
   readonly database?: Database | undefined;
+  /** A UUID for other systems. It is the same on every attempt, and no other job has it. */
+  idempotencyKey?: string;
+  /** Returns a UUID for one step or effect of this job, which is the same on every attempt. */
+  readonly stepIdempotencyKey?: (name: string) => string;
 }
+
+type Supplied = "headers" | "idempotencyKey" | "stepIdempotencyKey" | "subscription";
+
+/**
+ * A job, delivery or batch as an `App` passes it to a handler. The plain types leave the headers
+ * and keys optional, because tests build such objects, and older servers send none.
+ */
+export type Received<M> = M extends { deliveries: readonly (infer Member)[] }
+  ? { readonly deliveries: readonly Received<Member>[] } & M
+  : M & Required<Pick<M, Extract<keyof M, Supplied>>>;
 
 /** An attempt to deliver an event to a subscription. */
 export interface Delivery<T = unknown> extends Message {
   event: Event<T>;
+  subscription?: string;
   /** Whether this is a replay or a manual redelivery. */
   isReplay: boolean;
   /** The replay that sent the event, if any. */
@@ -62,6 +78,7 @@ export interface Job<T = unknown> extends Message {
   arguments: T;
   tenant: string;
   key: string | null;
+  headers?: Record<string, string>;
   /** The scheduled time, if a periodic job enqueued this job. */
   tickAt: Date | null;
 }
@@ -77,6 +94,7 @@ export interface DeliveryFields<T> {
   is_last_attempt?: boolean;
   is_replay: boolean;
   replay_id?: number | null;
+  idempotency_key: string;
   event: EventFields<T>;
 }
 
@@ -86,11 +104,17 @@ export interface PulledEvent<T> extends DeliveryFields<T> {
 }
 
 export interface PulledJob<T> extends Omit<Job<T>, "tickAt" | "signal" | "isLastAttempt"> {
+  idempotency_key: string;
   receipt: string;
   is_in_lane: boolean;
   is_last_attempt: boolean;
   tick_at: string | null;
   timeout_ms: number;
+}
+
+/** Returns the tag that names a message's database, if that is a further one of a fleet. */
+export function databaseOf({ database }: Job | Delivery): { "postrider.database"?: string } {
+  return database && database.name !== "main" ? { "postrider.database": database.name } : {};
 }
 
 /** Reads an event as `postrider tail` prints it. */
@@ -107,23 +131,30 @@ export function toEvent<T>({ occurred_at, body, content_type, ...rest }: EventFi
   };
 }
 
-export function toDelivery<T>(pulled: DeliveryFields<T>, signal: AbortSignal): Delivery<T> {
+export function toDelivery<T>(
+  subscription: string,
+  pulled: DeliveryFields<T>,
+  signal: AbortSignal,
+): Delivery<T> {
   const { attempt, is_replay: isReplay, replay_id: replayId = null } = pulled;
-  return { event: toEvent(pulled.event), attempt, isReplay, replayId, signal };
+  const event = toEvent(pulled.event);
+
+  return withKeys({ event, subscription, attempt, isReplay, replayId, signal }, pulled);
 }
 
 export function toJob<T>(pulled: PulledJob<T>, signal: AbortSignal): Job<T> {
   const { id, kind, attempt, tenant, key, is_last_attempt: isLastAttempt } = pulled;
   const tickAt = pulled.tick_at === null ? null : new Date(pulled.tick_at);
-  return {
-    id,
-    kind,
-    arguments: pulled.arguments,
-    attempt,
-    isLastAttempt,
-    tenant,
-    key,
-    tickAt,
-    signal,
-  };
+  const given = { arguments: pulled.arguments, headers: pulled.headers ?? {}, tenant, key };
+
+  return withKeys({ id, kind, ...given, attempt, isLastAttempt, tickAt, signal }, pulled);
+}
+
+/** Adds the idempotency keys. The function is not enumerable, like those of an app's jobs. */
+function withKeys<M extends Message>(message: M, pulled: { idempotency_key: string }): M {
+  const key = pulled.idempotency_key;
+  message.idempotencyKey = key;
+
+  const value = (name: string) => stepKey(key, name);
+  return Object.defineProperty(message, "stepIdempotencyKey", { value, configurable: true });
 }

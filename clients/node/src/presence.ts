@@ -13,34 +13,41 @@ const RENEW_INTERVAL_MAX_MS = 2_000;
 const TICK_MS = 250;
 /** The server gives up on a job that the worker has not named 30 seconds after its claim. */
 const PULL_AGE_MAX_MS = 15_000;
+/** How long the server may hold up a process that is exiting. */
+const EXIT_WITHIN_MS = 10_000;
 const BACKGROUND = { ref: false };
 /** The places of the times that the two threads share. */
-const [TICKED_AT, RENEWED_AT] = [0, 1];
+const [TICKED_AT, RENEWED_AT, CLOSED_AT] = [0, 1, 2];
 
 /**
- * Renews the session while a handler blocks the event loop, but not for ever. It is a text so that
- * it survives bundlers.
+ * Renews the session while a handler blocks the event loop, but not for ever, and sends the last
+ * requests of a process that is exiting. It is a text so that it survives bundlers.
  */
 const STAND_IN = `import("node:worker_threads").then(async ({ parentPort, workerData }) => {
-  const { times, leaseMs, intervalMs, stuckAfterMs } = workerData;
+  const { times, intervalMs, stuckAfterMs } = workerData;
+  const send = ({ url, ...options }) =>
+    fetch(url, { ...options, redirect: "manual", signal: AbortSignal.timeout(10_000) })
+      .then((response) => response.text().then(() => response.ok))
+      .catch(() => false);
+
   let request;
-  parentPort.on("message", (message) => { request = message; });
+  parentPort.on("message", async ({ renewal, outcomes, closing }) => {
+    request = renewal;
+    if (renewal) return;
+
+    await Promise.all(outcomes.map(send));
+    await send(closing);
+    Atomics.store(times, ${CLOSED_AT}, process.hrtime.bigint() / 1_000_000n);
+    Atomics.notify(times, ${CLOSED_AT});
+  });
+
   for (;;) {
     await new Promise((resolve) => setTimeout(resolve, ${TICK_MS}));
     const now = process.hrtime.bigint() / 1_000_000n;
     const blockedMs = now - Atomics.load(times, ${TICKED_AT});
     const isDue = now - Atomics.load(times, ${RENEWED_AT}) > intervalMs;
     if (!request || !isDue || blockedMs <= ${2 * TICK_MS} || blockedMs >= stuckAfterMs) continue;
-    await fetch(request.url, {
-      method: "POST",
-      headers: request.headers,
-      body: JSON.stringify({ lease_ms: leaseMs }),
-      redirect: "manual",
-      signal: AbortSignal.timeout(10_000),
-    }).then((response) => {
-      if (response.ok) Atomics.store(times, ${RENEWED_AT}, now);
-      return response.text();
-    }).catch(() => {});
+    if (await send(request)) Atomics.store(times, ${RENEWED_AT}, now);
   }
 });`;
 
@@ -61,7 +68,7 @@ export class Presence {
   readonly pulls = new Map<string, number>();
   readonly #api: Api;
   readonly #terms: Terms;
-  readonly #times = new BigInt64Array(new SharedArrayBuffer(16));
+  readonly #times = new BigInt64Array(new SharedArrayBuffer(24));
   readonly #closed = new AbortController();
   #thread: Thread | undefined;
   #opened: Promise<string> | undefined;
@@ -76,7 +83,7 @@ export class Presence {
   keep(): void {
     const { leaseMs, stuckAfterMs, logger } = this.#terms;
     const intervalMs = Math.min(leaseMs / 3, RENEW_INTERVAL_MAX_MS);
-    const workerData = { times: this.#times, leaseMs, intervalMs, stuckAfterMs };
+    const workerData = { times: this.#times, intervalMs, stuckAfterMs };
     const warn = (error: unknown) =>
       logger.warn(`a blocked event loop will lose the lease: ${error}`);
     try {
@@ -126,13 +133,26 @@ export class Presence {
     });
   }
 
+  /** Reports outcomes and then closes, without the event loop, which an exit has stopped. */
+  closeAtExit(reports: readonly { path: string; body: object }[]): void {
+    if (!this.#thread || !this.#id || this.#closed.signal.aborted) return;
+
+    const outcomes = reports.map(({ path, body }) => this.#api.request("POST", path, body));
+    const closing = this.#api.request("DELETE", `workers/${this.#id}`);
+    this.#thread.postMessage({ outcomes, closing });
+
+    Atomics.wait(this.#times, CLOSED_AT, 0n, EXIT_WITHIN_MS);
+  }
+
   async #open(worker: object): Promise<string> {
     Atomics.store(this.#times, RENEWED_AT, nowMs());
     const client = `${packageVersion()} over HTTP`;
     const body = { ...worker, client, lease_ms: this.#terms.leaseMs };
     const { id } = await this.#api.send<{ id: string }>("POST", "workers", body);
     this.#id = id;
-    this.#thread?.postMessage(this.#api.request(`workers/${id}/renew`));
+
+    const lease = { lease_ms: this.#terms.leaseMs };
+    this.#thread?.postMessage({ renewal: this.#api.request("POST", `workers/${id}/renew`, lease) });
     return id;
   }
 

@@ -5,11 +5,13 @@ import { quote, run, runExact, type Transaction } from "./drivers.js";
 import { milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
 import { written } from "./json.js";
+import { activeTrace, withTrace } from "./opentelemetry.js";
 
 export interface EventOptions {
   /** The ordering key; defaults to the subject. */
   key?: string;
   tenant?: string;
+  /** The active span of OpenTelemetry is added, unless these have a `traceparent`. */
   headers?: Record<string, string>;
   /** A UUID that makes the call idempotent. */
   id?: string;
@@ -42,6 +44,8 @@ export interface JobOptions {
   debounceMaxMs?: number;
   /** The name of a group to add the job to. */
   group?: string;
+  /** The active span of OpenTelemetry is added, unless these have a `traceparent`. */
+  headers?: Record<string, string>;
 }
 
 export interface NewJob extends JobOptions {
@@ -110,6 +114,14 @@ function element(item: NewEvent | NewJob): object {
   return Object.fromEntries(fields);
 }
 
+/** Returns the input of a batch function, whose events or jobs continue the active trace. */
+function elements(items: readonly (NewEvent | NewJob)[]): object[] {
+  const trace = activeTrace();
+  if (!trace) return items.map(element);
+
+  return items.map((item) => element({ ...item, headers: withTrace(item.headers, trace) }));
+}
+
 /** Records events and enqueues jobs. It holds no connection. */
 export class Recorder {
   readonly #schema: string;
@@ -132,7 +144,7 @@ export class Recorder {
 
   /** Records up to 10,000 events in one statement. */
   async recordMany(tx: Transaction, events: readonly NewEvent[]): Promise<string[]> {
-    return run(tx, `${this.#schema}.record_many(input)`, events.map(element));
+    return run(tx, `${this.#schema}.record_many(input)`, elements(events));
   }
 
   /** Enqueues a job. Without `args`, its arguments are `{}`. */
@@ -150,7 +162,7 @@ export class Recorder {
   async enqueueMany(tx: Transaction, jobs: readonly NewJob[]): Promise<Enqueued[]> {
     const rows = `select json_build_object('id', job_id, 'result', result)
       from ${this.#schema}.enqueue_many(input) order by batch_place`;
-    return run(tx, `array(${rows})`, jobs.map(element));
+    return run(tx, `array(${rows})`, elements(jobs));
   }
 
   /** Returns the state, progress and result of an enqueued job, or null if there is none. */

@@ -112,17 +112,19 @@ function lines(thrown: unknown, frames: number, depth: number): string[] {
   ];
 }
 
-/** Returns `Name: message`. Lists show only its first line, so that must not be blank. */
-function headline(error: Error): string {
+export function nameOf(error: Error): string {
   // Many subclasses set no name. A minifier leaves them one of a letter or two.
   const className = `${error.constructor?.name ?? ""}`;
-  const name = error.name === "Error" && className.length > 2 ? className : error.name;
+  return error.name === "Error" && className.length > 2 ? className : `${error.name}`;
+}
 
+/** Returns `Name: message`. Lists show only its first line, so that must not be blank. */
+function headline(error: Error): string {
   // When no address of a host answers, Node throws an `AggregateError` without a message.
   const [firstMember] = membersOf(error);
   const message = `${error.message || (isError(firstMember) ? firstMember.message : "")}`.trim();
 
-  return message ? `${name}: ${message}` : `${name}`;
+  return message ? `${nameOf(error)}: ${message}` : nameOf(error);
 }
 
 function membersOf(error: Error): unknown[] {

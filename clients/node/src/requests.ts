@@ -6,6 +6,7 @@ import { isDate } from "node:util/types";
 import { invalid } from "./errors.js";
 import { stringifyResult } from "./json.js";
 
+export const NAME_BYTES_MAX = 255;
 /** A line may have 16 MiB, which includes the other fields. */
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024 - 4096;
 

@@ -1,17 +1,19 @@
 // One call of an app's handler, from the engine's line to its outcome.
+//
+// A run without hooks or steps passes callbacks. While the scopes are tracked, each promise costs
+// about a tenth of a short job.
 
 import { Checkpoints } from "./checkpoints.js";
 import { runInTransaction, type Transaction } from "./drivers.js";
 import { type Database, onlyInDatabase, toDatabase } from "./fleet.js";
-import { type Hook, within } from "./hooks.js";
+import { type Hook, within, withSpanHook } from "./hooks.js";
 import type { Delivery, Job } from "./messages.js";
 import { Interrupted, Suspended } from "./outcomes.js";
 import { completedOutput, describe, type Logger } from "./report.js";
 import type { LineId, Requests } from "./requests.js";
 import { DeliveryOf, JobOf, jobIdOf, RunningBatchOf, type WorkLine } from "./running.js";
-import { Scope, type StrayEvent } from "./scope.js";
+import { atEndOfTurn, Scope, type StrayEvent } from "./scope.js";
 import { awaitHandler, type Ending, pathOf } from "./unwinding.js";
-import { endOfTurn } from "./wait.js";
 import type { Uses } from "./watched.js";
 
 export interface Handler {
@@ -32,6 +34,8 @@ export interface Shared {
   onStrayError(run: Run, event: StrayEvent): void;
 }
 
+type End = (ending: Ending) => void;
+
 /** The places of which the log has warned. */
 const warnedCatches = new Set<string>();
 
@@ -47,6 +51,7 @@ export class Run {
   interruption: Interrupted | undefined;
   /** Whether the interruption is no failure, so that the job will go on in another run. */
   willContinue = false;
+  hasTimedOut = false;
   /** Fails the attempt, whatever the handler does. */
   fault: Error | undefined;
   /** Whether the handler and its hooks have ended. */
@@ -60,7 +65,7 @@ export class Run {
   /** Made on demand, because it costs more than the rest of a short job. */
   #controller: AbortController | undefined;
   #hasHandlerSettled = false;
-  #leave: ((ending: Ending) => void) | undefined;
+  #leave: End | undefined;
 
   constructor(line: WorkLine, shared: Shared, loopBlockedAtStartMs: number) {
     this.id = line.id;
@@ -97,21 +102,22 @@ export class Run {
     return this.checkpoints?.halt instanceof Suspended;
   }
 
-  /** Calls the handler within its hooks, and waits for its steps too. */
-  async perform(): Promise<Ending> {
-    let ending: Ending;
-    try {
-      const call = () => within(this.#shared.hooks, this.message, () => this.#callHandler());
-      ending = { output: await this.scope.run(call, (error, event) => this.#fail(error, event)) };
-    } catch (thrown) {
-      ending = { thrown };
-    }
+  /** Calls the handler within its hooks, and waits for its steps too. `end` must not throw. */
+  perform(end: End): void {
+    const finish = (ending: Ending) => {
+      this.hasEnded = true;
 
-    this.hasEnded = true;
-    if (this.checkpoints) await this.#drain(this.checkpoints);
-    this.scope.end();
+      this.#afterSteps(() => {
+        this.scope.end();
+        end(this.fault && "output" in ending ? { thrown: this.fault } : ending);
+      });
+    };
 
-    return this.fault && "output" in ending ? { thrown: this.fault } : ending;
+    const hooks = withSpanHook(this.#shared.hooks);
+    const call = () =>
+      hooks.length > 0 ? void this.#callWithin(hooks).then(finish) : this.#callHandler(finish);
+
+    this.scope.run(call, (error, event) => this.#fail(error, event));
   }
 
   interrupt(reason: string, willContinue: boolean): void {
@@ -121,6 +127,14 @@ export class Run {
     this.willContinue = willContinue;
     this.checkpoints?.wake();
     this.scope.enter(() => this.controller.abort(this.interruption));
+  }
+
+  /** Tells the hooks how the run has ended. Without an ending, its job is given back. */
+  conclude(ending: Ending | undefined): void {
+    const { fault, interruption, hasTimedOut, isSuspended } = this;
+    const verdict = { ending: isSuspended ? undefined : ending, fault, interruption, hasTimedOut };
+
+    this.scope.conclude(verdict);
   }
 
   /** Ends the run while the handler still waits, unless it must get the error. Returns which. */
@@ -187,39 +201,60 @@ export class Run {
     return this.#shared.handlers.get(this.name) as Handler;
   }
 
-  /** Ends as the attempt does, so that hooks also see the errors that the handler has not. */
-  async #callHandler(): Promise<unknown> {
-    let ending: Ending;
+  async #callWithin(hooks: readonly Hook[]): Promise<Ending> {
+    const call = () =>
+      new Promise((resolve, reject) => {
+        this.#callHandler((ending) =>
+          "thrown" in ending ? reject(ending.thrown) : resolve(ending.output),
+        );
+      });
+
     try {
-      ending = await this.#untilHandlerEnds();
+      return { output: await within(hooks, this.message, call) };
     } catch (thrown) {
-      ending = { thrown };
+      return { thrown };
     }
-
-    this.hasThrown = "thrown" in ending;
-    if (this.checkpoints) await this.#drain(this.checkpoints);
-
-    // Node reports a rejection that the handler's last lines have left only after this turn.
-    // But the next job may block the event loop as this one did, and would delay the answer.
-    if (!this.scope.hasBlocked) await endOfTurn();
-    this.hasThrown = false;
-
-    const stop = this.checkpoints?.halt ?? this.fault;
-    if (stop) throw stop;
-    if ("thrown" in ending) throw ending.thrown;
-    return ending.output;
   }
 
-  #untilHandlerEnds(): Promise<Ending> {
-    return new Promise((resolve) => {
-      this.#leave = resolve;
+  #callHandler(end: End): void {
+    let isLeft = false;
+    const leave = (ending: Ending) => {
+      if (isLeft) return;
 
+      isLeft = true;
+      this.#afterHandler(ending, end);
+    };
+    this.#leave = leave;
+
+    try {
       const result = this.#handler.call((this.batch ?? this.message) as never);
       void awaitHandler(result, (ending) => {
         this.#hasHandlerSettled = true;
-        resolve(ending);
+        leave(ending);
       });
-    });
+    } catch (thrown) {
+      leave({ thrown });
+    }
+  }
+
+  /** Ends as the attempt does, so that hooks also see the errors that the handler has not. */
+  #afterHandler(ending: Ending, end: End): void {
+    const finish = () => {
+      this.hasThrown = false;
+
+      const stop = this.checkpoints?.halt ?? this.fault;
+      end(stop ? { thrown: stop } : ending);
+    };
+
+    // Node reports a rejection that the handler's last lines have left only after this turn.
+    // But the next job may block the event loop as this one did, and would delay the answer.
+    this.hasThrown = "thrown" in ending;
+    this.#afterSteps(() => (this.scope.hasBlocked ? finish() : atEndOfTurn(finish)));
+  }
+
+  #afterSteps(next: () => void): void {
+    if (this.checkpoints) void this.#drain(this.checkpoints).finally(next);
+    else next();
   }
 
   async #drain(checkpoints: Checkpoints): Promise<void> {

@@ -3,12 +3,14 @@
 import { BatchOf } from "./batch.js";
 import type { Transaction } from "./drivers.js";
 import type { Database, DatabaseFields } from "./fleet.js";
+import { stepKey } from "./idempotency.js";
 import {
   type Batch,
   type Delivery,
   type Event,
   type EventFields,
   type Job,
+  type Received,
   toEvent,
 } from "./messages.js";
 import type { LineId } from "./requests.js";
@@ -54,11 +56,13 @@ interface Line {
   token: string;
   attempt: number;
   is_last_attempt: boolean;
+  idempotency_key: string;
 }
 
 export interface JobLine extends Line, Pick<Job, "kind" | "tenant" | "key" | "arguments"> {
   type: "job";
   tick_at: string | null;
+  headers?: Record<string, string>;
 }
 
 export interface DeliveryLine extends Line {
@@ -81,6 +85,12 @@ export function jobIdOf(line: Line | BatchLine): number {
   return line.job_id ?? (line.id as number);
 }
 
+/** Returns the id of a delivery's job. A worker over HTTP is not told it. */
+export function jobIdOfDelivery(delivery: Delivery): number | undefined {
+  if (delivery instanceof DeliveryOf) return DeliveryOf.jobIdOf(delivery);
+  return delivery.batch instanceof RunningBatchOf ? delivery.batch.jobIdOf(delivery) : undefined;
+}
+
 export class RunningBatchOf extends BatchOf implements RunningBatch {
   readonly #run: Run;
   readonly #lines: ReadonlyMap<Delivery | undefined, Line>;
@@ -99,10 +109,14 @@ export class RunningBatchOf extends BatchOf implements RunningBatch {
     return (this.#lines.get(delivery) as Line).id;
   }
 
+  jobIdOf(delivery: Delivery): number {
+    return jobIdOf(this.#lines.get(delivery) as Line);
+  }
+
   readonly complete = async (tx: Transaction): Promise<void> => {
-    const ids = this.all
-      .filter((each) => !this.failures.has(each))
-      .map((each) => jobIdOf(this.#lines.get(each) as Line));
+    const completed = this.all.filter((each) => !this.failures.has(each));
+    const ids = completed.map((each) => this.jobIdOf(each));
+
     await this.#run.completeMany(tx, ids);
     this.isCompleted = true;
   };
@@ -112,11 +126,13 @@ class MessageOf {
   readonly #run: Run;
   attempt: number;
   isLastAttempt: boolean;
+  idempotencyKey: string;
 
   constructor(line: Line, run: Run) {
     this.#run = run;
     this.attempt = line.attempt;
     this.isLastAttempt = line.is_last_attempt;
+    this.idempotencyKey = line.idempotency_key;
   }
 
   get database(): Database {
@@ -133,6 +149,10 @@ class MessageOf {
 
   get step(): Steps["step"] {
     return (...given) => this.#run.steps.step(...given) as Promise<never>;
+  }
+
+  get stepIdempotencyKey(): (name: string) => string {
+    return (name) => stepKey(this.idempotencyKey, name);
   }
 
   get sleep(): Steps["sleep"] {
@@ -152,12 +172,13 @@ class MessageOf {
   }
 }
 
-export class JobOf extends MessageOf implements RunningJob {
+export class JobOf extends MessageOf implements Received<RunningJob> {
   id: number;
   kind: string;
   arguments: unknown;
   tenant: string;
   key: string | null;
+  headers: Record<string, string>;
   tickAt: Date | null;
 
   constructor(line: JobLine, run: Run) {
@@ -167,11 +188,13 @@ export class JobOf extends MessageOf implements RunningJob {
     this.arguments = line.arguments;
     this.tenant = line.tenant;
     this.key = line.key;
+    this.headers = line.headers ?? {};
     this.tickAt = line.tick_at === null ? null : new Date(line.tick_at);
   }
 }
 
-export class DeliveryOf extends MessageOf implements RunningDelivery {
+export class DeliveryOf extends MessageOf implements Received<RunningDelivery> {
+  readonly #jobId: number;
   subscription: string;
   event: Event;
   isReplay: boolean;
@@ -179,9 +202,14 @@ export class DeliveryOf extends MessageOf implements RunningDelivery {
 
   constructor(line: DeliveryLine, run: Run) {
     super(line, run);
+    this.#jobId = jobIdOf(line);
     this.subscription = line.subscription;
     this.event = toEvent(line.event);
     this.isReplay = line.is_replay;
     this.replayId = line.replay_id;
+  }
+
+  static jobIdOf(delivery: DeliveryOf): number {
+    return delivery.#jobId;
   }
 }

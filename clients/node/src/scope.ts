@@ -5,7 +5,9 @@
 
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { performance } from "node:perf_hooks";
+import { setImmediate } from "node:timers";
 import { describe, type Logger } from "./report.js";
+import type { Verdict } from "./verdict.js";
 
 /** The event loop counts as blocked once it has been busy for this long without a pause. */
 const BLOCKED_AFTER_MS = 50;
@@ -25,7 +27,7 @@ interface Context {
   step: string | undefined;
 }
 
-const storage = new AsyncLocalStorage<Context>();
+const storage = new AsyncLocalStorage<Context | undefined>();
 
 /** Charges the time for which the event loop is blocked to the calls that run on it. */
 class LoopClock {
@@ -67,6 +69,11 @@ class LoopClock {
     this.switchTo(this.#running);
   }
 
+  /** Brings a call's `blockedMs` up to date. It grows only while the call runs. */
+  updateFor(scope: Scope): void {
+    if (this.#running === scope) this.update();
+  }
+
   switchTo(scope: Scope | undefined): void {
     const idleMs = performance.nodeTiming.idleTime;
     const busyMs = performance.now() - idleMs;
@@ -96,6 +103,18 @@ class LoopClock {
 
 export const loopClock = new LoopClock();
 
+const dueAtEndOfTurn: (() => void)[] = [];
+
+/** Calls back outside any scope, when promises have done all that they can now. */
+export function atEndOfTurn(callback: () => void): void {
+  if (dueAtEndOfTurn.push(callback) > 1) return;
+
+  // Callers share one immediate, which is cheaper.
+  storage.run(undefined, setImmediate, () => {
+    for (const due of dueAtEndOfTurn.splice(0)) due();
+  });
+}
+
 /** Returns how much of its time a call may get back, so that it is never taken for a stuck one. */
 export function stolenMsMax(stuckAfterMs = 600_000): number {
   return Math.max(stuckAfterMs / 3, 1_000);
@@ -106,12 +125,15 @@ export class Scope {
   readonly name: string;
   /** For how long this call has blocked the event loop. */
   blockedMs = 0;
+  /** Set where the package reports to Sentry. Gets the errors that come after the call's end. */
+  reportLateError: ((error: UnhandledError) => void) | undefined;
 
   readonly #logger: Logger;
   readonly #loopBlockedAtStartMs: number;
   /** Cleared at the end, because a pooled connection can keep its first scope for ever. */
   #fail: ((error: UnhandledError, event: StrayEvent) => void) | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #verdictListeners: ((verdict: Verdict) => void)[] | undefined;
 
   constructor(name: string, logger: Logger, loopBlockedAtStartMs = loopClock.blockedMs) {
     this.name = name;
@@ -123,6 +145,11 @@ export class Scope {
     return storage.getStore()?.scope;
   }
 
+  /** Whether the call has begun, and not ended. */
+  get isRunning(): boolean {
+    return this.#fail !== undefined;
+  }
+
   /** For how long other code has blocked the event loop during this call. */
   get stolenMs(): number {
     loopClock.update();
@@ -131,7 +158,7 @@ export class Scope {
 
   /** Whether this call has held up others noticeably. */
   get hasBlocked(): boolean {
-    loopClock.update();
+    loopClock.updateFor(this);
     return this.blockedMs > BLOCKED_AFTER_MS;
   }
 
@@ -160,6 +187,26 @@ export class Scope {
     clearTimeout(this.#timer);
   }
 
+  /** Lets a hook learn how the call ends, even if its handler never does. Inner hooks go first. */
+  onVerdict(listener: (verdict: Verdict) => void): void {
+    this.#verdictListeners = [listener, ...(this.#verdictListeners ?? [])];
+  }
+
+  /** Tells the hooks how the call has ended. Only the first verdict counts. */
+  conclude(verdict: Verdict): void {
+    const listeners = this.#verdictListeners;
+    if (!listeners) return;
+    this.#verdictListeners = undefined;
+
+    for (const listener of listeners) {
+      try {
+        listener(verdict);
+      } catch (error) {
+        this.#logger.warn(`cannot report the end of ${this.name}: ${describe(error)}`);
+      }
+    }
+  }
+
   /**
    * Postpones a timeout by the time that others have taken, also meanwhile. If they take more than
    * `limitMs`, it ends early, and says that the call has not had its time.
@@ -185,6 +232,14 @@ export class Scope {
     check();
   }
 
+  /** Returns the error for a call that ends the process. Its stack has that of `process.exit`. */
+  exitError(code: number): Error {
+    const error = new Error(`${this.name} ended the worker's process with the exit code ${code}`);
+
+    Error.captureStackTrace(error, process.exit);
+    return error;
+  }
+
   noteRejection(cause: unknown): void {
     this.#logger.warn(`${this.name} caused an unhandled rejection: ${describe(cause)}`);
   }
@@ -196,9 +251,22 @@ export class Scope {
     // Only the cause has frames of the application.
     error.stack = `${error}`;
 
-    if (this.#fail) this.#fail(error, event);
-    else this.#logger.error(`after its end, ${this.name} caused ${what}: ${describe(cause)}`);
+    if (this.#fail) {
+      this.#fail(error, event);
+    } else {
+      this.#logger.error(`after its end, ${this.name} caused ${what}: ${describe(cause)}`);
+      this.reportLateError?.(error);
+    }
   }
+}
+
+/** Sentry always listens. That decides nothing where the package reports the rejection to it. */
+function hasRejectionListener(scope: Scope): boolean {
+  // A minifier would change the listener's name, but not this field of its events.
+  const isSentry = (listener: object) => `${listener}`.includes("unhandledPromiseRejection");
+
+  const listeners = process.listeners("unhandledRejection");
+  return listeners.some((listener) => !scope.reportLateError || !isSentry(listener));
 }
 
 let isIntercepting = false;
@@ -215,7 +283,7 @@ function interceptStrayErrors(): void {
     if (!isStray || !scope) return Reflect.apply(emit, this, [event, ...values]);
 
     // An application that listens has decided what a rejection means, and Node would go on.
-    if (event === "unhandledRejection" && process.listenerCount(event) > 0) {
+    if (event === "unhandledRejection" && hasRejectionListener(scope)) {
       scope.noteRejection(values[0]);
       return Reflect.apply(emit, this, [event, ...values]);
     }

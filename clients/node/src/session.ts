@@ -126,7 +126,7 @@ export class Session {
     this.#afterAnswer();
   }
 
-  /** Interrupts the handlers that a killed engine has left. */
+  /** Interrupts the handlers that a killed engine has left, and gives up on those that go on. */
   async #cleanUp(): Promise<void> {
     this.#state = "ended";
     this.#child.stdin.end();
@@ -134,12 +134,13 @@ export class Session {
     const runs = [...this.running.values()].filter((run) => !run.interruption);
     for (const run of runs) this.#interrupt(run, ENGINE_ENDED, true);
     this.#shared.requests.end(new Interrupted(ENGINE_ENDED));
-    if (runs.length === 0) return;
 
     const idle = new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });
-    await waitForAll([idle], CLEANUP_MS);
+    if (runs.length > 0) await waitForAll([idle], CLEANUP_MS);
+
+    for (const run of this.#unanswered) run.conclude({ thrown: run.fault ?? run.interruption });
   }
 
   /** Sends the lines of one turn of the event loop together, unless their job makes turns long. */
@@ -165,16 +166,14 @@ export class Session {
     const loopBlockedMs = Math.max(this.#loopBlockedAtReadMs, loopClock.blockedAtPauseMs);
     this.#loopBlockedAtReadMs = loopClock.blockedMs;
 
-    try {
+    this.#guarded(() => {
       for (const line of parse(`[${lines.replaceAll("\n", ",")}]`) as Line[]) {
         if (line.type === "ready") this.#takeReady();
         else if (line.type === "error") this.#takeError(line.message, line.hint);
         // One job gets as far as it can, and is answered, before the next may block the loop.
         else setImmediate(() => this.#take(line, loopBlockedMs));
       }
-    } catch (error) {
-      this.#fail(error);
-    }
+    });
   }
 
   #takeReady(): void {
@@ -196,7 +195,7 @@ export class Session {
       const run = this.running.get(line.id);
       if (run) this.#takeInterrupt(run, line.reason);
     } else if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
-      this.#run(line, loopBlockedMs).catch(this.#fail);
+      this.#guarded(() => this.#run(line, loopBlockedMs));
     }
   }
 
@@ -210,6 +209,7 @@ export class Session {
     }
 
     run.scope.postpone(this.#stolenMsMax, (hadItsTime) => {
+      run.hasTimedOut = hadItsTime && !run.interruption;
       if (hadItsTime) return this.#interrupt(run, REASONS[reason] as string, false);
 
       this.#starved.add(run);
@@ -224,15 +224,20 @@ export class Session {
     run.interrupt(reason, willContinue);
   }
 
-  async #run(line: WorkLine, loopBlockedMs: number): Promise<void> {
+  #run(line: WorkLine, loopBlockedMs: number): void {
     const run = new Run(line, this.#shared, loopBlockedMs);
     this.#unanswered.add(run);
 
     // The engine would soon take a job that has waited so long for a stuck one.
-    if (run.scope.stolenMs > this.#stolenMsMax) return this.#answer(run, undefined);
+    if (run.scope.stolenMs > this.#stolenMsMax) {
+      this.#answer(run, undefined);
+    } else {
+      this.running.set(run.id, run);
+      run.perform((ending) => this.#guarded(() => this.#finish(run, ending)));
+    }
+  }
 
-    this.running.set(run.id, run);
-    const ending = await run.perform();
+  #finish(run: Run, ending: Ending): void {
     this.running.delete(run.id);
 
     const isGivenBack = "thrown" in ending && this.#starved.has(run) && !run.fault;
@@ -240,10 +245,20 @@ export class Session {
     this.#afterAnswer();
   }
 
+  /** Ends the session at an error of the worker itself, such as one of its logger. */
+  #guarded(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
   #answer(run: Run, ending: Ending | undefined): void {
     if (!this.#unanswered.delete(run)) return;
 
     this.#send(answerLine(run, ending, this.#work.logger), run.scope);
+    run.conclude(ending);
   }
 
   #afterAnswer(): void {
@@ -294,12 +309,10 @@ export class Session {
     const scope = Scope.current();
     const guilty = [...this.#unanswered].find((run) => run.scope === scope);
 
-    if (guilty) {
-      const thrown = new Error(`${guilty} ended the worker's process with the exit code ${code}`);
-      this.#answer(guilty, { thrown });
-    }
+    if (guilty) this.#answer(guilty, { thrown: guilty.scope.exitError(code) });
 
-    if (guilty || this.#state === "stopping") {
+    // The job that exits may also be one of another app in this process.
+    if (guilty || scope?.isRunning || this.#state === "stopping") {
       // The engine would otherwise refill the slots that these answers free.
       this.#unsent = `{"type":"stop"}\n${this.#unsent}`;
       for (const run of this.#unanswered) this.#answer(run, run.fault && { thrown: run.fault });

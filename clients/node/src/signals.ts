@@ -8,6 +8,9 @@ const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const REPEATS_WITHIN_MS = 1_000;
 const PARENT_CHECK_MS = 500;
 
+/** The listeners of `runUntilSignal`, each of which stops only its own worker. */
+const ownListeners = new WeakSet<object>();
+
 /** Calls `stop` on SIGTERM or Ctrl-C. Another signal, a second or more later, calls `force`. */
 export async function runUntilSignal(
   serve: () => Promise<void>,
@@ -31,6 +34,7 @@ export async function runUntilSignal(
     for (const signal of SIGNALS) process.off(signal, onSignal);
   };
 
+  ownListeners.add(onSignal);
   for (const signal of SIGNALS) process.on(signal, onSignal);
   const stopWatching = watchNpmShell(() => repeatsOver ?? onSignal("SIGTERM"));
 
@@ -84,6 +88,9 @@ function isNpmShell(pid: number): boolean {
 
 /** The signals of a process that a worker shares with an application, such as a web server. */
 export class SharedSignals {
+  /** One listener serves all workers, so that none takes another's for the application's. */
+  static readonly #open = new Set<SharedSignals>();
+
   /** Whether the process has been asked to end. */
   wasReceived = false;
 
@@ -92,14 +99,21 @@ export class SharedSignals {
 
   constructor(stop: () => Promise<void>) {
     this.#stop = stop;
+    SharedSignals.#open.add(this);
 
     // First and once, so that a listener which ends the process only if it is alone still does.
-    for (const signal of SIGNALS) process.prependOnceListener(signal, this.#onSignal);
+    for (const signal of SIGNALS) {
+      process.off(signal, SharedSignals.#onSignal);
+      process.prependOnceListener(signal, SharedSignals.#onSignal);
+    }
   }
 
   close(): void {
     this.#stopWatching();
-    for (const signal of SIGNALS) process.off(signal, this.#onSignal);
+    SharedSignals.#open.delete(this);
+    if (SharedSignals.#open.size > 0) return;
+
+    for (const signal of SIGNALS) process.off(signal, SharedSignals.#onSignal);
   }
 
   /** Asks the process to end. */
@@ -108,13 +122,20 @@ export class SharedSignals {
     raise("SIGTERM");
   }
 
-  /** Leaves the signal to the application. If that would die of it, the worker stops first. */
-  readonly #onSignal = (signal: NodeJS.Signals): void => {
-    this.wasReceived = true;
-    if (process.listenerCount(signal) > 0) return;
+  /** Leaves the signal to the application. If that does not listen, all workers stop. */
+  static readonly #onSignal = (signal: NodeJS.Signals): void => {
+    const all = [...SharedSignals.#open];
+    for (const each of all) each.wasReceived = true;
 
-    this.close();
-    void runUntilSignal(this.#stop, () => {}).then(() => exitFor(signal));
+    const listeners = process.listeners(signal);
+    if (!listeners.every((listener) => ownListeners.has(listener))) return;
+
+    for (const each of all) each.close();
+    const stopAll = async () => void (await Promise.all(all.map((each) => each.#stop())));
+    const stopped = runUntilSignal(stopAll, () => {});
+
+    // Where another worker's `run` listens, the code after that call ends the process.
+    if (listeners.length === 0) void stopped.then(() => exitFor(signal));
   };
 }
 

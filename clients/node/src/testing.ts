@@ -18,6 +18,7 @@ export interface EnqueuedJob {
   arguments: unknown;
   tenant: string;
   key: string | null;
+  headers?: Record<string, string>;
   state: "pending" | "running" | "completed" | "discarded" | "cancelled";
   /** Null once the job has finished. */
   dueAt: Date | null;

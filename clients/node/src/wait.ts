@@ -1,21 +1,6 @@
 // Waits that end early and leave no timer behind.
 
-import { setImmediate } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
-
-let turn: Promise<void> | undefined;
-
-/** Waits until promises have done all that they can now. Callers share one, which is cheaper. */
-export function endOfTurn(): Promise<void> {
-  turn ??= new Promise((resolve) => {
-    setImmediate(() => {
-      turn = undefined;
-      resolve();
-    });
-  });
-
-  return turn;
-}
 
 /** Waits until the time has passed or the signal aborts. Returns whether the time has passed. */
 export function pause(delayMs: number, signal: AbortSignal, { ref = true } = {}): Promise<boolean> {

@@ -17,7 +17,7 @@ import {
 import { BatchOf, checkBatch } from "./batch.js";
 import { DAY, HOUR, milliseconds } from "./duration.js";
 import { invalid, RejectedError } from "./errors.js";
-import { type Hook, within } from "./hooks.js";
+import { flushHooks, type Hook, within, withSpanHook } from "./hooks.js";
 import { Api } from "./http.js";
 import { copied } from "./json.js";
 import {
@@ -30,8 +30,9 @@ import {
   toJob,
 } from "./messages.js";
 import { Presence } from "./presence.js";
-import type { Logger } from "./report.js";
-import { loopClock } from "./scope.js";
+import { failure, type Logger } from "./report.js";
+import { loopClock, Scope } from "./scope.js";
+import { SentryReporter, type SentrySdk } from "./sentry.js";
 import { runUntilSignal } from "./signals.js";
 import { refusedSteps } from "./steps.js";
 import { backoff, pause } from "./wait.js";
@@ -61,6 +62,8 @@ export interface WorkerOptions {
   /** The worker's name in the panel; host and process id by default. */
   name?: string;
   logger?: Logger;
+  /** Gets each failed attempt: `import * as Sentry from "@sentry/node"`. */
+  sentry?: SentrySdk | undefined;
 }
 
 export interface HandlerOptions {
@@ -103,6 +106,7 @@ export class Worker {
   readonly #context: Context;
   readonly #presence: Presence;
   readonly #answers: Answers;
+  readonly #reporter: SentryReporter | undefined;
   readonly #name: string;
   readonly #leaseMs: number;
   readonly #graceMs: number;
@@ -126,6 +130,9 @@ export class Worker {
     const terms = { leaseMs: this.#leaseMs, stuckAfterMs: this.#stuckAfterMs, logger };
     this.#presence = new Presence(this.#api, terms);
     this.#answers = new Answers(this.#api, logger);
+
+    this.#reporter = options.sentry === undefined ? undefined : new SentryReporter(options.sentry);
+    if (this.#reporter) this.around(this.#reporter.hook);
   }
 
   /** Registers the handler of a job kind. */
@@ -158,7 +165,7 @@ export class Worker {
     return this.#add("subscriptions", name, handler, options, (pulled: PulledEvent<T>) => ({
       ...leasedEvent(name, pulled),
       timeoutMs,
-      handle: (signal) => this.#call(handler, toDelivery(pulled, signal)),
+      handle: (signal) => this.#call(handler, toDelivery(name, pulled, signal)),
     }));
   }
 
@@ -172,7 +179,7 @@ export class Worker {
     const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 60_000, 1, DAY);
     const start = (pulled: PulledEvent<T>[], signal: AbortSignal) => {
       const batch = new BatchOf<unknown>(name, pulled, signal);
-      const call = async () => within(this.#hooks, batch.first, () => handler(batch as Batch<T>));
+      const call = async () => this.#within(batch.first, () => handler(batch as Batch<T>));
       return { batch, ended: call() };
     };
     const alone = (pulled: PulledEvent<T>): Leased => ({
@@ -225,6 +232,7 @@ export class Worker {
     if (logger === console) console.error(handling);
     else logger.info?.(handling);
     this.#presence.keep();
+    process.on("exit", this.#answerAtExit);
     const stopClock = loopClock.start();
     const pulls = this.#sources.map((source) => this.#pull(source));
     for (const pull of pulls) pull.catch(() => this.stop());
@@ -244,17 +252,23 @@ export class Worker {
     stopClock();
     this.#answers.abandon();
     await this.#leave();
+    await flushHooks(this.#reporter);
     await Promise.all(pulls);
   }
 
   /** Ends the session, which returns its jobs: at once, or when their handlers have ended. */
   async #leave(): Promise<void> {
     const isRunning = () => this.#sources.some(({ running }) => running > 0);
-    if (this.#presence.held.size === 0 || !isRunning()) return this.#presence.close();
+    const closeSession = () => {
+      process.off("exit", this.#answerAtExit);
+      return this.#presence.close();
+    };
+    if (this.#presence.held.size === 0 || !isRunning()) return closeSession();
+
     const close = () => {
       process.off("beforeExit", close);
       clearInterval(timer);
-      void this.#presence.close();
+      void closeSession();
     };
     const until = performance.now() + this.#stuckAfterMs;
     const timer = setInterval(
@@ -272,7 +286,11 @@ export class Worker {
 
   #call<M extends Job | Delivery>(handler: (message: M) => unknown, message: M): unknown {
     Object.defineProperties(message, NO_STEPS);
-    return within(this.#hooks, message, () => handler(message));
+    return this.#within(message, () => handler(message));
+  }
+
+  #within(message: Job | Delivery, call: () => unknown): unknown {
+    return within(withSpanHook(this.#hooks), message, call);
   }
 
   #add(
@@ -403,6 +421,21 @@ export class Worker {
     };
     this.#answers.add({ attempt, outcome, release });
   }
+
+  /** Fails the jobs of a handler that calls `process.exit`. The others use no attempt. */
+  readonly #answerAtExit = (code: number): void => {
+    // The handler may also be one of another worker in this process.
+    const scope = Scope.current();
+    if (!scope?.isRunning) return;
+
+    const outcome: Outcome = { action: "refuse", fields: failure(scope.exitError(code)) };
+    for (const attempt of this.#presence.held) {
+      const isGuilty = attempt.scope === scope && attempt.end();
+      if (isGuilty) this.#answers.add({ attempt, outcome, release() {} });
+    }
+
+    this.#presence.closeAtExit(this.#answers.takeUnconfirmed());
+  };
 
   /** Waits until the server has confirmed all outcomes, or the time has passed. */
   async #untilIdle(timeoutMs: number): Promise<void> {

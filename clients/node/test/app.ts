@@ -6,13 +6,13 @@ import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import * as v from "valibot";
 import { z } from "zod";
-import { Discard, Recorder, Retry } from "../src/index.js";
+import { App, Discard, Recorder, Retry } from "../src/index.js";
 import { describe } from "../src/report.js";
 import { ATTEMPTS, HISTORY, project } from "./project.js";
 import { until } from "./server.js";
 
 test("definitions declare, type and parse", async (t) => {
-  const { schema, db, app, rows, has } = project(t);
+  const { schema, db, app, rows, has } = await project(t);
   const order = z.object({ id: z.number(), day: z.iso.date().transform((day) => new Date(day)) });
   const placed = app.event("order.placed", { data: order, description: "An order." });
   const policy = { maxAttempts: 1, timeoutMs: 90_000, queue: "slow", rate: "100/1s" };
@@ -54,16 +54,16 @@ test("definitions declare, type and parse", async (t) => {
   assert.match(`${await rows("select name from session")}`, RegExp(`:${process.pid} node$`));
 });
 
-test("arguments that JSON would change are refused", async (t) => {
-  const { db, app } = project(t);
-  const kind = app.job("k", { arguments: z.object({ at: z.date() }) }, () => {});
+test("arguments that JSON would change are refused", async () => {
+  const db = { query: assert.fail };
+  const kind = new App().job("k", { arguments: z.object({ at: z.date() }) }, () => {});
   await assert.rejects(kind.enqueue(db, { at: new Date() }), /at: .*received string/);
   // @ts-expect-error BullMQ's name for the option.
   await assert.rejects(new Recorder().enqueue(db, "k", {}, { delay: 5_000 }), /is called delayMs/);
 });
 
 test("outcomes, outputs and hooks", async (t) => {
-  const { db, app, rows, has } = project(t);
+  const { db, app, rows, has } = await project(t);
   const results = [
     new Set(),
     "x".repeat(300_000),
@@ -94,7 +94,7 @@ test("outcomes, outputs and hooks", async (t) => {
 });
 
 test("a handler completes in its own transaction, exactly once", async (t) => {
-  const { db, app, rows, has } = project(t);
+  const { db, app, rows, has } = await project(t);
   const book = app.job("book", { backoff: "1ms" }, async ({ attempt, complete }) => {
     const tx = await db.connect();
     try {
@@ -117,7 +117,7 @@ test("a handler completes in its own transaction, exactly once", async (t) => {
 });
 
 test("a worker runs the queues and the relay that it is told, and can run again", async (t) => {
-  const { db, app, rows, has } = project(t);
+  const { db, app, rows, has } = await project(t);
   const kinds = [app.job("quick", () => 1), app.job("slow", { queue: "slow" }, () => 2)];
   await app.start({ queues: { slow: 2 }, relay: false });
   for (const kind of kinds) await kind.enqueue(db);
@@ -129,7 +129,7 @@ test("a worker runs the queues and the relay that it is told, and can run again"
 });
 
 test("mistakes are reported", async (t) => {
-  const { db, app } = project(t);
+  const { db, app } = await project(t, "not_installed");
   await assert.rejects(app.serve({ migrate: false }), /EngineError.*postrider.* migrate/s);
   await app.declare();
   const kind = app.job("k", { backoff: "soon" }, () => {});
@@ -173,9 +173,9 @@ const SHOP = `
 
 /** Starts a worker with one job. `ended` resolves when its engine has exited too. */
 async function startShop(t: TestContext, kind: "waits" | "blocks") {
-  const { schema, db, rows } = project(t);
+  const { env: own, db, rows } = await project(t);
   const STUCK_AFTER_MS = kind === "blocks" ? "100" : "600000";
-  const env = { ...process.env, POSTRIDER_SCHEMA: schema, STUCK_AFTER_MS };
+  const env = { ...own, STUCK_AFTER_MS };
   const worker = spawn(process.execPath, ["--input-type=module", "--eval", SHOP], { env });
   t.after(() => worker.kill("SIGKILL"));
   let output = "";

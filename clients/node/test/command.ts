@@ -45,7 +45,7 @@ test("the command reads its options", () => {
 });
 
 test("the command", async (t) => {
-  const { write, start, enqueue, fate, rows } = workshop(t);
+  const { write, start, enqueue, fate, rows } = await workshop(t);
   write("shop.cjs", shop(1));
 
   const command = (test: TestContext, words: string) =>

@@ -1,7 +1,6 @@
 // One app for three databases, whose jobs have the same ids and tokens.
 
 import assert from "node:assert/strict";
-import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
 import pg from "pg";
@@ -9,32 +8,34 @@ import { urlAt } from "../src/fleet.js";
 import { App, Discard, type Transaction } from "../src/index.js";
 import { Testing } from "../src/testing.js";
 import { DRIVERS } from "./drivers.js";
-import { project } from "./project.js";
-import { connectionString, db, until } from "./server.js";
+import { createDatabase, project, SCHEMA } from "./project.js";
+import { until } from "./server.js";
 
 const NAMES = ["main", "acme", "beta"];
 
 async function fleet(t: TestContext) {
-  const schema = `fleet_${randomUUID().slice(0, 8)}`;
-  const listed = NAMES.slice(1).map((name) => `${schema}_${name}`);
-  for (const name of listed) await db.query(`create database ${name}`);
-  const urls = [
-    connectionString,
-    ...listed.map((name) => urlAt(connectionString, db.host, db.port, name)),
-  ];
-  const options = `-c search_path=${schema}`;
+  const databases = await Promise.all(NAMES.map(createDatabase));
+  const urls = databases.map(({ url }) => url);
+
+  const options = `-c search_path=${SCHEMA}`;
   const clients = urls.map((connectionString) => new pg.Client({ connectionString, options }));
   for (const client of clients) await client.connect();
+
   const query = `select * from (values ('acme', ${pg.escapeLiteral(`${urls[1]}`)}, null),
-    ('beta', null, '${listed[1]}')) t(name, url, dbname)`;
-  const logger = { warn() {}, error: (line: string) => t.diagnostic(line) };
-  const app = new App({ schema, logger, fleet: { query, connections: 50, sleepAfterMs: 60_000 } });
+    ('beta', null, '${databases[2]?.name}')) t(name, url, dbname)`;
+  const app = new App({
+    databaseUrl: urls[0],
+    schema: SCHEMA,
+    logger: { warn() {}, error: (line) => t.diagnostic(line) },
+    fleet: { query, connections: 50, sleepAfterMs: 60_000 },
+  });
+
   t.after(async () => {
     await app.stop();
     for (const client of clients) await client.end();
-    for (const name of listed) await db.query(`drop database ${name} with (force)`);
-    await db.query(`drop schema if exists ${schema} cascade`);
+    for (const { drop } of databases) await drop();
   });
+
   /** Runs a query in each database, and returns all values. */
   const values = async (text: string) => {
     const results = await Promise.all(
@@ -42,7 +43,7 @@ async function fleet(t: TestContext) {
     );
     return results.flatMap(({ rows }) => rows.flat());
   };
-  return { app, urls, values };
+  return { app, urls, clients, values };
 }
 
 async function inTransaction(
@@ -55,7 +56,7 @@ async function inTransaction(
 }
 
 test("in a fleet, every driver works only in the database of its job", async (t) => {
-  const { app, urls, values } = await fleet(t);
+  const { app, urls, clients, values } = await fleet(t);
   let arrivals = 0;
   const together = (count: number) => {
     arrivals++;
@@ -78,6 +79,9 @@ test("in a fleet, every driver works only in the database of its job", async (t)
     const output = [job.id, await job.step("plain", () => name), shown.includes(url)];
     await inTransaction(url, (tx) => job.complete(tx, output));
   });
+
+  // `declare` also installs the schema in a new member.
+  await clients[2]?.query(`drop schema ${SCHEMA} cascade`);
   await app.declare();
   await values("alter table lease disable trigger stamp");
   await values("select enqueue('k')");
@@ -116,7 +120,7 @@ test("batches and concurrency span a fleet", async (t) => {
 });
 
 test("tests leave a configured fleet alone", async (t) => {
-  const { app, db } = project(t);
+  const { url, app, db } = await project(t);
   const [kind, testing] = [app.job("k", (job) => job.database.url), new Testing(app)];
   await app.declare();
   // Any use of this fleet fails.
@@ -127,7 +131,7 @@ test("tests leave a configured fleet alone", async (t) => {
   await kind.enqueue(db, {});
   assert.deepEqual(
     (await testing.runDue()).map((run) => run.output),
-    [connectionString],
+    [url],
   );
 });
 

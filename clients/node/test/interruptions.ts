@@ -15,6 +15,7 @@ import type { RunningJob } from "../src/index.js";
 import { type Reply, type Request, Requests } from "../src/requests.js";
 import { Run } from "../src/run.js";
 import type { JobLine } from "../src/running.js";
+import type { Ending } from "../src/unwinding.js";
 import { program } from "./programs.js";
 
 const SEEDS = process.env.POSTRIDER_TEST_LONG ? 2_000 : 25;
@@ -114,7 +115,8 @@ class Trial {
     const kill = new Promise<void>((resolve) =>
       killed.signal.addEventListener("abort", () => resolve()),
     );
-    const ending = await Promise.race([run.perform(), kill]);
+    const performed = new Promise<Ending>((resolve) => run.perform(resolve));
+    const ending = await Promise.race([performed, kill]);
 
     // A kill may cut a step between its effect and its result.
     const wasCut = (effect: string) => !ending && /^n\d/.test(effect) && !this.#stored.has(effect);

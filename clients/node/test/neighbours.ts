@@ -52,7 +52,7 @@ const SHOP = `
   await app.run({ graceMs: 600_000 });`;
 
 test("neighbours", async (t) => {
-  const { write, start, enqueue, fate, db, rows } = workshop(t);
+  const { write, start, enqueue, fate, db, rows } = await workshop(t);
   write("shop.mjs", SHOP);
 
   async function startBesideHealthy() {

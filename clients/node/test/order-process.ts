@@ -13,11 +13,20 @@ const EXAMPLE = readFileSync(
   "utf8",
 ).replace('"postrider-client"', JSON.stringify(new URL("../src/index.js", import.meta.url)));
 
-/** Makes the driver kill its process just before or after it commits a certain effect. */
+/** Makes the driver kill its process just before or after a certain effect commits. */
 const KILLER = `{
   const { query } = pg.Client.prototype;
   const reach = (point) => point === process.env.KILL_AT && process.kill(process.pid, "SIGKILL");
   pg.Client.prototype.query = function (text, ...rest) {
+    if (text.includes("on conflict")) {
+      const [values, callback] = rest;
+      reach("before " + values[1]);
+      return query.call(this, text, values, (...ended) => {
+        reach("after " + values[1]);
+        callback(...ended);
+      });
+    }
+
     if (text === "begin" || text.startsWith("insert")) this.effect = rest[0]?.[1];
     if (text !== "commit") return query.call(this, text, ...rest);
     reach("before " + this.effect);
@@ -28,7 +37,7 @@ const KILLER = `{
 test("the order process has each effect once, wherever it is killed", async (t) => {
   const stopped = new AbortController();
   t.after(() => stopped.abort());
-  const { schema, db, app, rows } = project(t);
+  const { schema, env, db, app, rows } = await project(t);
   const recorder = new Recorder({ schema });
   const fulfil = app.job("order.fulfil", () => {});
   await app.declare();
@@ -37,9 +46,8 @@ test("the order process has each effect once, wherever it is killed", async (t) 
 
   /** Runs the example until it is killed: at that point, or once that query returns a row. */
   async function run(kill: { at?: string; once?: string }) {
-    const own = { POSTRIDER_SCHEMA: schema, PGOPTIONS: `-c search_path=${schema}` };
     const worker = spawn(process.execPath, ["--input-type=module", "--eval", KILLER + EXAMPLE], {
-      env: { ...process.env, ...own, KILL_AT: kill.at },
+      env: { ...env, PGOPTIONS: `-c search_path=${schema}`, KILL_AT: kill.at },
       cwd: new URL(".", import.meta.url),
     });
     stopped.signal.onabort = () => worker.kill("SIGKILL");

@@ -46,11 +46,13 @@ export async function rows(text: string): Promise<unknown[][]> {
 /** Waits until `read` returns the expected value. */
 export async function until(read: () => unknown, expected: unknown): Promise<void> {
   const deadline = performance.now() + PATIENCE_MS;
-  for (;;) {
+
+  // A long wait asks less often, because each question takes the processor from its answer.
+  for (let pauseMs = 20; ; pauseMs = Math.min(1.2 * pauseMs, 200)) {
     const actual = await read();
     if (isDeepStrictEqual(actual, expected)) return;
     if (performance.now() > deadline) assert.deepEqual(actual, expected);
-    await sleep(20);
+    await sleep(pauseMs);
   }
 }
 

@@ -39,7 +39,7 @@ type Tree = string | Tree[] | { [key: string]: Tree };
 ({}) as Stored<{ tree: Tree; at: Date[] }> satisfies { tree: Tree; at: string[] };
 
 test("steps", async (t) => {
-  const { schema, db, app, rows, has, logged } = project(t);
+  const { url, schema, db, app, rows, has, logged } = await project(t);
   const recorder = new Recorder({ schema });
   const packed = app.event("parcel.packed", { data: z.object({ day: z.coerce.date() }) });
   const [finished, failed] = [app.event("import.finished"), app.event("work.failed")];
@@ -97,7 +97,7 @@ test("steps", async (t) => {
 
   await t.test("commit with the transaction of each driver", async (t) => {
     const check = async ([name, connect]: [string, (typeof DRIVERS)[string]]) => {
-      const { pool, begin, close } = connect();
+      const { pool, begin, close } = connect(url);
       t.after(close);
       const id = await start(async ({ step, attempt }) => {
         await assert.rejects(step("alone", never, { connection: pool }), /not in a transaction/);
@@ -120,7 +120,7 @@ test("steps", async (t) => {
   });
 
   await t.test("discard their job if a result cannot be stored", async (t) => {
-    const { begin, close } = DRIVERS.pg?.() ?? assert.fail();
+    const { begin, close } = DRIVERS.pg?.(url) ?? assert.fail();
     t.after(close);
     const results = [new Map(), never, "x".repeat(300_000), "é".repeat(2 ** 23)];
     const ids = results.flatMap((result) => [
@@ -355,7 +355,7 @@ test("steps", async (t) => {
 });
 
 test("open and later requests end with a killed engine", async (t) => {
-  const { db, app } = project(t);
+  const { db, app } = await project(t);
   const errors: unknown[] = [];
   const kind = app.job("work", async ({ step, signal }) => {
     const begun = gate();

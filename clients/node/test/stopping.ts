@@ -29,7 +29,12 @@ const SHOP = `
     });
   }
 
-  if (mode === "server" || mode === "polite-server") {
+  if (mode === "beside-run" || mode === "beside-start") {
+    const other = new App();
+    other.job("other", () => {});
+    await app.start({ graceMs: 600_000 });
+    await (mode === "beside-run" ? other.run() : other.start());
+  } else if (mode === "server" || mode === "polite-server") {
     const server = createServer().listen(0, "127.0.0.1");
     if (mode === "polite-server") {
       process.once("SIGTERM", () => console.log("closing"));
@@ -43,7 +48,7 @@ const SHOP = `
 const childOf = (pid: number) => Number.parseInt(`${execFileSync("pgrep", ["-P", `${pid}`])}`, 10);
 
 test("a stop", async (t) => {
-  const { write, start, enqueue, fate } = workshop(t);
+  const { write, start, enqueue, fate, has } = await workshop(t);
   write("shop.mjs", SHOP);
 
   async function startBusy(test: TestContext, program: string, ...words: string[]) {
@@ -87,6 +92,21 @@ test("a stop", async (t) => {
     assert.match(await worker.ends(), /^143: /);
     assert.equal(await fate(id, "completed"), "1");
   });
+
+  for (const [way, code] of Object.entries({ start: 143, run: 0 })) {
+    await t.test(`drains an app beside another one's \`${way}\``, async (t) => {
+      const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", `beside-${way}`);
+      await worker.says("handling other");
+      worker.child.kill("SIGTERM");
+
+      // The idle app has stopped, and the busy one has not.
+      await has("select count(*)::int from session where ended_at is null", [[1]]);
+      worker.child.kill("SIGUSR2");
+
+      assert.match(await worker.ends(), RegExp(`^${code}: `));
+      assert.equal(await fate(id, "completed"), "1");
+    });
+  }
 
   await t.test("of all processes signals a web server only once", async (t) => {
     const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", "polite-server");

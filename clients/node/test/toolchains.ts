@@ -4,21 +4,18 @@
 // `toolchains/long` those that run only with POSTRIDER_TEST_LONG. Both are installed on demand.
 
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as files from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, describe, test } from "node:test";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
+import { INSTALL, installOnce, manifestIn, shell, TOOLCHAINS } from "./tools.js";
 
-const PACKAGE = fileURLToPath(new URL("../..", import.meta.url));
-const TOOLCHAINS = join(PACKAGE, "toolchains");
+const PACKAGE = dirname(TOOLCHAINS);
 const QUICK_TOOLS = join(TOOLCHAINS, "quick");
 const PATH = process.env.PATH ?? "";
-const INSTALL = "npm ci --ignore-scripts --include=dev --prefer-offline --no-audit --no-fund";
 
 const COMPILE = "esbuild shop.ts main.ts --outdir=compiled --log-level=error";
 const BUNDLE = "esbuild --bundle --platform=node --log-level=error";
@@ -80,13 +77,6 @@ const LONG: Record<string, Toolchain> = {
   "Next with webpack": { script: "next build next --webpack && node next/request.cjs" },
 };
 
-async function shell(script: string, cwd: string, variables: NodeJS.ProcessEnv = {}) {
-  const env = { ...process.env, ...variables };
-  await promisify(execFile)("sh", ["-ec", script], { cwd, env }).catch((error) =>
-    assert.fail(`${script}\n${error.stdout}${error.stderr}`),
-  );
-}
-
 /** Packs a copy, because other tests use `dist` at the same time. */
 async function pack(directory: string): Promise<void> {
   const script = `mkdir source && cd source && cp -R "$PACKAGE"/src "$PACKAGE"/*.json .
@@ -95,20 +85,9 @@ async function pack(directory: string): Promise<void> {
   await shell(script, directory, { PACKAGE, PATH: `${tools}${delimiter}${PATH}` });
 }
 
-function manifestIn(directory: string) {
-  const path = join(directory, "package.json");
-  return files.existsSync(path) ? JSON.parse(files.readFileSync(path, "utf8")) : {};
-}
-
 /** Installs the quick tools once, and links them into a directory. */
 async function linkQuickTools(directory: string): Promise<void> {
-  const modules = join(QUICK_TOOLS, "node_modules");
-  const isInstalled = Object.entries(manifestIn(QUICK_TOOLS).devDependencies).every(
-    ([name, version]) => manifestIn(join(modules, name)).version === version,
-  );
-
-  if (!isInstalled) await shell(INSTALL, QUICK_TOOLS);
-  files.symlinkSync(modules, join(directory, "node_modules"));
+  files.symlinkSync(await installOnce(QUICK_TOOLS), join(directory, "node_modules"));
 }
 
 /** Installs the other tools in the directory, because Turbopack follows no link out of it. */

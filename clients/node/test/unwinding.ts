@@ -81,11 +81,8 @@ async function suspend(handler: Handler): Promise<string> {
     onStrayError: () => assert.fail(),
   };
 
-  await new Run(
-    { type: "job", id: 1, kind: "naps", tick_at: null } as JobLine,
-    shared,
-    0,
-  ).perform();
+  const run = new Run({ type: "job", id: 1, kind: "naps", tick_at: null } as JobLine, shared, 0);
+  await new Promise((resolve) => run.perform(resolve));
   return seen.splice(0).join();
 }
 

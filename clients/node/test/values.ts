@@ -22,7 +22,7 @@ function runs(quick: number) {
 
 /** Starts an app whose jobs each call the function at the index in their arguments. */
 async function handling(t: TestContext, handlers: Handler[]) {
-  const { app, db, has } = project(t);
+  const { app, db, has } = await project(t);
   const policy = { maxAttempts: 1 };
   const kind = app.job<number>("call", policy, (job) => handlers[job.arguments]?.(job, db));
   await app.start();
@@ -41,7 +41,7 @@ test("JSON is read as it was written, or is not written", () => {
 });
 
 test("arguments and payloads arrive as they were sent, or are refused", async (t) => {
-  const { app, db } = project(t);
+  const { app, db } = await project(t);
   const arrived = new Map<string, unknown>();
   const expected = new Map<string, unknown>();
 
@@ -66,7 +66,7 @@ test("arguments and payloads arrive as they were sent, or are refused", async (t
 });
 
 test("outputs, progress and the results of steps are the same on every run", async (t) => {
-  const { app, db, has } = project(t);
+  const { app, db, has } = await project(t);
   const isStorable = ({ isRefused }: Sample) => !isRefused;
   const samples = fc.sample(anySample.filter(isStorable), runs(30));
   const results = samples.map((): unknown[] => []);
@@ -96,7 +96,7 @@ test("outputs, progress and the results of steps are the same on every run", asy
 });
 
 test("a handler gets what its schema makes of the sent value, or it is refused", async (t) => {
-  const { app, db } = project(t);
+  const { app, db } = await project(t);
   const models = fc.sample(anyModel, runs(60));
   const arrived = new Map<number, unknown>();
   const expected = new Map<number, unknown>();

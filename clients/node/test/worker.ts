@@ -14,6 +14,7 @@ import {
   Worker,
   type WorkerOptions,
 } from "../src/index.js";
+import { PACKAGE, startPulling } from "./processes.js";
 import {
   connectionString,
   db,
@@ -155,6 +156,30 @@ test("an unhandled rejection fails only its job", async (t) => {
   const error = `job ${guilty} of stray caused an unhandled rejection: Error: astray`;
   await ends(guilty, "discarded", 1, `UnhandledError: ${error}`);
   await ends(healthy, "completed");
+});
+
+test("a handler that exits fails only its job", async (t) => {
+  const [healthy, finished, guilty] = await enqueue("exiting", 3, "--max-attempts 1");
+  const script = `
+    import { Worker } from ${PACKAGE};
+
+    let started = 0;
+    await new Worker().job("exiting", async (job) => {
+      started++;
+      if (job.id === ${healthy}) await new Promise(() => {});
+      if (job.id === ${finished}) return;
+
+      do await new Promise(setImmediate);
+      while (started < 3);
+      process.exit(3);
+    }).run();`;
+
+  assert.match(await startPulling(t, script).ends(), /^3: /);
+
+  const error = `Error: job ${guilty} of exiting ended the worker's process with the exit code 3`;
+  await ends(guilty, "discarded", 1, error);
+  await ends(finished, "completed");
+  await becomesPending(healthy);
 });
 
 test("SIGTERM finishes the running jobs and starts no more", async () => {
