@@ -48,7 +48,7 @@ const SHOP = `
 const childOf = (pid: number) => Number.parseInt(`${execFileSync("pgrep", ["-P", `${pid}`])}`, 10);
 
 test("a stop", async (t) => {
-  const { write, start, enqueue, fate, has } = await workshop(t);
+  const { write, start, enqueue, fate } = await workshop(t);
   write("shop.mjs", SHOP);
 
   async function startBusy(test: TestContext, program: string, ...words: string[]) {
@@ -99,8 +99,9 @@ test("a stop", async (t) => {
       await worker.says("handling other");
       worker.child.kill("SIGTERM");
 
-      // The idle app has stopped, and the busy one has not.
-      await has("select count(*)::int from session where ended_at is null", [[1]]);
+      // The engine of the idle app has ended, and that of the busy one has not.
+      const engines = () => `${spawnSync("pgrep", ["-P", `${worker.pid}`]).stdout}`.match(/\d+/g);
+      await until(() => engines()?.length, 1);
       worker.child.kill("SIGUSR2");
 
       assert.match(await worker.ends(), RegExp(`^${code}: `));
