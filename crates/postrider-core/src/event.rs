@@ -49,9 +49,10 @@ impl Payload {
     /// Serializes `value` as a JSON payload.
     ///
     /// # Errors
-    /// [`Invalid`] if `value` cannot be serialized as JSON, such as a map with non-string keys.
+    /// [`Invalid`] if `value` cannot be serialized as JSON, such as NaN or a map with non-string
+    /// keys.
     pub fn json<T: Serialize + ?Sized>(value: &T) -> Result<Self, Invalid> {
-        serde_json::value::to_raw_value(value)
+        crate::exact_json(value)
             .map(Self::Json)
             .map_err(|error| Invalid::new("data", format!("cannot be written as JSON: {error}")))
     }
@@ -222,7 +223,10 @@ fn check_content_type(content_type: &str) -> Result<(), Invalid> {
 }
 
 /// Rejects a malformed or reserved header.
-fn check_header(name: &str, value: &str) -> Result<(), Invalid> {
+///
+/// # Errors
+/// [`Invalid`] for the field `headers`.
+pub fn check_header(name: &str, value: &str) -> Result<(), Invalid> {
     check_text("headers", name, 128)?;
     let token = |c: char| c.is_ascii_alphanumeric() || "!#$%&'*+-.^_`|~".contains(c);
     if !name.chars().all(token) {

@@ -36,9 +36,12 @@ mod template;
 pub mod text;
 mod trace;
 mod type_schema;
+mod value;
 
 pub use answers::{Answer, Answers};
 pub use backoff::Backoff;
+#[doc(hidden)]
+pub use event::check_header;
 pub use event::{
     DATA_BYTES_MAX, Event, HEADERS_BYTES_MAX, Headers, KEY_BYTES_MAX, NewEvent, Payload,
     RESERVED_HEADER_PREFIX, SUBJECT_BYTES_MAX, TENANT_BYTES_MAX,
@@ -66,3 +69,5 @@ pub use trace::TraceContext;
 pub use type_schema::{Check, TypeSchema};
 /// The type of event ids, re-exported so that callers need no matching `uuid` dependency.
 pub use uuid::Uuid;
+#[doc(hidden)]
+pub use value::exact_json;

@@ -10,6 +10,7 @@ use time::OffsetDateTime;
 
 use crate::event::{KEY_BYTES_MAX, TENANT_BYTES_MAX};
 use crate::invalid::{check_optional_text, check_text};
+use crate::json::check_json;
 use crate::subscription::check_name;
 use crate::{Invalid, JobState, Priority};
 
@@ -150,6 +151,7 @@ impl NewJob {
     /// [`Invalid`] for the first invalid field.
     pub fn check(&self) -> Result<(), Invalid> {
         check_name("kind", &self.kind)?;
+        check_json("arguments", self.arguments.get())?;
         check_optional_text("tenant", &self.tenant, TENANT_BYTES_MAX)?;
         if let Some(key) = &self.key {
             check_text("key", key, KEY_BYTES_MAX)?;
@@ -294,7 +296,7 @@ fn check_wait(field: &'static str, wait: Option<Duration>) -> Result<(), Invalid
 }
 
 fn to_raw<T: Serialize + ?Sized>(arguments: &T) -> Result<Box<RawValue>, Invalid> {
-    serde_json::value::to_raw_value(arguments)
+    crate::exact_json(arguments)
         .map_err(|error| Invalid::new("arguments", format!("cannot be written as JSON: {error}")))
 }
 

@@ -31,7 +31,7 @@ impl Outcome {
     /// # Errors
     /// [`Invalid`] when the value cannot be written as JSON.
     pub fn done_with<T: Serialize + ?Sized>(output: &T) -> Result<Self, Invalid> {
-        serde_json::value::to_raw_value(output)
+        crate::exact_json(output)
             .map(|text| Self::Done(Some(text)))
             .map_err(|error| Invalid::new("output", format!("cannot be written as JSON: {error}")))
     }

@@ -27,6 +27,9 @@ impl TraceContext {
     /// The name of the header.
     pub const HEADER: &'static str = "traceparent";
 
+    /// The name of the header in which vendors keep their state.
+    pub const STATE_HEADER: &'static str = "tracestate";
+
     /// Parses the header, or returns `None` if it is invalid. Later versions are read like 00.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {

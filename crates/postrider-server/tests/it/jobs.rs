@@ -80,7 +80,7 @@ async fn many_jobs_are_enqueued_from_ndjson_and_a_bad_line_is_named() {
     for (bad, words) in [
         (r#"{"kind":"mail","when":1}"#, "unknown field `when`"),
         (r#"{"kind":"mial"}"#, "kind: mial is not declared"),
-        (r#"{"kind":"mail","arguments":{"t":"\u0000"}}"#, "unsupported Unicode"),
+        (r#"{"kind":"mail","arguments":{"t":"\u0000"}}"#, "the NUL character"),
     ] {
         let input = format!("{}\n{bad}\n", line(100));
         let ended = program.feed(&enqueue, &input).await.code(1);
