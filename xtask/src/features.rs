@@ -23,6 +23,7 @@ const FEATURE_SETS: [(&str, &[&str]); 4] = [
             "sqlx",
             "diesel-async",
             "sea-orm",
+            "opentelemetry",
             "engine",
             "engine,sqlx",
             "webhook",

@@ -36,6 +36,7 @@ mod schemas;
 mod sources;
 mod subscriptions;
 mod tokens;
+mod trace;
 mod types;
 mod wait;
 mod workers;

@@ -3,12 +3,16 @@
 //! Returns 400 for a key that is empty or longer than 255 bytes. Invariants: a key is scoped to one
 //! caller and one operation; a retry must match the original request byte for byte.
 
+use std::collections::BTreeMap;
+
 use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use postrider::Uuid;
 use postrider::admin::RequestKey;
+use postrider::{Headers, TraceContext};
 use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
 use super::hashing::{Keys, Purpose};
@@ -61,9 +65,20 @@ impl<T: DeserializeOwned> FromRequest<Web> for IdempotentBody<T> {
     async fn from_request(request: Request, _: &Web) -> Result<Self, Problem> {
         let key = key_in(request.headers())?;
         let bytes = input::read(request).await?;
-        let request = Sha256::digest(&bytes).into();
+        let untraced = key.as_ref().and_then(|_| without_trace(&bytes));
+        let request = Sha256::digest(untraced.as_deref().unwrap_or(&bytes)).into();
         Ok(Self { body: input::parse(&bytes)?, idempotency: Idempotency { key, request } })
     }
+}
+
+/// Removes the trace from the headers in a body, because a repeated request has a new span. Returns
+/// `None` if there is no trace, or the body is no object.
+fn without_trace(body: &[u8]) -> Option<Vec<u8>> {
+    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(body).ok()?;
+    let mut headers: Headers = serde_json::from_str(fields.remove("headers")?.get()).ok()?;
+    headers.remove(TraceContext::HEADER)?;
+    headers.remove(TraceContext::STATE_HEADER);
+    serde_json::to_vec(&(fields, headers)).ok()
 }
 
 impl Idempotency {

@@ -68,7 +68,7 @@ pub use logo::Logo;
 pub use oidc::{ClientSecret, Issuer, Oidc, OidcError, OidcSettings, PERSON_PREFIX, RequiredClaim};
 pub use portal_session::{PortalLink, PortalSession};
 pub use problem::Problem;
-pub use redaction::{Redaction, Rule, Visibility};
+pub use redaction::{Redaction, Rule, ShownJob, Visibility};
 pub use search::Matches;
 pub use settings::{Origin, Portal, Settings, WebAddress};
 pub use state::Web;

@@ -11,13 +11,13 @@ mod visibility;
 use std::fmt;
 use std::str::FromStr;
 
-use postrider::{Event, Payload};
+use postrider::{Event, Headers, Payload};
 use serde::Deserialize;
 use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 
-pub use visibility::Visibility;
+pub use visibility::{ShownJob, Visibility};
 
 /// The replacement for a masked value.
 const MASK: &str = "•••";
@@ -266,10 +266,16 @@ impl Redaction {
             Payload::Json(json) => Some(self.pass(json)),
             Payload::Bytes { .. } => None,
         };
-        let mut has_masked = pass.as_ref().is_none_or(|pass| pass.has_masked);
+        let has_masked = pass.as_ref().is_none_or(|pass| pass.has_masked);
         let masked = pass.and_then(|pass| RawValue::from_string(pass.text).ok());
         event.payload = Payload::Json(masked.unwrap_or_else(mask));
-        for (name, value) in &mut event.headers {
+        self.mask_headers(&mut event.headers) || has_masked
+    }
+
+    /// Masks the headers of an event or job, and returns whether any was masked.
+    fn mask_headers(&self, headers: &mut Headers) -> bool {
+        let mut has_masked = false;
+        for (name, value) in headers {
             let is_embedded = || to_raw_value(value).is_ok_and(|json| self.hides(&json));
             if self.matches(std::slice::from_ref(name)) || is_embedded() {
                 MASK.clone_into(value);

@@ -7,11 +7,9 @@ mod steps;
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::Priority;
-use postrider::admin::{
-    Cancelled, JobAttempt, JobDetail, JobSteps, JobView, Retried, WaitReason, Waiting,
-};
+use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, Retried, WaitReason, Waiting};
 use postrider::webhook::DELIVERY;
-use postrider_http::{As, Operator, Path, Problem, Viewer};
+use postrider_http::{As, Operator, Path, Problem, ShownJob, Viewer};
 use serde::Deserialize;
 
 use super::event::{json, payload};
@@ -37,24 +35,19 @@ pub(super) async fn page(
     Path(id): Path<i64>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
-    let mut stored = caller.admin().job_steps(id).await?;
-    let job = caller.visibility().job_and_steps(job, &mut stored);
+    let shown = caller.visibility().load_job(caller.admin(), id).await?;
+    let shown = shown.ok_or_else(|| missing(id))?;
+    let job = &shown.detail;
     let waiting = caller.admin().waiting(&[id]).await?.remove(&id);
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    let urls = caller.admin().endpoint_urls(endpoint_id(&job).as_slice()).await?;
+    let urls = caller.admin().endpoint_urls(endpoint_id(job).as_slice()).await?;
     let url = urls.values().next().map(String::as_str);
-    let body = view(&frame, &job, &stored, waiting.as_ref(), url);
+    let body = view(&frame, &shown, waiting.as_ref(), url);
     Ok(frame.page(Section::Jobs, &format!("{}, job {id}", job.summary.subscription), &body))
 }
 
-fn view(
-    frame: &Frame,
-    job: &JobDetail,
-    stored: &JobSteps,
-    waiting: Option<&Waiting>,
-    url: Option<&str>,
-) -> Markup {
+fn view(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>, url: Option<&str>) -> Markup {
+    let ShownJob { detail: job, steps: stored, .. } = shown;
     let of = &job.summary;
     html! {
         div .top {
@@ -76,7 +69,7 @@ fn view(
         section #attempts data-live { (attempts(frame, job)) }
         div .two {
             section { div .head { h2 { "Job" } }
-                div .paper .pad { (about(frame, job, stored, url)) } }
+                div .paper .pad { (about(frame, shown, url)) } }
             section { (work(job)) }
         }
     }
@@ -199,7 +192,9 @@ fn took(attempt: &JobAttempt) -> String {
     ms.map(display::span).unwrap_or_default()
 }
 
-fn about(frame: &Frame, job: &JobDetail, stored: &JobSteps, url: Option<&str>) -> Markup {
+fn about(frame: &Frame, shown: &ShownJob, url: Option<&str>) -> Markup {
+    let ShownJob { detail: job, context, steps: stored } = shown;
+    let headers = serde_json::to_string(&context.headers).unwrap_or_default();
     let of = &job.summary;
     let priorities = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
     let priority = priorities.into_iter().find(|priority| priority.number() == of.priority);
@@ -221,6 +216,11 @@ fn about(frame: &Frame, job: &JobDetail, stored: &JobSteps, url: Option<&str>) -
         ("Key", html! { (job.key.as_deref().filter(|_| url.is_none()).unwrap_or_default()) }),
         ("Tenant", html! { (of.tenant) }),
         ("Group", steps::groups(stored)),
+        ("Headers", html! { @if !context.headers.is_empty() { code { (headers) } } }),
+        (
+            "Idempotency key",
+            html! { @if let Some(key) = context.idempotency_key { code { (key) } } },
+        ),
         ("Origin", html! { (of.origin) }),
         ("Priority", html! { @if let Some(priority) = priority { (priority.as_str()) } }),
         ("Created", time_or_none(Some(of.created_at), frame.now)),

@@ -109,8 +109,8 @@ pub use workers::{WorkerInfo, WorkerTransport};
 #[doc(hidden)]
 pub use crate::engine::ReceiptStatus as Told;
 pub use crate::engine::{
-    NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledJob, Receipt, ReceiptStatus,
-    Refusal, WORKER_JOBS_MAX,
+    NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledDelivery, PulledJob, Receipt,
+    ReceiptStatus, Refusal, WORKER_JOBS_MAX,
 };
 pub use crate::model::access::{Holder, ListedToken, NewToken, Role, TokenInfo};
 pub use crate::model::adoption::{
@@ -138,6 +138,7 @@ pub use crate::model::group::{GroupFilter, GroupName};
 pub use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
+pub use crate::model::job_context::JobContext;
 pub use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, JobTotals, StateCount};
 pub use crate::model::names::{Names, TypeSummary};
 pub use crate::model::page::{PAGE_MAX, Page, PageAfter};

@@ -26,10 +26,10 @@ mod worker;
 
 pub use builder::EngineBuilder;
 pub use consume::pull::{
-    NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledJob, Receipt, ReceiptStatus,
-    Refusal, WORKER_JOBS_MAX,
+    NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledDelivery, PulledJob, Receipt,
+    ReceiptStatus, Refusal, WORKER_JOBS_MAX,
 };
-pub use consume::{Batch, Delivery, Job, Steps};
+pub use consume::{Batch, Delivery, FailedAttempt, Job, Steps};
 pub use lifecycle::Handle;
 pub use observer::Observer;
 pub use pipe::Pipe;

@@ -82,6 +82,8 @@ pub struct Field {
     /// The heading under which help and forms list a seldom used field.
     pub group: Option<&'static str>,
     help: &'static str,
+    /// Whether the names of headers in JSON stay as they are written, and not in lower case.
+    keeps_case: bool,
 }
 
 /// The type and limits of a value.
@@ -187,6 +189,7 @@ impl Field {
             portal: Access::Hidden,
             group: None,
             help: "",
+            keeps_case: false,
         }
     }
 
@@ -220,6 +223,10 @@ impl Field {
 
     const fn group(self, heading: &'static str) -> Self {
         Self { group: Some(heading), ..self }
+    }
+
+    pub(crate) const fn keeping_case(self) -> Self {
+        Self { keeps_case: true, ..self }
     }
 
     const fn fixed(self) -> Self {

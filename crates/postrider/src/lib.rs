@@ -56,7 +56,7 @@ pub use schema::{DEFAULT_SCHEMA, Schema};
 #[cfg(feature = "engine")]
 pub use connect::{Database, Fleet, FleetDatabase, FleetList};
 #[cfg(feature = "engine")]
-pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer, Pipe, Steps};
+pub use engine::{ATTEMPT_BUCKETS_MS, Counts, FailedAttempt, Job, Observer, Pipe, Steps};
 #[cfg(feature = "engine")]
 pub use engine::{Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
 #[cfg(feature = "engine")]

@@ -144,6 +144,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(57, "oldest_program", "0057_oldest_program"),
     migration!(58, "crashes", "0058_crashes"),
     migration!(59, "step_text", "0059_step_text"),
+    migration!(60, "job_headers", "0060_job_headers"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -165,6 +166,8 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/backpressure.sql"),
     include_str!("../sql/functions/enqueue.sql"),
     include_str!("../sql/functions/enqueue_many.sql"),
+    include_str!("../sql/functions/enqueue_upgrade.sql"),
+    include_str!("../sql/functions/job_context.sql"),
     include_str!("../sql/functions/settle.sql"),
     include_str!("../sql/functions/filter.sql"),
     include_str!("../sql/functions/notice.sql"),
@@ -218,11 +221,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 41;
+const FUNCTIONS_REVISION: i32 = 42;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x4f27_6cfb_6c87_b79e;
+const FUNCTIONS_HASH: u64 = 0xfd26_0b27_15e1_f6e8;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

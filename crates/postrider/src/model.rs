@@ -22,6 +22,7 @@ pub(crate) mod event;
 pub(crate) mod fleet;
 pub(crate) mod group;
 pub(crate) mod job;
+pub(crate) mod job_context;
 pub(crate) mod job_search;
 pub(crate) mod names;
 pub(crate) mod page;

@@ -11,6 +11,7 @@ mod enqueue;
 mod groups;
 mod job_control;
 mod job_request;
+mod trace;
 mod transaction;
 
 #[cfg(feature = "deadpool-postgres")]
@@ -24,9 +25,10 @@ mod sqlx;
 #[cfg(feature = "tokio-postgres")]
 mod tokio_postgres;
 
+use std::borrow::Cow;
 use std::fmt::Write as _;
 
-use postrider_core::{NewEvent, Payload, TypeName, Uuid};
+use postrider_core::{Headers, NewEvent, Payload, TypeName, Uuid};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
@@ -38,6 +40,7 @@ pub use job_control::{Cancellation, JobRef, JobStatus};
 pub use job_request::JobRequest;
 pub use transaction::{Transaction, TransactionError};
 
+use self::trace::with_active_trace;
 use crate::{Error, ErrorKind, Schema};
 
 /// A payload type that belongs to one event type.
@@ -104,6 +107,7 @@ pub struct Recorder {
     complete: String,
     complete_many: String,
     enqueue: String,
+    enqueue_with_headers: String,
     enqueue_many: String,
     #[cfg(feature = "engine")]
     save_step: String,
@@ -131,6 +135,8 @@ impl Recorder {
             complete: schema.render(include_str!("../sql/calls/complete.sql")),
             complete_many: schema.render(include_str!("../sql/calls/complete_many.sql")),
             enqueue: schema.render(include_str!("../sql/calls/enqueue.sql")),
+            enqueue_with_headers: schema
+                .render(include_str!("../sql/calls/enqueue_with_headers.sql")),
             enqueue_many: schema.render(include_str!("../sql/calls/enqueue_many.sql")),
             #[cfg(feature = "engine")]
             save_step: schema.render(include_str!("../sql/calls/save_step.sql")),
@@ -299,10 +305,7 @@ struct Parts<'a> {
 impl<'a> Parts<'a> {
     fn of(event: &'a NewEvent) -> Result<Self, Error> {
         event.check()?;
-        let headers = match event.headers.is_empty() {
-            true => None,
-            false => Some(to_json(&event.headers)?),
-        };
+        let headers = headers_to_send(&event.headers).as_ref().map(to_json).transpose()?;
         let (data, body, content_type) = match &event.payload {
             Payload::Json(text) => (Some(text.get()), None, None),
             Payload::Bytes { content_type, body } => {
@@ -329,7 +332,7 @@ struct BatchEvent<'a> {
     #[serde(skip_serializing_if = "str::is_empty")]
     tenant: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    headers: Option<&'a postrider_core::Headers>,
+    headers: Option<Cow<'a, Headers>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<Uuid>,
 }
@@ -358,12 +361,17 @@ fn batch_json(events: &[NewEvent]) -> Result<String, Error> {
                 content_type,
                 key: event.key.as_deref(),
                 tenant: &event.tenant,
-                headers: Some(&event.headers).filter(|headers| !headers.is_empty()),
+                headers: headers_to_send(&event.headers),
                 id: event.id,
             }
         })
         .collect();
     to_json(&batch)
+}
+
+/// Returns the headers with the caller's trace, or `None` if there are none.
+fn headers_to_send(given: &Headers) -> Option<Cow<'_, Headers>> {
+    Some(with_active_trace(given)).filter(|headers| !headers.is_empty())
 }
 
 fn to_json<T: Serialize>(value: &T) -> Result<String, Error> {

@@ -215,6 +215,7 @@ statements! {
     subscription_errors: ["job/job_failed", "job/job_errors"] (INT8, TEXT, BOOL, INT8);
     job_errors: ["job/job_list", "job/job_errors"]
         (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8, TEXT, TEXT, TEXT, TEXT);
+    job_context: ["job/job_context"] (INT8);
     job_end: ["job/job_end"] (INT8);
     job_run_now: ["job/job_run_now"] (INT8, INT8);
     job_last_id: ["job/job_last_id"] ();

@@ -80,6 +80,9 @@ pub struct EnqueuedJob {
     pub due_at: Option<OffsetDateTime>,
     /// The output of a completed job, or null.
     pub output: Value,
+    /// The headers.
+    #[serde(default)]
+    pub headers: Headers,
 }
 
 /// The helpers for one test database. They need the privileges of the schema's owner.

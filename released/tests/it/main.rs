@@ -13,6 +13,7 @@ mod functions;
 mod help;
 mod http;
 mod items;
+mod job_context;
 mod libraries;
 mod notation;
 mod older_releases;

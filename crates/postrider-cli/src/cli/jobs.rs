@@ -11,7 +11,7 @@ mod steps;
 use std::process::ExitCode;
 
 use postrider::JobState;
-use postrider::admin::{Cancelled, JobDetail, JobSteps, JobSummary, Retried, Waiting};
+use postrider::admin::{Cancelled, JobContext, JobDetail, JobSteps, JobSummary, Retried, Waiting};
 use serde::Serialize;
 
 use super::context::Context;
@@ -96,6 +96,8 @@ pub(super) struct RetryArgs {
 struct Shown {
     #[serde(flatten)]
     detail: JobDetail,
+    #[serde(flatten)]
+    job_context: JobContext,
     waiting: Option<Waiting>,
     #[serde(flatten)]
     stored: JobSteps,
@@ -137,12 +139,14 @@ async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let detail = admin.job(id).await?.ok_or_else(|| not_found(id))?;
     let waiting = admin.waiting(&[id]).await?.remove(&id);
     let stored = admin.job_steps(id).await?;
-    let shown = Shown { detail, waiting, stored };
+    let job_context = admin.job_context(&detail).await?;
+    let shown = Shown { detail, job_context, waiting, stored };
     context.output.print(&shown, |shown| render(shown, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn render(Shown { detail, waiting, stored }: &Shown, output: Output) -> String {
+/// Renders the lines above the tables of steps and attempts.
+fn facts(Shown { detail, job_context, waiting, stored }: &Shown, output: Output) -> String {
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {
@@ -154,7 +158,8 @@ fn render(Shown { detail, waiting, stored }: &Shown, output: Output) -> String {
         (None, _) => String::new(),
     };
     let is_final = job.state.stored().is_final();
-    let mut text = output.fields(&[
+    let headers = serde_json::to_string(&job_context.headers).unwrap_or_default();
+    output.fields(&[
         ("job", job.id.to_string()),
         ("state", output.word(job.state.as_str())),
         ("waiting", waiting.as_ref().map(|why| safe(&why.sentence)).unwrap_or_default()),
@@ -168,6 +173,11 @@ fn render(Shown { detail, waiting, stored }: &Shown, output: Output) -> String {
             "arguments",
             safe(detail.arguments.as_deref().map_or("", serde_json::value::RawValue::get)),
         ),
+        ("headers", if job_context.headers.is_empty() { String::new() } else { safe(&headers) }),
+        (
+            "idempotency key",
+            job_context.idempotency_key.map(|key| key.to_string()).unwrap_or_default(),
+        ),
         ("key", safe(detail.key.as_deref().unwrap_or_default())),
         ("groups", Vec::from_iter(stored.groups.iter().map(|group| safe(&group.name))).join(", ")),
         ("tick", time_or_none(detail.tick_at)),
@@ -179,7 +189,12 @@ fn render(Shown { detail, waiting, stored }: &Shown, output: Output) -> String {
         ("worker", safe(job.worker.as_deref().unwrap_or_default())),
         ("output", safe(detail.output.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("error", error_lines(job.unresolved_error())),
-    ]);
+    ])
+}
+
+fn render(shown: &Shown, output: Output) -> String {
+    let Shown { detail, stored, .. } = shown;
+    let mut text = facts(shown, output);
     if !stored.steps.is_empty() {
         text.push('\n');
         text.push_str(&steps::render(&stored.steps, output));

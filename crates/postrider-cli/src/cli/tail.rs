@@ -35,15 +35,17 @@ example after a crash. A replayed event also has is_replay and replay_id, and
 --exec then sets POSTRIDER_EVENT_REPLAY_ID.
 
 With --exec, `sh -c COMMAND` gets the event as JSON on standard input, and
-POSTRIDER_EVENT_ID, POSTRIDER_EVENT_TYPE, POSTRIDER_EVENT_SUBJECT and
-POSTRIDER_EVENT_ATTEMPT in its environment. Exit code 0 means success, 65 means
-do not retry, and anything else means retry later. The end of standard error is
-stored as the reason. Commands never outlive `tail`, even if it is killed.
+POSTRIDER_EVENT_ID, POSTRIDER_EVENT_TYPE, POSTRIDER_EVENT_SUBJECT,
+POSTRIDER_EVENT_ATTEMPT and POSTRIDER_EVENT_IDEMPOTENCY_KEY in its environment.
+Exit code 0 means success, 65 means do not retry, and anything else means retry
+later. The end of standard error is stored as the reason. Commands never outlive
+`tail`, even if it is killed.
 
 With --kind, the command gets an enqueued or periodic job instead: JSON with id,
-kind, arguments, attempt, tenant, key and tick_at, and POSTRIDER_JOB_ID,
-POSTRIDER_JOB_KIND and POSTRIDER_JOB_ATTEMPT. --subscription also takes a job
-kind; without --exec, each job is then printed and counts as done.
+kind, arguments, attempt, tenant, key, tick_at, headers and idempotency_key, and
+POSTRIDER_JOB_ID, POSTRIDER_JOB_KIND, POSTRIDER_JOB_ATTEMPT and
+POSTRIDER_JOB_IDEMPOTENCY_KEY. --subscription also takes a job kind;
+without --exec, each job is then printed and counts as done.
 
 With a fleet, it follows every database. The JSON names it as database, and
 --exec sets POSTRIDER_EVENT_DATABASE or POSTRIDER_JOB_DATABASE.

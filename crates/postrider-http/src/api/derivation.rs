@@ -2,6 +2,7 @@
 //!
 //! Invariant: the document depends only on the code, so it can be checked in and compared.
 
+use postrider::admin::JobContext;
 use postrider::webhook::Signing;
 use serde_json::{Value, json};
 use utoipa::OpenApi as _;
@@ -32,7 +33,7 @@ const ALIASES: [(&str, &str); 4] = [
                        `hint` are human-readable.",
         license(name = "MIT OR Apache-2.0", identifier = "MIT OR Apache-2.0")
     ),
-    components(schemas(ProblemBody, Signing))
+    components(schemas(JobContext, ProblemBody, Signing))
 )]
 struct About;
 
@@ -60,6 +61,10 @@ pub fn derive_document() -> String {
 
     let mut document = serde_json::to_value(&document).expect(SERIALIZABLE);
     super::schemas::describe(&mut document["components"]["schemas"]);
+    // The Rust type cannot grow, so the route of a job adds these optional fields to it.
+    if let Some(parts) = document["components"]["schemas"]["JobDetail"]["allOf"].as_array_mut() {
+        parts.push(json!({ "$ref": "#/components/schemas/JobContext" }));
+    }
     for name in extended(&document) {
         if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
             schema.remove("additionalProperties");

@@ -19,11 +19,9 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
 use super::resource::{Resource, resource};
+use super::trace::RequestTrace;
 use super::wait;
 use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web, in_utc};
-
-/// The header that propagates the caller's trace to the event.
-const TRACE: &str = "traceparent";
 
 pub(super) fn resource() -> Resource {
     resource! {
@@ -80,7 +78,7 @@ struct NewEventBody {
 }
 
 impl NewEventBody {
-    fn event(self, trace: Option<&str>) -> Result<NewEvent, Problem> {
+    fn event(self, trace: &RequestTrace) -> Result<NewEvent, Problem> {
         let mut event = NewEvent::new(self.event_type, self.subject)?;
         if self.body.is_some() || self.content_type.is_some() {
             let problem = Problem::invalid("body", "body: the API records JSON in `data` only");
@@ -98,10 +96,7 @@ impl NewEventBody {
             event = event.tenant(tenant)?;
         }
         let headers = self.headers.unwrap_or_default();
-        if let Some(trace) = trace.filter(|_| !headers.contains_key(TRACE)) {
-            event = event.header(TRACE, trace)?;
-        }
-        for (name, value) in headers {
+        for (name, value) in trace.missing_in(&headers).into_iter().chain(headers) {
             event = event.header(name, value)?;
         }
         if let Some(id) = self.id {
@@ -164,7 +159,7 @@ async fn record(
 ) -> Result<(StatusCode, Json<Recorded>), Problem> {
     let timeout = wait::timeout(wait.or(handled_by.is_some().then_some(wait::MAX_S)))?;
     new.id = new.id.or(caller.event_ids(&idempotency, 1).await?.pop());
-    let event = new.event(trace(&headers).as_deref())?;
+    let event = new.event(&RequestTrace::of(&headers))?;
     // Only callers who may list subscriptions learn that this one does not exist. To a producer, it
     // looks like a subscription that does not match the event.
     if let Some(name) = &handled_by
@@ -251,16 +246,10 @@ async fn record_many(
     for (new, id) in new.iter_mut().zip(ids) {
         new.id = new.id.or(Some(id));
     }
-    let trace = trace(&headers);
+    let trace = RequestTrace::of(&headers);
     let events: Result<Vec<NewEvent>, Problem> =
-        new.into_iter().map(|new| new.event(trace.as_deref())).collect();
+        new.into_iter().map(|new| new.event(&trace)).collect();
     Ok((StatusCode::CREATED, Json(caller.admin().record(&events?).await?)))
-}
-
-/// Returns the caller's trace context, if it is valid.
-fn trace(headers: &HeaderMap) -> Option<String> {
-    let header = headers.get(TRACE).and_then(|value| value.to_str().ok());
-    header.and_then(postrider::TraceContext::parse).map(|trace| trace.to_string())
 }
 
 /// Which events to list.

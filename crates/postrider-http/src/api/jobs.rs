@@ -4,18 +4,21 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
-    Cancelled, ErrorGroups, JobDetail, JobFilter, JobSearch, JobSteps, JobSummary, Page, Retried,
-    StateCount, Waiting,
+    Cancelled, ErrorGroups, JobContext, JobDetail, JobFilter, JobSearch, JobSteps, JobSummary,
+    Page, Retried, StateCount, Waiting,
 };
 use postrider::fields::Given;
-use postrider::{Awaited, Enqueued, JobRequest, JobState};
+use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState};
 use serde::{Deserialize, Serialize};
 
 use super::resource::{Resource, resource};
+use super::trace::RequestTrace;
 use super::wait;
-use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web};
+use crate::{
+    As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, ShownJob, Viewer, Web,
+};
 
 pub(super) fn resource() -> Resource {
     resource! {
@@ -71,11 +74,12 @@ struct EnqueueResponse {
 async fn enqueue(
     caller: As<Producer>,
     State(web): State<Web>,
+    headers: HeaderMap,
     Query(Wait { wait }): Query<Wait>,
     IdempotentBody { body: new, idempotency }: IdempotentBody<Given<JobRequest>>,
 ) -> Result<(StatusCode, Json<EnqueueResponse>), Problem> {
     let timeout = wait::timeout(wait)?;
-    let job = new.values.into_job()?;
+    let job = job_of(new, &RequestTrace::of(&headers))?;
     let key = caller.request_key(&idempotency, "job").await?;
     let enqueued = caller.admin().enqueue_request(&job, key.as_ref()).await?;
     let mut response = EnqueueResponse { enqueued, ended: None };
@@ -90,6 +94,14 @@ async fn enqueue(
         }
     }
     Ok((StatusCode::CREATED, Json(response)))
+}
+
+fn job_of(new: Given<JobRequest>, trace: &RequestTrace) -> Result<JobRequest, Invalid> {
+    let mut job = new.values.into_job()?;
+    for (name, value) in trace.missing_in(job.headers()) {
+        job = job.header(name, value)?;
+    }
+    Ok(job)
 }
 
 async fn final_state(caller: &As<Producer>, id: i64) -> Result<Option<JobState>, Problem> {
@@ -110,6 +122,7 @@ async fn final_state(caller: &As<Producer>, id: i64) -> Result<Option<JobState>,
 ))]
 async fn enqueue_many(
     caller: As<Producer>,
+    headers: HeaderMap,
     IdempotentBody { body: new, idempotency }: IdempotentBody<Vec<Given<JobRequest>>>,
 ) -> Result<(StatusCode, Json<Vec<Enqueued>>), Problem> {
     if idempotency.has_key() {
@@ -117,8 +130,9 @@ async fn enqueue_many(
         let hint = "give each job `unique_by`, or enqueue them one by one";
         return Err(Problem::invalid("idempotency-key", detail).hint(hint));
     }
+    let trace = RequestTrace::of(&headers);
     let jobs = (1..).zip(new).map(|(position, new): (usize, Given<JobRequest>)| {
-        new.values.into_job().map_err(|invalid| {
+        job_of(new, &trace).map_err(|invalid| {
             Problem::invalid(invalid.field(), format!("job {position} of the batch: {invalid}"))
         })
     });
@@ -249,14 +263,24 @@ async fn waiting(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Waiting
     Err(Problem::conflict(format!("job {id} is {}", job.summary.state)))
 }
 
+/// A job with its context. The OpenAPI document calls it `JobDetail`, the name that clients know.
+#[derive(Serialize)]
+struct JobResponse {
+    #[serde(flatten)]
+    detail: JobDetail,
+    #[serde(flatten)]
+    context: JobContext,
+}
+
 /// Show one job with its attempts and its event
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = "/jobs/{id}", tag = "jobs",
     params(("id" = i64, Path)),
     responses((status = 200, description = "The job.", body = JobDetail)),
 ))]
-async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>, Problem> {
-    Ok(Json(redacted(&caller, id).await?.0))
+async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobResponse>, Problem> {
+    let ShownJob { detail, context, .. } = redacted(&caller, id).await?;
+    Ok(Json(JobResponse { detail, context }))
 }
 
 /// Show a job's steps, sleeps and waits, with its progress and its groups
@@ -266,14 +290,11 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>
     responses((status = 200, description = "The job's steps.", body = JobSteps)),
 ))]
 async fn steps(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobSteps>, Problem> {
-    Ok(Json(redacted(&caller, id).await?.1))
+    Ok(Json(redacted(&caller, id).await?.steps))
 }
 
-/// Loads a job and its steps, since each decides what may be shown of the other.
-async fn redacted(caller: &As<Viewer>, id: i64) -> Result<(JobDetail, JobSteps), Problem> {
-    let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
-    let mut stored = caller.admin().job_steps(id).await?;
-    Ok((caller.visibility().job_and_steps(job, &mut stored), stored))
+async fn redacted(caller: &As<Viewer>, id: i64) -> Result<ShownJob, Problem> {
+    caller.visibility().load_job(caller.admin(), id).await?.ok_or_else(|| missing(id))
 }
 
 /// Run a waiting job now, or retry a discarded or cancelled job

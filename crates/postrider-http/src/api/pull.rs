@@ -12,7 +12,9 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use postrider::admin::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, ReceiptStatus, Refusal};
+use postrider::admin::{
+    PULL_MAX, PullRequest, Pulled, PulledDelivery, PulledJob, Receipt, ReceiptStatus, Refusal,
+};
 use postrider::{Event, Uuid};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -107,17 +109,27 @@ struct LeasedEvent {
     /// Whether the delivery is ordered or limited, and so must stop once its lease may have
     /// expired.
     is_in_lane: bool,
+    /// A key for other systems: the same for every attempt, and shared by no other delivery.
+    idempotency_key: postrider::Uuid,
     event: Event,
 }
 
-impl From<Pulled> for LeasedEvent {
-    fn from(pulled: Pulled) -> Self {
+impl From<PulledDelivery> for LeasedEvent {
+    fn from(PulledDelivery { pulled, idempotency_key, .. }: PulledDelivery) -> Self {
         let replay_id = pulled.replay_id();
         let Pulled { receipt, attempt, is_replay, mut event } = pulled;
         // A reserved header would keep the client from recording the event again.
         event.headers.remove(postrider::REPLAY_ID_HEADER);
         let is_in_lane = receipt.is_in_lane();
-        Self { receipt: receipt.to_string(), attempt, is_replay, replay_id, is_in_lane, event }
+        Self {
+            receipt: receipt.to_string(),
+            attempt,
+            is_replay,
+            replay_id,
+            is_in_lane,
+            idempotency_key,
+            event,
+        }
     }
 }
 
@@ -151,11 +163,14 @@ async fn pull(
     let may_handle = body.worker.is_some() && caller.may_handle().await?(name);
     let fetch = |request: PullRequest| async move {
         match body.worker {
-            Some(worker) => admin.worker(worker).may_handle(may_handle).pull(name, &request).await,
-            None => admin.pull(name, &request).await,
+            Some(worker) => {
+                admin.worker(worker).may_handle(may_handle).pull_deliveries(name, &request).await
+            }
+            None => admin.pull_deliveries(name, &request).await,
         }
     };
-    let pulled = long_poll(&web, &caller, &body, fetch, |event: &Pulled| event.receipt).await?;
+    let receipt = |delivery: &PulledDelivery| delivery.pulled.receipt;
+    let pulled = long_poll(&web, &caller, &body, fetch, receipt).await?;
     let events: Vec<LeasedEvent> = pulled.into_iter().map(LeasedEvent::from).collect();
     Ok(web.budget().respond(&events).await)
 }

@@ -10,8 +10,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use postrider::admin::{
-    Admin, Concern, ErrorGroup, EventDetail, EventSummary, EventTrail, HeldKey, JobDetail,
-    JobSteps, JobSummary, PeriodicInfo, Role, StepState, SubscriptionInfo,
+    Admin, Concern, ErrorGroup, EventDetail, EventSummary, EventTrail, HeldKey, JobContext,
+    JobDetail, JobSteps, JobSummary, PeriodicInfo, Role, StepState, SubscriptionInfo,
 };
 use postrider::webhook::{DELIVERY, Delivered};
 
@@ -25,6 +25,17 @@ const FILTER_ERROR_PREFIX: &str = "filter: ";
 /// The redaction that applies to one caller.
 #[derive(Clone)]
 pub struct Visibility(Option<Arc<Settings>>);
+
+/// All that a caller may see of one job.
+#[derive(Debug)]
+pub struct ShownJob {
+    /// The job with its attempts and its event.
+    pub detail: JobDetail,
+    /// Its headers and its idempotency key.
+    pub context: JobContext,
+    /// Its steps, progress and groups.
+    pub steps: JobSteps,
+}
 
 impl Visibility {
     /// Returns full visibility, which tenants have for their own deliveries.
@@ -79,18 +90,35 @@ impl Visibility {
         }
     }
 
-    /// Redacts a job that cannot have steps, such as a webhook delivery.
+    /// Redacts a job that cannot have steps or headers, such as a webhook delivery.
     pub fn job(&self, job: JobDetail) -> JobDetail {
-        self.job_and_steps(job, &mut JobSteps::default())
+        self.job_and_parts(job, &mut JobContext::default(), &mut JobSteps::default())
     }
 
-    /// Redacts a job and its steps. The events that it has waited for count as its input, its
-    /// progress as its output, and the results of steps as both.
-    pub fn job_and_steps(&self, mut job: JobDetail, steps: &mut JobSteps) -> JobDetail {
+    /// Loads and redacts all parts of a job, since each decides what may be shown of the others.
+    /// Returns `None` if there is no such job.
+    pub async fn load_job(&self, admin: &Admin, id: i64) -> Result<Option<ShownJob>, Problem> {
+        let Some(detail) = admin.job(id).await? else { return Ok(None) };
+        let mut context = admin.job_context(&detail).await?;
+        let mut steps = admin.job_steps(id).await?;
+
+        let detail = self.job_and_parts(detail, &mut context, &mut steps);
+        Ok(Some(ShownJob { detail, context, steps }))
+    }
+
+    /// Redacts a job and its parts. Its headers and the events that it has waited for count as its
+    /// input, its progress as its output, and the results of steps as both.
+    fn job_and_parts(
+        &self,
+        mut job: JobDetail,
+        context: &mut JobContext,
+        steps: &mut JobSteps,
+    ) -> JobDetail {
         let Some(rules) = self.rules() else { return job };
         // If the event has expired, nothing says what the job's results may quote.
         let is_expired = job.summary.event_seq.is_some();
         let mut hides = job.event.as_mut().map_or(is_expired, |event| rules.mask_event(event));
+        hides |= rules.mask_headers(&mut context.headers);
         if let Some(arguments) = &mut job.arguments {
             hides |= rules.hides(arguments);
             *arguments = rules.masked(arguments);

@@ -30,6 +30,7 @@ mod http;
 mod idempotency;
 mod incoming;
 mod input;
+mod job_headers;
 mod jobs;
 mod keys;
 mod logins;

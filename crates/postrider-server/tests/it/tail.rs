@@ -198,7 +198,7 @@ async fn a_job_reaches_the_command_and_the_exit_code_decides_its_outcome() {
         report.1.2) cat ;; report.2.1) exit 65 ;; *) exit 1 ;; esac";
     let tail = program.start(&["tail", "--kind", "report", "--exec", script]);
     let line = tail.wait_for(r#"{"id":1,"kind":"report","arguments":[1.0],"attempt":2,"#).await;
-    assert!(line.ends_with(r#""tenant":"","key":"k","tick_at":null}"#), "{line}");
+    assert!(line.contains(r#""tenant":"","key":"k","tick_at":null,"headers":{},"#), "{line}");
     let ended = "select count(*) from postrider.job_history where (id, attempt, state::text)
         in ((1, 2, 'completed'), (2, 1, 'discarded'), (3, 2, 'discarded'))";
     program.wait_for_count("all jobs have ended", ended, 3).await;

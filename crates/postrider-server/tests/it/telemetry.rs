@@ -105,6 +105,25 @@ async fn a_trace_runs_from_the_caller_through_delivery_and_attempt_to_the_recipi
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_attempt_of_an_enqueued_job_is_a_child_of_its_caller() {
+    let program = Program::migrated().await;
+    program.ok(&["jobs", "declare", "mail"]).await;
+    let (trace, caller) = CALLER;
+    let header = format!("traceparent: 00-{trace}-{caller}-01");
+    program.ok(&["jobs", "enqueue", "mail", "--header", &header]).await;
+
+    let (url, spans) = collector().await;
+    let mut tail = program.start(&["tail", "--subscription", "mail", "--otlp-endpoint", &url]);
+    let told: Value = serde_json::from_str(&tail.wait_for("traceparent").await).unwrap();
+    tail.signal(Signal::SIGTERM);
+    assert_eq!(tail.exit_code().await, 0);
+
+    let attempt = arrived(&spans, 1).await.remove(0);
+    assert_eq!(hex(&attempt.parent_span_id), caller);
+    assert_eq!(told["headers"]["traceparent"], format!("00-{trace}-{}-01", hex(&attempt.span_id)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "full tier: takes long"]
 async fn a_webhook_that_fails_once_is_one_trace_up_to_its_receiver() {
     let (collector, spans) = collector().await;

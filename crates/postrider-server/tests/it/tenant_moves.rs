@@ -214,6 +214,34 @@ async fn a_waiting_job_moves_with_its_steps_and_its_group() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn jobs_and_deliveries_keep_their_headers_and_idempotency_keys() {
+    let pair = Pair::new().await;
+    for name in ["main", "new"] {
+        pair.ok(&format!("subscriptions create s --type a.b --in {name}")).await;
+    }
+    // The second job is as an older program made it. The target gives all of them other ids.
+    let jobs = r#"select postrider.enqueue('later', tenant => 'acme', headers => '{"a": "b"}');
+        select postrider.enqueue('later', tenant => 'acme');
+        update postrider.job set idempotency_key = null where id = 2"#;
+    sql(&pair.main, &format!("{jobs}; {RECORD}")).await;
+    sql(&pair.new, "select setval('postrider.job_id_seq', 10)").await;
+    Engine::builder(Database::new(&pair.main.db.url()).unwrap()).run_due().await.unwrap();
+
+    let contexts = async |jobs: [&str; 3]| {
+        let mut contexts = Vec::new();
+        for job in jobs {
+            let shown = pair.ok(&format!("jobs show {job} --json")).await.json();
+            let key = shown["idempotency_key"].as_str().unwrap().to_owned();
+            contexts.push((key, shown["headers"].to_string()));
+        }
+        contexts
+    };
+    let before = contexts(["main:1", "main:2", "main:3"]).await;
+    pair.move_with("--run true").await.code(0);
+    assert_eq!(contexts(["new:11", "new:12", "new:13"]).await, before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_move_that_cannot_work_says_why() {
     let pair = Pair::new().await;
     pair.move_with("--run true").await.code(1).complains("--from");

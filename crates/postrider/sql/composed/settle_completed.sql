@@ -21,7 +21,7 @@ with pair as materialized (
   where j.id = any((select $1)::bigint[]) and (j.id, j.lease_token) in (select id, token from pair)
   returning j.id, j.event_seq, j.event_occurred_at, j.lease_token, j.started_at, j.created_at,
     j.subscription_id, j.attempt, j.extra_attempts, j.origin, j.priority, j.tenant, j.last_error,
-    j.arguments, j.key, j.tick_at, j.batch_size, j.batch
+    j.arguments, j.headers, j.idempotency_key, j.key, j.tick_at, j.batch_size, j.batch
 ), released as (
   delete from "postrider".lease l
   where l.token = any($5) and not exists (
@@ -37,10 +37,10 @@ done as (
 insert into "postrider".job_history
   (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
    subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error, output,
-   arguments, key, tick_at, batch_size, batch)
+   arguments, headers, idempotency_key, key, tick_at, batch_size, batch)
 select d.id, d.event_seq, d.event_occurred_at, now() + $4 * interval '1 microsecond', d.started_at,
   d.created_at, $3, d.subscription_id, d.attempt, d.extra_attempts, 'completed', d.origin,
-  d.priority, d.tenant, d.last_error, d.output, d.arguments, d.key, d.tick_at,
+  d.priority, d.tenant, d.last_error, d.output, d.arguments, d.headers, d.idempotency_key, d.key, d.tick_at,
   "postrider".count_batch(d.batch_size), d.batch
 from done d
 returning id

@@ -248,7 +248,8 @@ end
 $$;
 
 -- Public API: enqueues a job in the caller's transaction. Returns its id and the result: `inserted`,
--- `exists` (a matching unique job exists) or `replaced` (that job now has these arguments).
+-- `exists` (a matching unique job exists) or `replaced` (that job now has these arguments and
+-- headers, and a new idempotency key).
 -- - `kind`: A declared job kind, which also determines the queue.
 -- - `arguments`: Any JSON, up to the payload limit.
 -- - `run_at`, `delay`: The earliest start, as a time or as a delay of up to a year.
@@ -262,13 +263,15 @@ $$;
 -- - `debounce`, `debounce_max`: With `unique_by`, a delay that each call restarts, and its limit from
 --   the first call.
 -- - `batch_position`: Omit it. It is only for `enqueue_many`.
+-- - `headers`: An object of strings for the handler, such as a `traceparent`, with the limits of an
+--   event's. Pass it by name.
 create or replace function {schema}.enqueue(
   kind text, arguments jsonb default '{}', run_at timestamptz default null,
   delay interval default null, priority text default null, max_attempts integer default null,
   tenant text default '', key text default null, unique_by text[] default null,
   unique_states text[] default '{pending}', unique_for interval default null,
   debounce interval default null, debounce_max interval default null,
-  batch_position integer default null, out job_id bigint, out result text)
+  batch_position integer default null, headers jsonb default null, out job_id bigint, out result text)
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
@@ -289,6 +292,9 @@ begin
       is not true then
     due := {schema}.checked_due_at($2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, at);
   end if;
+  if not {schema}.is_trace_only($15) then
+    perform {schema}.check_headers($15, $14);
+  end if;
 
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');
   enqueue.result := 'inserted';
@@ -303,8 +309,9 @@ begin
       return;
     end if;
     -- Debounce: take the latest arguments and restart the delay, up to `debounce_max` if set.
+    -- Another system would take them for a repetition if they came with the key of an earlier attempt.
     update {schema}.job j
-      set arguments = $2,
+      set arguments = $2, headers = nullif($15, '{}'), idempotency_key = gen_random_uuid(),
         due_at = case when $13 is null then due else least(due, greatest(at, j.created_at + $13)) end
       where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';
     if found then
@@ -319,10 +326,10 @@ begin
     lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, $7, $8, false);
   end if;
   insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
-      extra_attempts, arguments, key, lane_id, place)
+      extra_attempts, arguments, headers, idempotency_key, key, lane_id, place)
     values (enqueue.job_id, due, at, found_kind.id, 'enqueue',
       coalesce(array_position('{high,normal,low,bulk}'::text[], $5)::smallint, found_kind.priority),
-      $7, coalesce($6 - found_kind.max_attempts, 0), $2, $8, lane,
+      $7, coalesce($6 - found_kind.max_attempts, 0), $2, nullif($15, '{}'), gen_random_uuid(), $8, lane,
       -- Ordered jobs run in the order in which they were enqueued.
       case when found_kind.lane_on_failure is not null then enqueue.job_id end);
   if lane is not null then
@@ -354,14 +361,14 @@ begin
   end if;
   select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(job) k
     where k not in ('kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts', 'tenant', 'key',
-      'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max', 'group');
+      'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max', 'group', 'headers');
   if odd is not null then
     perform {schema}.refuse('PR002', 'jobs', 'unknown field: ' || odd, null, batch_position);
   end if;
   select f.key into odd from jsonb_each(job) f
     where f.key <> 'arguments' and jsonb_typeof(f.value) not in ('null', case f.key
       when 'max_attempts' then 'number' when 'unique_by' then 'array' when 'unique_states' then 'array'
-      else 'string' end) limit 1;
+      when 'headers' then 'object' else 'string' end) limit 1;
   if odd is not null then
     perform {schema}.refuse('PR002', odd,
       format('%s: must not be a JSON %s', odd, jsonb_typeof(job -> odd)), null, batch_position);
@@ -408,6 +415,6 @@ begin
     {schema}.texts_of(job -> 'unique_by'),
     coalesce({schema}.texts_of(job -> 'unique_states'), '{pending}'),
     (job ->> 'unique_for')::interval, (job ->> 'debounce')::interval,
-    (job ->> 'debounce_max')::interval, batch_position) e;
+    (job ->> 'debounce_max')::interval, batch_position, nullif(job -> 'headers', 'null')) e;
 end
 $$;

@@ -7,12 +7,19 @@
 create or replace function {schema}.are_plain_jobs(jobs jsonb, at timestamptz) returns boolean
   language plpgsql as $$
 begin
+  -- The jobs of a batch mostly share their headers, so each value is checked once.
+  if $1 @? '$[*].headers' then
+    perform {schema}.check_headers(h.headers, null)
+    from (select distinct e.job -> 'headers' from jsonb_array_elements($1) e(job)) h(headers)
+    where h.headers <> 'null' and not {schema}.is_trace_only(h.headers);
+  end if;
+
   return not exists (
     select from (
       select e.job -> 'kind' as kind, coalesce(e.job -> 'arguments', '{}') as arguments,
         nullif(e.job -> 'tenant', '""') as tenant, e.job -> 'key' as key, e.job -> 'group' as group_name,
         case when jsonb_typeof(e.job) = 'object'
-          then e.job - '{kind,arguments,tenant,key,group}'::text[] end as options
+          then e.job - '{kind,arguments,tenant,key,group,headers}'::text[] end as options
       from jsonb_array_elements($1) e(job) offset 0) b
     group by b.kind
     having (
@@ -38,7 +45,7 @@ begin
           and coalesce((b.options ->> 'delay')::interval, '0') between '0' and '366 days'
           and coalesce((b.options ->> 'run_at')::timestamptz, $2 + (b.options ->> 'delay')::interval, $2)
             between $2 - interval '100 years' and $2 + interval '100 years')));
-exception when data_exception then
+exception when data_exception or sqlstate 'PR002' then
   return false;
 end
 $$;
@@ -95,6 +102,7 @@ begin
       coalesce((e.job ->> 'max_attempts')::integer - s.max_attempts, 0) as extra_attempts,
       coalesce(e.job ->> 'tenant', '') as tenant, e.job ->> 'key' as key,
       coalesce(e.job -> 'arguments', '{}') as arguments, s.lane_on_failure is not null as is_ordered,
+      nullif(nullif(e.job -> 'headers', 'null'), '{}') as headers,
       {schema}.lane_of(s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key', false) as lane_id
     from jsonb_array_elements(jobs) with ordinality e(job, place)
     left join lateral (
@@ -104,9 +112,9 @@ begin
       where s.name = e.job ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null limit 1) s on true
   ), inserted as (
     insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
-      extra_attempts, arguments, key, lane_id, place)
+      extra_attempts, arguments, headers, idempotency_key, key, lane_id, place)
     select b.id, b.due_at, at, b.subscription_id, 'enqueue', b.priority, b.tenant, b.extra_attempts,
-      b.arguments, b.key, b.lane_id, case when b.is_ordered then b.id end
+      b.arguments, b.headers, gen_random_uuid(), b.key, b.lane_id, case when b.is_ordered then b.id end
     from batch b where b.subscription_id is not null
   ), called as (
     insert into {schema}.lane_call (subscription_id, lane_id, due_at)

@@ -249,7 +249,8 @@ begin
   -- A job in a batch has nothing to clear.
   if not deletes then
     ids := array(select h.id from {schema}.job_history h where h.id = any(ids) and (
-      h.output is not null or h.arguments <> 'null' or coalesce(h.last_error <> '[erased]', h.state <> 'completed')
+      h.output is not null or h.arguments <> 'null' or h.headers is not null
+      or coalesce(h.last_error <> '[erased]', h.state <> 'completed')
       or h.id in (select s.job_id from {schema}.job_step s where s.job_id = any(ids))
       or h.id in (select a.job_id from {schema}.job_attempt a
         where a.job_id = any(ids) and (a.error <> '[erased]' or a.report is not null))));
@@ -268,7 +269,7 @@ begin
     delete from {schema}.job_attempt a where a.job_id = any(ids);
   else
     update {schema}.job_history h
-      set output = null, arguments = case when h.arguments is not null then 'null'::jsonb end,
+      set output = null, headers = null, arguments = case when h.arguments is not null then 'null'::jsonb end,
         last_error = case when h.last_error is not null or h.state <> 'completed' then '[erased]' end
       where h.id = any(ids);
     update {schema}.job_attempt a set report = null, error = case when a.error is not null then '[erased]' end

@@ -23,11 +23,11 @@ begin
     insert into {schema}.job_history
       (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
        subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error, output,
-       arguments, key, tick_at, batch_size, batch)
+       arguments, headers, idempotency_key, key, tick_at, batch_size, batch)
     select g.id, g.event_seq, g.event_occurred_at, clock_timestamp(), g.started_at, g.created_at,
       (select l.session_id from {schema}.lease l where l.token = $2), g.subscription_id, g.attempt,
-      g.extra_attempts, 'completed', g.origin, g.priority, g.tenant, g.last_error, $3, g.arguments, g.key,
-      g.tick_at, {schema}.count_batch(g.batch_size), g.batch
+      g.extra_attempts, 'completed', g.origin, g.priority, g.tenant, g.last_error, $3, g.arguments,
+      g.headers, g.idempotency_key, g.key, g.tick_at, {schema}.count_batch(g.batch_size), g.batch
     from gone g
   )
   select coalesce(sum(coalesce(g.batch_size, 1)), 0) into jobs from gone g;

@@ -38,6 +38,7 @@ begin
     from {schema}.event e where e.seq = wanted);
   when 'job' then return (
     select to_jsonb(j) || jsonb_build_object('arguments', j.arguments::text, 'name', s.name,
+      'idempotency_key', {schema}.job_idempotency_key(j.idempotency_key, j.origin, j.id, j.created_at),
       'after_endpoint', (select x.after_endpoint_id from {schema}.endpoint_fanout x where x.job_id = j.id),
       'steps', array(select t from {schema}.job_step t where t.job_id = j.id))
     from {schema}.job j join {schema}.subscription s on s.id = j.subscription_id where j.id = wanted and s.deleted_at is null);

@@ -12,12 +12,13 @@ create or replace function {schema}.enqueued() returns jsonb
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(jsonb_agg(jsonb_build_object(
       'id', j.id, 'kind', s.name, 'arguments', j.arguments, 'tenant', j.tenant, 'key', j.key,
-      'state', j.state, 'due_at', j.due_at, 'output', j.output) order by j.id), '[]')
+      'state', j.state, 'due_at', j.due_at, 'output', j.output, 'headers', coalesce(j.headers, '{}'))
+    order by j.id), '[]')
   from (
-    select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at, null::jsonb as output
+    select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at, null::jsonb as output, w.headers
     from {schema}.job w
     union all
-    select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output
+    select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output, h.headers
     from {schema}.job_history h) j
   join {schema}.subscription s on s.id = j.subscription_id
   where s.source = 'enqueue' and not {schema}.is_own(s.name)
@@ -45,7 +46,8 @@ begin
     perform {schema}.refuse('PR002', 'span', 'span: must be between zero and ten years');
   end if;
   perform {schema}.keep_batches_whole(true);
-  update {schema}.job set due_at = due_at - span, created_at = created_at - span;
+  update {schema}.job set due_at = due_at - span, created_at = created_at - span,
+    idempotency_key = {schema}.job_idempotency_key(idempotency_key, origin, id, created_at);
   perform {schema}.keep_batches_whole(false);
   update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,
     token_at = token_at - span, bucket_full_at = bucket_full_at - span, held_until = held_until - span;

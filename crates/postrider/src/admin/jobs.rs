@@ -9,12 +9,13 @@ use std::time::Duration;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
-use super::Admin;
+use super::{Admin, reserved};
 use crate::model::duration::bounded;
 use crate::model::event::EventRef;
 use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
+use crate::model::job_context::{JobContext, delivery_key};
 use crate::model::job_search::{ErrorGroups, JobSearch, JobTotals, StateCount};
 use crate::model::page::{Page, check_limit};
 use crate::model::step::JobSteps;
@@ -129,6 +130,25 @@ impl Admin {
         Ok(Some(JobDetail { summary, arguments, key, tick_at, output, attempts, event }))
     }
 
+    /// Returns a job's headers and idempotency key.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_context(&self, job: &JobDetail) -> Result<JobContext, Error> {
+        let JobSummary { id, subscription, event_seq, .. } = &job.summary;
+        if reserved::is_reserved(subscription) {
+            // Postrider's own jobs have no handler that would get a key.
+            return Ok(JobContext::default());
+        }
+
+        let mut context = self.store.job_context(*id).await?;
+        if event_seq.is_some() {
+            let of_event = |event| delivery_key(event, subscription, context.idempotency_key);
+            context.idempotency_key = job.event.as_ref().map(of_event);
+        }
+        Ok(context)
+    }
+
     /// Returns a job's steps, progress and groups.
     ///
     /// # Errors
@@ -137,9 +157,9 @@ impl Admin {
         self.store.job_steps(id).await
     }
 
-    /// Returns the JSON payloads by job id: a job's arguments, or the data and headers of its
-    /// event, and those of the events that it has waited for. A job is omitted if one of them is
-    /// not JSON, has expired or is too large.
+    /// Returns the JSON payloads by job id: the arguments and headers of a job or the data and
+    /// headers of its event, and those of the events that it has waited for. A job is omitted if
+    /// one of them is not JSON, has expired or is too large.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

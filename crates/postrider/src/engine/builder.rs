@@ -16,7 +16,7 @@ use postrider_core::{EventType, HandlerError, IntoOutcome, Kind, SinkType, Subsc
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use super::consume::{Batch, Delivery, Handler, Job};
+use super::consume::{Batch, Delivery, FailedAttempt, FailureHooks, Handler, Job};
 use super::lease::LEASE;
 use super::relay::RelayConfig;
 use crate::model::duration::bounded;
@@ -49,6 +49,7 @@ pub struct EngineBuilder {
     pub(crate) checks_database: bool,
     migrate: bool,
     poll_only: bool,
+    failure_hooks: FailureHooks,
     problem: Option<Error>,
     keys: Option<MasterKeys>,
     #[cfg(feature = "webhook")]
@@ -85,6 +86,7 @@ impl EngineBuilder {
             checks_database: true,
             migrate: false,
             poll_only: false,
+            failure_hooks: FailureHooks::default(),
             problem: None,
             keys: None,
             #[cfg(feature = "webhook")]
@@ -96,6 +98,22 @@ impl EngineBuilder {
     #[must_use]
     pub fn schema(mut self, schema: Schema) -> Self {
         self.schema = schema;
+        self
+    }
+
+    /// Calls `hook` after each failed attempt in this process, including a panic or a timeout. A
+    /// snooze, a suspension, a cancellation and a shutdown are no failures. The hook must not
+    /// block.
+    ///
+    /// ```no_run
+    /// # mod sentry { pub fn capture_error(_: &impl std::error::Error) {} }
+    /// # fn example(builder: postrider::EngineBuilder) {
+    /// let builder = builder.on_failure(|failure| _ = sentry::capture_error(failure));
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn on_failure(mut self, hook: impl Fn(&FailedAttempt) + Send + Sync + 'static) -> Self {
+        self.failure_hooks.add(hook);
         self
     }
 

@@ -20,7 +20,7 @@ use uuid::Uuid;
 use super::claim::{
     Capacity, Handover, Holdings, Isolation, Permits, ProcessLimits, Scheduler, Takers,
 };
-use super::consume::{Concurrent, Consumer, Sinks, Supervision};
+use super::consume::{Concurrent, Consumer, FailureHooks, Sinks, Supervision};
 use super::lease::neighbours::Presence;
 use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus};
 use super::settle::Settler;
@@ -79,6 +79,7 @@ pub(super) struct Config {
     pub(super) process_limits: ProcessLimits,
     /// Shared with the engines for the other databases of a fleet.
     pub(super) isolation: Arc<Isolation>,
+    pub(super) failure_hooks: FailureHooks,
 }
 
 impl Config {
@@ -198,6 +199,7 @@ impl Sessions {
             running,
             process_limit: None,
             isolation: None,
+            failure_hooks: self.config.failure_hooks.clone(),
         };
         let worker = self.worker(session, supervision);
         self.handover.open(Arc::clone(&worker.holdings), worker.takers.clone());

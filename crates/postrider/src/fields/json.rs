@@ -61,7 +61,7 @@ impl<'de> DeserializeSeed<'de> for Entry<'_> {
             if self.values.has(field.key) {
                 return Err(Error::duplicate_field(field.name()));
             }
-            let value = from.deserialize_option(Typed(field.kind))?;
+            let value = from.deserialize_option(Typed(field))?;
             if !value.is_null() || field.is_nullable() {
                 self.values.set(field.key, value);
             }
@@ -97,13 +97,13 @@ impl<'de> Visitor<'de> for Entry<'_> {
 }
 
 /// Reads one value. Durations, rates and backoffs may also be written as on the command line.
-struct Typed(FieldKind);
+struct Typed(&'static Field);
 
 impl<'de> Visitor<'de> for Typed {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self.0 {
+        f.write_str(match self.0.kind {
             FieldKind::Millis(..) => "milliseconds, or a string such as \"90s\"",
             FieldKind::Rate | FieldKind::Backoff => "an object or a string",
             _ => "a string",
@@ -115,7 +115,7 @@ impl<'de> Visitor<'de> for Typed {
     }
 
     fn visit_some<D: Deserializer<'de>>(self, from: D) -> Result<Value, D::Error> {
-        Ok(match self.0 {
+        Ok(match self.0.kind {
             FieldKind::Text(_)
             | FieldKind::Secret
             | FieldKind::Pem
@@ -132,13 +132,18 @@ impl<'de> Visitor<'de> for Typed {
             FieldKind::Choices(..) => {
                 let words = Vec::<String>::deserialize(from)?;
                 self.0
+                    .kind
                     .parse(&Vec::from_iter(words.iter().map(String::as_str)))
                     .map_err(Error::custom)?
             }
             FieldKind::Statuses => json!(Vec::<i16>::deserialize(from)?),
             FieldKind::Headers => {
                 let headers = BTreeMap::<String, String>::deserialize(from)?.into_iter();
-                headers.map(|(name, value)| (name.to_ascii_lowercase(), value)).collect()
+                let stored = |name: String| match self.0.keeps_case {
+                    true => name,
+                    false => name.to_ascii_lowercase(),
+                };
+                headers.map(|(name, value)| (stored(name), value)).collect()
             }
             FieldKind::Json => json!(Box::<RawValue>::deserialize(from)?.get()),
             FieldKind::Sink => json!(SinkKind::deserialize(from)?),
@@ -147,7 +152,7 @@ impl<'de> Visitor<'de> for Typed {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<Value, E> {
-        self.0.parse(&[text]).map_err(E::custom)
+        self.0.kind.parse(&[text]).map_err(E::custom)
     }
 
     fn visit_u64<E: Error>(self, number: u64) -> Result<Value, E> {
@@ -160,7 +165,7 @@ impl<'de> Visitor<'de> for Typed {
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Value, A::Error> {
         let object = MapAccessDeserializer::new(map);
-        match self.0 {
+        match self.0.kind {
             FieldKind::Rate => Ok(json!(Rate::deserialize(object)?)),
             FieldKind::Backoff => Ok(json!(Backoff::deserialize(object)?)),
             _ => Err(Error::invalid_type(serde::de::Unexpected::Map, &self)),

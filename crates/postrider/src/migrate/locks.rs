@@ -73,6 +73,11 @@ pub(super) fn of_text(text: &str) -> Vec<TableLock> {
             }
         }
     }
+
+    // The lock on the history includes this partition of it.
+    if locks.iter().any(|it| it.table == "job_history" && it.mode == LockMode::AccessExclusive) {
+        locks.retain(|it| it.table != "job_discarded");
+    }
     locks
 }
 

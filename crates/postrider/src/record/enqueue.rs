@@ -3,15 +3,16 @@
 //! A typed wrapper around the SQL functions `enqueue` and `enqueue_many`, which define the
 //! contract. Each call takes one round trip. A database error aborts the caller's transaction.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
-use postrider_core::{NewJob, Unique};
+use postrider_core::{Headers, NewJob, Unique};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-use super::{JobRequest, Recorder, Transaction, to_json};
+use super::{JobRequest, Recorder, Transaction, headers_to_send, to_json};
 use crate::{Error, ErrorKind};
 
 /// The arguments of one job kind.
@@ -118,7 +119,17 @@ impl Recorder {
         transaction: &mut T,
         job: &NewJob,
     ) -> Result<Enqueued, Error> {
+        self.enqueue_one(transaction, job, &Headers::new()).await
+    }
+
+    async fn enqueue_one<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        job: &NewJob,
+        headers: &Headers,
+    ) -> Result<Enqueued, Error> {
         let texts = TextParams::of(job)?;
+        let headers = headers_to_send(headers).as_ref().map(to_json).transpose()?;
         let params = [
             Some(job.kind.as_str()),
             Some(job.arguments.get()),
@@ -134,7 +145,14 @@ impl Recorder {
             texts.debounce.as_deref(),
             texts.debounce_max.as_deref(),
         ];
-        let result = transaction.call(&self.enqueue, &params).await?;
+
+        let result = match &headers {
+            None => transaction.call(&self.enqueue, &params).await?,
+            Some(headers) => {
+                let params = [&params[..], &[Some(headers.as_str())]].concat();
+                transaction.call(&self.enqueue_with_headers, &params).await?
+            }
+        };
         Enqueued::parse(&result.unwrap_or_default())
     }
 
@@ -147,7 +165,8 @@ impl Recorder {
         transaction: &mut T,
         jobs: &[NewJob],
     ) -> Result<Vec<Enqueued>, Error> {
-        let batch = batch_json(jobs.iter().map(|job| BatchJob::of(job, Map::new())))?;
+        let none = Headers::new();
+        let batch = batch_json(jobs.iter().map(|job| BatchJob::of(job, &none, Map::new())))?;
         self.enqueue_batch(transaction, &batch).await
     }
 
@@ -161,7 +180,7 @@ impl Recorder {
         request: &JobRequest,
     ) -> Result<Enqueued, Error> {
         if request.options.is_empty() {
-            return self.enqueue(transaction, &request.job).await;
+            return self.enqueue_one(transaction, &request.job, &request.headers).await;
         }
         let mut enqueued =
             self.enqueue_requests(transaction, std::slice::from_ref(request)).await?;
@@ -177,8 +196,9 @@ impl Recorder {
         transaction: &mut T,
         requests: &[JobRequest],
     ) -> Result<Vec<Enqueued>, Error> {
-        let batch =
-            batch_json(requests.iter().map(|new| BatchJob::of(&new.job, new.options.clone())))?;
+        let jobs =
+            requests.iter().map(|new| BatchJob::of(&new.job, &new.headers, new.options.clone()));
+        let batch = batch_json(jobs)?;
         self.enqueue_batch(transaction, &batch).await
     }
 
@@ -246,12 +266,18 @@ struct BatchJob<'a> {
     arguments: &'a RawValue,
     #[serde(skip_serializing_if = "str::is_empty")]
     tenant: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    headers: Option<Cow<'a, Headers>>,
     #[serde(flatten)]
     options: Map<String, Value>,
 }
 
 impl<'a> BatchJob<'a> {
-    fn of(job: &'a NewJob, mut options: Map<String, Value>) -> Result<Self, Error> {
+    fn of(
+        job: &'a NewJob,
+        headers: &'a Headers,
+        mut options: Map<String, Value>,
+    ) -> Result<Self, Error> {
         let texts = TextParams::of(job)?;
         let mut put = |name: &str, value: Option<Value>| {
             options.extend(value.map(|value| (name.to_owned(), value)));
@@ -267,7 +293,13 @@ impl<'a> BatchJob<'a> {
         put("unique_for", texts.unique_for.map(Into::into));
         put("debounce", texts.debounce.map(Into::into));
         put("debounce_max", texts.debounce_max.map(Into::into));
-        Ok(Self { kind: &job.kind, arguments: &job.arguments, tenant: &job.tenant, options })
+        Ok(Self {
+            kind: &job.kind,
+            arguments: &job.arguments,
+            tenant: &job.tenant,
+            headers: headers_to_send(headers),
+            options,
+        })
     }
 }
 

@@ -4,13 +4,14 @@
 //! and a method of [`JobRequest`] that sets it by the name that the SQL function `enqueue_many`
 //! reads. The API, its OpenAPI schema, NDJSON lines, flags and the reference follow from the row.
 
-use postrider_core::NewJob;
+use postrider_core::{Headers, Invalid, NewJob, check_header};
 use serde_json::{Map, Value};
 
 /// A job to enqueue, with the options that are newer than [`NewJob`].
 #[derive(Debug, Clone)]
 pub struct JobRequest {
     pub(super) job: NewJob,
+    pub(super) headers: Headers,
     pub(super) options: Map<String, Value>,
 }
 
@@ -21,11 +22,40 @@ impl JobRequest {
         self.options.insert("group".to_owned(), name.into().into());
         self
     }
+
+    /// Adds a header for the handler, replacing one of the same name.
+    ///
+    /// ```
+    /// use postrider::{JobRequest, NewJob};
+    /// let job = JobRequest::from(NewJob::new("mail.receipt")?).header("locale", "de")?;
+    /// assert_eq!(job.headers()["locale"], "de");
+    /// # Ok::<(), postrider::Invalid>(())
+    /// ```
+    ///
+    /// # Errors
+    /// [`Invalid`] if the name is reserved or not an HTTP token, or the value contains control
+    /// characters.
+    pub fn header(
+        mut self,
+        name: impl Into<String>,
+        value: impl Into<String>,
+    ) -> Result<Self, Invalid> {
+        let (name, value) = (name.into(), value.into());
+        check_header(&name, &value)?;
+        self.headers.insert(name, value);
+        Ok(self)
+    }
+
+    /// The headers that were added.
+    #[must_use]
+    pub fn headers(&self) -> &Headers {
+        &self.headers
+    }
 }
 
 impl From<NewJob> for JobRequest {
     fn from(job: NewJob) -> Self {
-        Self { job, options: Map::new() }
+        Self { job, headers: Headers::new(), options: Map::new() }
     }
 }
 
@@ -38,12 +68,18 @@ mod described {
     use serde_json::value::RawValue;
 
     use super::JobRequest;
-    use crate::fields::FieldKind::{Choices, Json, Names, Number, Span, Text, Time};
+    use crate::fields::FieldKind::{Choices, Headers, Json, Names, Number, Span, Text, Time};
     use crate::fields::{Described, Description, Field, PRIORITY, Values};
 
     impl Described for JobRequest {
-        const DESCRIPTION: &'static Description = &Description::of(&[OF_NEW_JOB, NEWER]);
+        const DESCRIPTION: &'static Description =
+            &Description::of(&[OF_NEW_JOB, &[HEADERS], NEWER]);
     }
+
+    const HEADERS: Field = Field::new("headers", "Headers", Headers)
+        .help("Headers for the handler, such as `traceparent`.")
+        .keeping_case()
+        .flag("--header 'NAME: VALUE'");
 
     /// The options that go to SQL as they are. The key of a duration ends in `_ms`, which SQL's
     /// name lacks.
@@ -111,6 +147,12 @@ mod described {
             let mut request = JobRequest::from(self.new_job()?);
             request.job.check().map_err(|invalid| with_key(&self, invalid))?;
             self.check()?;
+
+            let headers = self.typed::<Option<postrider_core::Headers>>(HEADERS.key)?;
+            for (name, value) in headers.unwrap_or_default() {
+                request = request.header(name, value)?;
+            }
+
             for field in NEWER.iter().filter(|field| !self.get(field.key).is_null()) {
                 let (name, value) = match (field.key.strip_suffix("_ms"), self.get(field.key)) {
                     (Some(name), ms) => (name, format!("{ms} milliseconds").into()),

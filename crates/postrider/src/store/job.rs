@@ -11,8 +11,9 @@ use tokio_postgres::types::Json;
 
 use super::{Param, PooledTransaction, Store};
 use crate::model::job::{JobAttempt, JobSummary, Retried};
+use crate::model::job_context::JobContext;
 use crate::model::page::PAGE_MAX;
-use crate::{Error, ErrorKind, JobEnd, JobState};
+use crate::{Error, ErrorKind, Headers, JobEnd, JobState};
 
 /// A job with the details that lists omit.
 #[derive(Debug)]
@@ -73,6 +74,17 @@ impl Store {
             key: row.try_get("key")?,
             tick_at: row.try_get("tick_at")?,
         }))
+    }
+
+    /// A job's headers and its own idempotency key. Both are empty if there is no such job.
+    pub(crate) async fn job_context(&self, id: i64) -> Result<JobContext, Error> {
+        let rows = self.query(&self.statements.job_context, &[&id]).await?;
+        let Some(row) = rows.first() else { return Ok(JobContext::default()) };
+        let headers: Option<Json<Headers>> = row.try_get("headers")?;
+        Ok(JobContext {
+            headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
+            idempotency_key: row.try_get("idempotency_key")?,
+        })
     }
 
     /// A job's result, or `None` if the job is unfinished.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::{Backoff, Event, Payload};
+use postrider_core::{Backoff, Event, Headers, Payload};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
@@ -13,6 +13,7 @@ use uuid::Uuid;
 use super::lane::LaneClaim;
 use super::lease::Taken;
 use super::{Call, InLane, Param, RecentEvents, Store};
+use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::{Scope, Since};
 use crate::{Error, JobLease};
 
@@ -44,6 +45,8 @@ pub(crate) struct Claimed {
     pub(crate) runs_alone: bool,
     /// How many of its latest runs ended with their process.
     pub(crate) crashes: i16,
+    /// The idempotency key of the job itself. One that a fan-out created has none.
+    pub(crate) own_key: Option<Uuid>,
 }
 
 /// A batch as it was claimed.
@@ -82,10 +85,30 @@ pub(crate) enum Found {
     Enqueued(EnqueuedJob),
 }
 
+impl Found {
+    /// The headers of the event, or of the enqueued job.
+    pub(crate) fn headers(&self) -> &Headers {
+        match self {
+            Self::Event(event) => &event.headers,
+            Self::Enqueued(job) => &job.headers,
+        }
+    }
+
+    /// Returns the key that a handler passes to other systems; see [`Claimed::own_key`].
+    pub(crate) fn idempotency_key(&self, subscription: &str, own_key: Option<Uuid>) -> Uuid {
+        match self {
+            Self::Event(event) => delivery_key(event, subscription, own_key),
+            Self::Enqueued(job) => job.idempotency_key,
+        }
+    }
+}
+
 /// The fields specific to an enqueued job.
 #[derive(Debug)]
 pub(crate) struct EnqueuedJob {
     pub(crate) arguments: Box<RawValue>,
+    pub(crate) headers: Headers,
+    pub(crate) idempotency_key: Uuid,
     pub(crate) tenant: String,
     pub(crate) key: Option<String>,
     pub(crate) tick_at: Option<OffsetDateTime>,

@@ -14,7 +14,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::OnFailure;
+use postrider_core::{Headers, OnFailure};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
@@ -306,6 +306,7 @@ pub(super) fn claimed_with(
         batch: None,
         runs_alone: true,
         crashes: row.try_get::<_, Option<i16>>("crashes")?.unwrap_or(0),
+        own_key: row.try_get("idempotency_key")?,
     })
 }
 
@@ -315,8 +316,11 @@ fn found(row: &Row, payload: &Row) -> Result<Found, Error> {
     let Some(Json(arguments)) = arguments else {
         return event_with(row, payload).map(Found::Event);
     };
+    let headers: Option<Json<Headers>> = row.try_get("headers")?;
     Ok(Found::Enqueued(EnqueuedJob {
         arguments,
+        headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
+        idempotency_key: row.try_get("idempotency_key")?,
         tenant: row.try_get("tenant")?,
         key: row.try_get("key")?,
         tick_at: row.try_get("tick_at")?,

@@ -297,6 +297,7 @@ const NOT_HOT: &[&str] = &[
     "inbox_forget",
     "job_attempts",
     "job_cancel",
+    "job_context",
     "job_errors",
     "job_run_now",
     "job_last_id",

@@ -54,6 +54,7 @@ pub(super) async fn for_event(
         ("POSTRIDER_EVENT_TYPE", event.event_type.clone()),
         ("POSTRIDER_EVENT_SUBJECT", event.subject.clone()),
         ("POSTRIDER_EVENT_ATTEMPT", delivery.attempt.to_string()),
+        ("POSTRIDER_EVENT_IDEMPOTENCY_KEY", delivery.idempotency_key().to_string()),
     ];
     variables.extend(delivery.replay_id().map(|id| ("POSTRIDER_EVENT_REPLAY_ID", id.to_string())));
     variables.extend(database.map(|name| ("POSTRIDER_EVENT_DATABASE", name.to_owned())));
@@ -72,6 +73,7 @@ pub(super) async fn for_job(
         ("POSTRIDER_JOB_ID", job.id().to_string()),
         ("POSTRIDER_JOB_KIND", job.kind.to_string()),
         ("POSTRIDER_JOB_ATTEMPT", job.attempt.to_string()),
+        ("POSTRIDER_JOB_IDEMPOTENCY_KEY", job.idempotency_key().to_string()),
     ];
     variables.extend(database.map(|name| ("POSTRIDER_JOB_DATABASE", name.to_owned())));
     run(script, Input { line, variables }).await

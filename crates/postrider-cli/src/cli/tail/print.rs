@@ -53,6 +53,8 @@ pub(super) struct JobLine<'a> {
     key: Option<&'a str>,
     #[serde(with = "time::serde::rfc3339::option")]
     tick_at: Option<OffsetDateTime>,
+    headers: &'a postrider::Headers,
+    idempotency_key: postrider::Uuid,
     #[serde(skip_serializing_if = "Option::is_none")]
     database: Option<&'a str>,
 }
@@ -67,6 +69,8 @@ impl<'a> JobLine<'a> {
             tenant: &job.tenant,
             key: job.key.as_deref(),
             tick_at: job.tick_at,
+            headers: job.headers(),
+            idempotency_key: job.idempotency_key(),
             database,
         }
     }

@@ -69,7 +69,7 @@ select r.jobs, (select seq from fact) as last_seq, (select token from leased) as
   w.job_id as id, w.subscription_id, 1 as attempt, 0 as extra_attempts, null::integer as attempts_before, 'fanout' as origin, w.priority,
   f.at as due_at, f.id as event_id, f.seq, f.tenant, f.type, f.subject, f.key, f.occurred_at, f.data, f.body,
   f.content_type, f.headers, null::jsonb as arguments, null::timestamptz as tick_at,
-  null::smallint as crashes, w.max_attempts, w.backoff, w.timeout_ms
+  null::smallint as crashes, null::uuid as idempotency_key, w.max_attempts, w.backoff, w.timeout_ms
 from recorded r left join (fact f join wanted w on w.is_started
   -- A value that is large on disk is not even read for measuring.
   and case when coalesce(pg_column_size(f.data), pg_column_size(f.body)) <= 8000 then (

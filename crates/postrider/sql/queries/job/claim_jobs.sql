@@ -6,8 +6,8 @@
 -- Index: job_next, one probe per subscription and priority, then a range. Both start at $5, to skip
 -- entries of finished jobs that an old snapshot keeps from being vacuumed.
 -- One row: the lease, whose jobs `lease_jobs` reads after the commit, the subscription's policy, and
--- the earliest due time of any head with the same priority. A lone enqueued job with small arguments comes
--- in that row, which saves an idle worker the read; otherwise `id` is null.
+-- the earliest due time of any head with the same priority. A lone, small enqueued job with a stored
+-- idempotency key comes in that row, which saves an idle worker the read; otherwise `id` is null.
 -- No row: nothing is due, or the session has ended.
 with pick as materialized (
   select s.id, p.priority, head.due_at, min(head.due_at) over (partition by p.priority) as first_due_at,
@@ -52,15 +52,16 @@ with pick as materialized (
   -- By the ctid of the locked version. A job changed after this statement began is not visible
   -- there, so it stays untouched and the lease holds one job fewer.
   where j.ctid = any(array(select place from claimed))
-  returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant, j.key, j.tick_at, j.arguments
+  returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant, j.key, j.tick_at,
+    j.arguments, j.headers, j.idempotency_key
 )
 select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.source = 'enqueue' as is_kind,
   p.first_due_at, p.is_batched, p.id as subscription_id, p.priority::smallint, 'enqueue' as origin, j.*
 from leased l left join lateral (
   -- Nothing may be sent under locks, so the row must fit into the backend's 8 kB of output.
-  select * from running r where l.is_lone
+  select * from running r where l.is_lone and r.idempotency_key is not null
     and case when pg_column_size(r.arguments) <= 2000 and pg_column_compression(r.arguments) is null
-      then octet_length(r.arguments::text) <= 2000 end
+      then octet_length(concat(r.arguments, r.headers)) <= 2000 end
   offset 0) j on true,
   pick p, {schema}.subscription s
 where s.id = (select id from pick)

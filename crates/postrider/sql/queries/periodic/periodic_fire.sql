@@ -22,9 +22,10 @@ with due as materialized (
   select $1, t.tick_at, t.job_id from ticks t
 ), jobs as (
   insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
-    arguments, key, tick_at, lane_id, place)
+    arguments, idempotency_key, key, tick_at, lane_id, place)
   select t.job_id, now() + $5 * interval '1 microsecond', now() + $5 * interval '1 microsecond', k.id,
-    'enqueue', k.priority, '', d.arguments, d.name, t.tick_at, k.lane_id, case when k.in_order then t.job_id end
+    'enqueue', k.priority, '', d.arguments, gen_random_uuid(), d.name, t.tick_at, k.lane_id,
+    case when k.in_order then t.job_id end
   from ticks t, kind k, due d
 ), called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)

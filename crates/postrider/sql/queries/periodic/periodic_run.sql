@@ -12,9 +12,9 @@ with wanted as materialized (
   where p.name = $1
 ), job as (
   insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
-    arguments, key, lane_id, place)
+    arguments, idempotency_key, key, lane_id, place)
   select w.job_id, now() + $2 * interval '1 microsecond', now() + $2 * interval '1 microsecond', w.kind_id,
-    'enqueue', w.priority, '', w.arguments, w.name, w.lane_id,
+    'enqueue', w.priority, '', w.arguments, gen_random_uuid(), w.name, w.lane_id,
     case when w.in_order then w.job_id end
   from wanted w where w.kind_id is not null
   returning id

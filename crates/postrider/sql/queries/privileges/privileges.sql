@@ -82,6 +82,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'complete', 'execute'),
   ('engine', 'function', 'complete_many', 'execute'),
   ('engine', 'function', 'count_batch', 'execute'),
+  ('engine', 'function', 'job_idempotency_key', 'execute'),
   ('engine', 'function', 'jobs_of_rows', 'execute'),
   ('engine', 'function', 'keep_batches_whole', 'execute'),
   ('engine', 'function', 'key_hashes', 'execute'),

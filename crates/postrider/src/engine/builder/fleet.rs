@@ -75,6 +75,7 @@ impl EngineBuilder {
             keys: self.keys.clone(),
             #[cfg(feature = "webhook")]
             webhooks: self.webhooks.clone(),
+            failure_hooks: self.failure_hooks.clone(),
             ..*self
         }
     }

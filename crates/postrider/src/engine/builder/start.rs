@@ -66,20 +66,7 @@ impl EngineBuilder {
         self.check_subscriptions()?;
         let (_, function_slots) = self.check_pool()?;
         self.check_schema().await?;
-        // One connection is reserved for the heartbeat.
-        let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
-        let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.clone());
-        if self.poll_only || self.sessions.is_some() {
-            store = store.unnamed_statements();
-        }
-        if self.checks_database {
-            store.check_privileges("engine").await?;
-            store.check_not_moved().await?;
-        }
-        if let Some(main) = main {
-            store.clock = main.clock.clone();
-            Box::pin(store.join_fleet(main)).await?;
-        }
+        let store = self.open_store(main).await?;
         let master_key_ids = self.check_master_keys(&store).await?;
         let recorder = Arc::new(Recorder::new(&self.schema));
         let declare = |(subscription, handler): (Subscription, Handler)| Declared {
@@ -115,6 +102,7 @@ impl EngineBuilder {
             ids: None,
             process_limits: ProcessLimits::default(),
             isolation: Arc::default(),
+            failure_hooks: self.failure_hooks,
         };
         Ok(Parts {
             store,
@@ -128,6 +116,25 @@ impl EngineBuilder {
             counters: Arc::default(),
             delivery_kind: declared.subscription_ids.last().copied().filter(|_| has_deliveries),
         })
+    }
+
+    /// Connects, checks the database, and lets it join the fleet of `main`.
+    async fn open_store(&self, main: Option<&Store>) -> Result<Store, Error> {
+        // One connection is reserved for the heartbeat.
+        let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
+        let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.clone());
+        if self.poll_only || self.sessions.is_some() {
+            store = store.unnamed_statements();
+        }
+        if self.checks_database {
+            store.check_privileges("engine").await?;
+            store.check_not_moved().await?;
+        }
+        if let Some(main) = main {
+            store.clock = main.clock.clone();
+            Box::pin(store.join_fleet(main)).await?;
+        }
+        Ok(store)
     }
 
     /// Adds the handler for alerts, and returns the consumer of deliveries to endpoints, if any.

@@ -1,6 +1,6 @@
 //! The interface between the engine and whatever does the work of a job.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use postrider_core::{BoxFuture, Event, Outgoing, REPLAY_ID_HEADER};
@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio::sync::watch;
+use uuid::Uuid;
 
 use crate::JobLease;
 use crate::engine::settle::End;
@@ -89,6 +90,8 @@ pub(crate) struct Input {
     pub(crate) replay_id: Option<i64>,
     /// The job's own key, such as the endpoint of a webhook delivery.
     pub(crate) key: Option<String>,
+    /// See [`crate::store::Claimed::own_key`].
+    pub(crate) own_key: Option<Uuid>,
     /// When a fan-out created the job, unless its first attempt was postponed.
     pub(crate) made_at: Option<OffsetDateTime>,
     /// Lets a consumer complete the job in its own transaction.
@@ -96,6 +99,11 @@ pub(crate) struct Input {
 }
 
 impl Input {
+    /// Returns the key that a handler passes to other systems.
+    pub(crate) fn idempotency_key(&self) -> Uuid {
+        self.found.idempotency_key(&self.subscription, self.own_key)
+    }
+
     /// The event as it leaves the process, with the id of its replay in a header.
     ///
     /// # Errors
@@ -129,12 +137,14 @@ pub(crate) struct Attempt {
     /// Each with whether the consumer settled it in its own transaction.
     jobs: Mutex<Vec<(Reported, bool)>>,
     stops: watch::Sender<Option<Stop>>,
+    /// The error of a call with several jobs that failed as a whole, which none of them keeps.
+    pub(super) shared_error: OnceLock<String>,
 }
 
 impl Attempt {
     pub(super) fn new(jobs: usize) -> Arc<Self> {
         let jobs = Mutex::new((0..jobs).map(|_| Default::default()).collect());
-        Arc::new(Self { jobs, stops: watch::Sender::new(None) })
+        Arc::new(Self { jobs, stops: watch::Sender::new(None), shared_error: OnceLock::new() })
     }
 
     /// Says how the job at `index` ends unless a later call says otherwise. `None` withdraws that.
@@ -154,6 +164,9 @@ impl Attempt {
         let mut jobs = self.jobs();
         if jobs.iter().all(|(job, _)| job.end.is_some()) {
             return;
+        }
+        if let Some(error) = end.failure().filter(|_| jobs.len() > 1) {
+            let _ = self.shared_error.set(error.to_owned());
         }
         let end = end.shared_by(jobs.len());
         for (job, _) in jobs.iter_mut() {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use postrider_core::Event;
 use serde_json::value::RawValue;
+use uuid::Uuid;
 
 use super::consumer::Attempt;
 use super::steps::Steps;
@@ -39,6 +40,13 @@ impl Delivery {
     #[must_use]
     pub fn replay_id(&self) -> Option<i64> {
         self.replay_id
+    }
+
+    /// The key to pass to another system; see [`crate::Job::idempotency_key`]. Each subscription's
+    /// delivery of an event has its own, and so has each replay.
+    #[must_use]
+    pub fn idempotency_key(&self) -> Uuid {
+        self.steps.job_key
     }
 
     /// The database of the fleet that holds this delivery; `None` for the engine's own database.

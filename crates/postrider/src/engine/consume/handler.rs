@@ -48,9 +48,8 @@ impl Consumer for Handling {
             let alone = leases.first().copied().filter(|_| !self.takes_batches);
             let mut checkpoints = Checkpoints::new(&self.store, alone);
             checkpoints.is_in_transaction = matches!(self.function, Function::InTransaction(_));
-            let steps =
-                Steps { checkpoints: Arc::new(checkpoints), recorder: Arc::clone(&self.recorder) };
-            let work = self.work_of(jobs, &attempt, &steps);
+            let checkpoints = Arc::new(checkpoints);
+            let work = self.work_of(jobs, &attempt, &checkpoints);
             let Some((work, timeout)) = work.zip(timeout) else { return };
             let outcome = match &self.function {
                 Function::Plain(function) => function(work).await,
@@ -72,7 +71,7 @@ impl Consumer for Handling {
                     Box::pin(done).await.into_outcome()
                 }
             };
-            let outcome = steps.checkpoints.suspension().map_or(outcome, Outcome::Snooze);
+            let outcome = checkpoints.suspension().map_or(outcome, Outcome::Snooze);
             match self.takes_batches {
                 true => attempt.set_rest(End::Outcome(outcome)),
                 false => attempt.set(0, End::Outcome(outcome)),
@@ -90,10 +89,20 @@ impl Consumer for Handling {
 }
 
 impl Handling {
-    fn work_of(&self, jobs: Vec<Input>, attempt: &Arc<Attempt>, steps: &Steps) -> Option<Work> {
-        let mut each = (0..)
-            .zip(jobs)
-            .map(|(at, job)| Self::work(job, at, Arc::clone(attempt), steps.clone()));
+    fn work_of(
+        &self,
+        jobs: Vec<Input>,
+        attempt: &Arc<Attempt>,
+        checkpoints: &Arc<Checkpoints>,
+    ) -> Option<Work> {
+        let mut each = (0..).zip(jobs).map(|(at, job)| {
+            let steps = Steps {
+                checkpoints: Arc::clone(checkpoints),
+                recorder: Arc::clone(&self.recorder),
+                job_key: job.idempotency_key(),
+            };
+            Self::work(job, at, Arc::clone(attempt), steps)
+        });
         if !self.takes_batches {
             return each.next();
         }
@@ -131,6 +140,7 @@ impl Handling {
                 tenant: job.tenant,
                 key: job.key,
                 tick_at: job.tick_at,
+                headers: job.headers,
                 attempt,
                 lease,
                 is_last_attempt,

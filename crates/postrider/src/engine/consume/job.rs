@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
+use uuid::Uuid;
 
 use super::consumer::Attempt;
 use super::steps::Steps;
-use crate::{Error, FleetDatabase, JobLease, Transaction};
+use crate::{Error, FleetDatabase, Headers, JobLease, Transaction};
 
 /// One job that an application or a periodic job enqueued, with arguments of the type `A`.
 #[derive(Debug, Clone)]
@@ -29,6 +30,7 @@ pub struct Job<A> {
     pub attempt: i32,
     /// The job and the token under which it is held.
     pub lease: JobLease,
+    pub(super) headers: Headers,
     pub(super) is_last_attempt: bool,
     pub(super) steps: Steps,
     pub(super) running: Arc<Attempt>,
@@ -39,6 +41,19 @@ impl<A> Job<A> {
     #[must_use]
     pub fn id(&self) -> i64 {
         self.lease.job_id
+    }
+
+    /// The headers given when the job was enqueued.
+    #[must_use]
+    pub fn headers(&self) -> &Headers {
+        &self.headers
+    }
+
+    /// The key to pass to another system, which can then recognize a repetition. It is the same on
+    /// every attempt and after a tenant's move, and no job of any database shares it.
+    #[must_use]
+    pub fn idempotency_key(&self) -> Uuid {
+        self.steps.job_key
     }
 
     /// The database of the fleet that holds this job; `None` for the engine's own database.
@@ -120,6 +135,7 @@ impl<A> Job<A> {
             tick_at: self.tick_at,
             attempt: self.attempt,
             lease: self.lease,
+            headers: self.headers,
             is_last_attempt: self.is_last_attempt,
             steps: self.steps,
             running: self.running,

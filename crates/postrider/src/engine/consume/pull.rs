@@ -17,7 +17,7 @@ mod request;
 mod worker;
 
 pub use answer::{ReceiptStatus, Refusal};
-pub use fetch::{Pulled, PulledJob};
+pub use fetch::{Pulled, PulledDelivery, PulledJob};
 pub use receipt::Receipt;
 pub use request::{PULL_MAX, PullRequest};
 pub use worker::{NewPullWorker, PullWorker, WORKER_JOBS_MAX};

@@ -5,12 +5,14 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use postrider_core::{BoxFuture, Event, HandlerError};
+use postrider_core::{BoxFuture, Event, HandlerError, exact_json};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
+use uuid::Uuid;
 
 use super::checkpoints::{Checkpoints, Halt};
+use crate::model::job_context::step_key;
 use crate::model::wait::{CopiedEvent, Wait};
 use crate::{Recorder, Transaction};
 
@@ -19,12 +21,13 @@ use crate::{Recorder, Transaction};
 ///
 /// ```no_run
 /// # use std::time::Duration;
-/// # use postrider::{HandlerError, Job, Wait};
-/// # async fn charge(_: i64) -> Result<String, HandlerError> { Ok(String::new()) }
+/// # use postrider::{HandlerError, Job, Uuid, Wait};
+/// # async fn charge(_: i64, _: Uuid) -> Result<String, HandlerError> { Ok(String::new()) }
 /// # async fn refund(_: String) -> Result<(), HandlerError> { Ok(()) }
 /// async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
 ///     let (order, hour) = (job.arguments, Duration::from_secs(3600));
-///     let payment = job.steps().run("charge", charge(order)).await?;
+///     let key = job.steps().idempotency_key("charge");
+///     let payment = job.steps().run("charge", charge(order, key)).await?;
 ///     let packed = Wait::new("parcel.packed", format!("order:{order}"), hour);
 ///     if job.steps().wait("packed", packed).await?.is_none() {
 ///         job.steps().run("refund", refund(payment)).await?;
@@ -36,9 +39,18 @@ use crate::{Recorder, Transaction};
 pub struct Steps {
     pub(super) checkpoints: Arc<Checkpoints>,
     pub(super) recorder: Arc<Recorder>,
+    /// The idempotency key of the job or delivery.
+    pub(super) job_key: Uuid,
 }
 
 impl Steps {
+    /// Returns the key that the step `name` passes to another system, which can then recognize a
+    /// repetition. It lasts as [`crate::Job::idempotency_key`] does.
+    #[must_use]
+    pub fn idempotency_key(&self, name: &str) -> Uuid {
+        step_key(self.job_key, name)
+    }
+
     /// Awaits `work` and stores its result, unless the step has finished before. A crash between
     /// the two repeats the work.
     ///
@@ -126,7 +138,7 @@ impl Steps {
         &self,
         progress: &(impl Serialize + Sync),
     ) -> Result<(), HandlerError> {
-        self.checkpoints.report_progress(&to_raw_value(progress)?).await.map_err(halted)
+        self.checkpoints.report_progress(&exact_json(progress)?).await.map_err(halted)
     }
 
     /// Fails if the job is suspended, so that its transaction does not complete it.
@@ -155,7 +167,7 @@ fn halted(halt: Halt) -> HandlerError {
 }
 
 fn write(name: &str, result: &impl Serialize) -> Result<Box<RawValue>, HandlerError> {
-    to_raw_value(result).map_err(|error| {
+    exact_json(result).map_err(|error| {
         HandlerError::permanent(format!("step `{name}`: its result is not JSON: {error}"))
     })
 }

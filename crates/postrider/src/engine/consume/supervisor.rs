@@ -16,6 +16,9 @@ use tokio::task::{JoinError, JoinHandle};
 use tracing::{Instrument as _, Span};
 
 use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
+use super::failure::{FailedAttempt, FailureHooks};
+#[cfg(feature = "opentelemetry")]
+use super::handler_span::HandlerSpan;
 use super::trace;
 use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, Reserved};
 use crate::engine::lease::{Phase, SessionStatus, Status};
@@ -40,12 +43,15 @@ pub(crate) struct Supervision {
     pub(crate) process_limit: Option<Arc<Semaphore>>,
     /// `None` unless the attempts run the application's code.
     pub(crate) isolation: Option<Arc<Isolation>>,
+    pub(crate) failure_hooks: FailureHooks,
 }
 
 /// A claimed job in the supervisor's care, until [`Supervisor::settle`].
 pub(super) struct Charge {
     /// Taken when the attempt starts.
     input: Option<Input>,
+    /// The number of its attempt, 1 for the first.
+    attempt: i32,
     pub(super) ending: Ending,
     started: Instant,
     span: Span,
@@ -131,11 +137,13 @@ impl Supervisor {
             is_replay,
             replay_id,
             key,
+            own_key: job.own_key,
             lease,
             made_at: (job.origin == "fanout").then_some(job.due_at),
         });
         Charge {
             input,
+            attempt,
             ending,
             started: Instant::now(),
             span: Span::none(),
@@ -201,13 +209,12 @@ impl Supervisor {
             (Vec::new(), Vec::with_capacity(jobs.len()), Instant::now());
         let is_shared = jobs.iter().any(Charge::is_in_shared_queue);
         for job in jobs.iter_mut() {
-            let Some(mut input) = job.input.take() else { continue };
+            let Some(input) = job.input.take() else { continue };
             job.started = began;
             if self.session.status.read(|status| Self::holds_back(job, status)) {
                 job.ending.end = End::Stopped(None);
                 continue;
             }
-            job.span = trace::enter(&mut input);
             started.push(job);
             inputs.push(input);
         }
@@ -224,12 +231,22 @@ impl Supervisor {
         took
     }
 
-    async fn attempt(&self, jobs: &mut [&mut Charge], inputs: Vec<Input>, is_shared: bool) {
+    async fn attempt(&self, jobs: &mut [&mut Charge], mut inputs: Vec<Input>, is_shared: bool) {
+        // This span reads the producer's `traceparent`, which the engine's own may then replace.
+        #[cfg(feature = "opentelemetry")]
+        let handler_span = HandlerSpan::start(&inputs);
+        for (job, input) in jobs.iter_mut().zip(&mut inputs) {
+            job.span = trace::enter(input);
+        }
+
         let (attempt, terms) = (Attempt::new(jobs.len()), &jobs[0].ending.terms);
         let (lane, timeout) = (terms.lane, terms.policy.timeout);
         let span = if self.is_serial { Span::none() } else { jobs[0].span.clone() };
         let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&attempt));
+        #[cfg(feature = "opentelemetry")]
+        let work = handler_span.around(work);
         let mut task = tokio::spawn(work.instrument(span));
+
         let is_lost = |status: &Status| {
             status.phase == Phase::Lost || status.is_expired && (lane.is_some() || is_shared)
         };
@@ -254,8 +271,21 @@ impl Supervisor {
         if self.is_serial || is_ordered || matches!(over, Over::Stopped(Stop::LeaseLost)) {
             exit_of(&mut task).await;
         }
+
+        self.set_ends(jobs, &attempt, &over, was_asked);
+        let failures = failures(&self.name, jobs, &attempt);
+        #[cfg(feature = "opentelemetry")]
+        handler_span.end(!failures.is_empty());
+        for failure in &failures {
+            self.session.failure_hooks.call(failure);
+        }
+    }
+
+    /// Closes an attempt, and sets the end of each job. `was_asked` says whether the consumer got a
+    /// request to stop.
+    fn set_ends(&self, jobs: &mut [&mut Charge], attempt: &Attempt, over: &Over, was_asked: bool) {
         if let (Over::Silence(silence @ (Silence::Timeout(_) | Silence::Panic(_))), true) =
-            (&over, self.consumer.takes_batches())
+            (over, self.consumer.takes_batches())
         {
             attempt.set_rest(End::Outcome(Outcome::Retry(self.consumer.explain(silence))));
         }
@@ -264,7 +294,7 @@ impl Supervisor {
             if is_settled {
                 self.is_transactional.store(true, Ordering::Relaxed);
             }
-            job.ending.end = match (reported.end, &over) {
+            job.ending.end = match (reported.end, over) {
                 (None, Over::Silence(silence)) => {
                     End::Outcome(Outcome::Retry(self.consumer.explain(silence)))
                 }
@@ -312,6 +342,19 @@ impl Supervisor {
             let _ = self.session.finished.send(jobs);
         }
     }
+}
+
+/// Lists the failures of a closed attempt.
+fn failures(name: &Arc<str>, jobs: &[&mut Charge], attempt: &Attempt) -> Vec<FailedAttempt> {
+    let shared = attempt.shared_error.get().map(|error| (&jobs[0], error.as_str()));
+    let own = jobs.iter().filter_map(|job| Some((job, job.ending.end.failure()?)));
+    let describe = |(job, error): (&&mut Charge, &str)| FailedAttempt {
+        subscription: Arc::clone(name),
+        job_id: job.ending.lease.job_id,
+        attempt: job.attempt,
+        error: error.to_owned(),
+    };
+    shared.into_iter().chain(own).map(describe).collect()
 }
 
 /// Returns the permit of an attempt. Jobs that follow others in their slot have to wait for one,

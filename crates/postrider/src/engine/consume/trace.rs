@@ -1,11 +1,11 @@
-//! Tracing spans for deliveries.
+//! Tracing spans for deliveries and enqueued jobs.
 //!
 //! The library implements W3C Trace Context and leaves exporting to the program. Span ids are
 //! derived from the caller's span, the job and the lease, so every process computes the same ids.
 //! Attempts have no span links, because the previous one may have run in another process.
 //!
 //! With a subscriber for [`TARGET`], the header passed to a handler or sink names the attempt as
-//! its parent. Without a subscriber or a trace, nothing is computed and the event is unchanged.
+//! its parent. Without a subscriber or a trace, nothing is computed and the header is unchanged.
 
 use postrider_core::TraceContext;
 use time::OffsetDateTime;
@@ -18,37 +18,44 @@ use crate::store::Found;
 /// `parent_id` as numbers of W3C Trace Context. Subscribe at level TRACE.
 pub(crate) const TARGET: &str = "postrider::trace";
 
-/// Opens an attempt's span, if the event's trace is sampled and a subscriber exists.
+/// Opens an attempt's span, if the job's trace is sampled and a subscriber exists.
 ///
-/// A job's attempts share a parent span that lasts from recording to the first attempt. Its id
-/// derives from the job, so retries in other processes find it. An attempt's id derives from the
-/// lease, because attempt numbers repeat after a snooze.
+/// A delivery's attempts share a parent span that lasts from recording to the first attempt. Its id
+/// derives from the job, so retries in other processes find it. The attempts of an enqueued job are
+/// children of the caller's span. An attempt's id derives from the lease, because attempt numbers
+/// repeat after a snooze.
 pub(crate) fn enter(job: &mut Input) -> Span {
     if !tracing::enabled!(target: TARGET, tracing::Level::TRACE) {
         return Span::none();
     }
-    let Found::Event(event) = &mut job.found else { return Span::none() };
+    let header = job.found.headers().get(TraceContext::HEADER);
+    let caller = header.and_then(|text| TraceContext::parse(text));
+    let Some(caller) = caller.filter(|caller| caller.is_sampled()) else { return Span::none() };
+
     let subscription = &*job.subscription;
-    let header = event.headers.get_mut(TraceContext::HEADER);
-    let known = header.and_then(|text| Some((TraceContext::parse(text)?, text)));
-    let Some((caller, header)) = known.filter(|(caller, _)| caller.is_sampled()) else {
-        return Span::none();
-    };
     let delivery = caller.below(job.lease.job_id.cast_unsigned());
     let this = delivery.below(job.lease.token.cast_unsigned());
-    *header = this.to_string();
-    let context = SpanContext { caller, delivery, subscription, event_type: &event.event_type };
-    if job.attempt == 1 {
-        context.emit_delivery(job.lease.job_id, event.occurred_at, job.made_at);
-    }
+    let (headers, parent, event_type) = match &mut job.found {
+        Found::Enqueued(enqueued) => (&mut enqueued.headers, caller, None),
+        Found::Event(event) => {
+            let event_type = event.event_type.as_str();
+            if job.attempt == 1 {
+                let context = SpanContext { caller, delivery, subscription, event_type };
+                context.emit_delivery(job.lease.job_id, event.occurred_at, job.made_at);
+            }
+            (&mut event.headers, delivery, Some(event_type))
+        }
+    };
+    headers.insert(TraceContext::HEADER.to_owned(), this.to_string());
+
     tracing::trace_span!(
         target: TARGET,
         "attempt",
-        trace_id = context.trace_id(),
+        trace_id = trace_id(caller),
         span_id = this.span_id(),
-        parent_id = delivery.span_id(),
+        parent_id = parent.span_id(),
         subscription,
-        event_type = context.event_type,
+        event_type,
         job = job.lease.job_id,
         attempt = job.attempt,
         outcome = tracing::field::Empty,
@@ -65,17 +72,13 @@ struct SpanContext<'a> {
 }
 
 impl SpanContext<'_> {
-    fn trace_id(&self) -> String {
-        format!("{:032x}", self.caller.trace_id())
-    }
-
     /// Emits the two spans that precede the first attempt: `deliver`, from recording until now, and
     /// its child `fanout`, which ended when the job was created.
     fn emit_delivery(&self, job: i64, from: OffsetDateTime, made_at: Option<OffsetDateTime>) {
         let _ = tracing::trace_span!(
             target: TARGET,
             "deliver",
-            trace_id = self.trace_id(),
+            trace_id = trace_id(self.caller),
             span_id = self.delivery.span_id(),
             parent_id = self.caller.span_id(),
             since_us = micros(from),
@@ -87,7 +90,7 @@ impl SpanContext<'_> {
         let _ = tracing::trace_span!(
             target: TARGET,
             "fanout",
-            trace_id = self.trace_id(),
+            trace_id = trace_id(self.caller),
             // No lease has this token.
             span_id = self.delivery.below(0).span_id(),
             parent_id = self.delivery.span_id(),
@@ -98,6 +101,10 @@ impl SpanContext<'_> {
             job,
         );
     }
+}
+
+fn trace_id(span: TraceContext) -> String {
+    format!("{:032x}", span.trace_id())
 }
 
 /// Microseconds since 1970.

@@ -50,6 +50,16 @@ impl End {
         }
     }
 
+    /// Returns the error of an attempt that failed.
+    pub(crate) fn failure(&self) -> Option<&str> {
+        match self {
+            Self::Outcome(Outcome::Retry(error) | Outcome::Discard(error))
+            | Self::Failed { error, .. }
+            | Self::Crashed { error, had_neighbours: false, .. } => Some(error),
+            _ => None,
+        }
+    }
+
     /// Returns the outcome without its data.
     pub(crate) fn outcome(&self) -> AttemptOutcome {
         match self {

@@ -16,7 +16,7 @@ with pair as materialized (
   where j.id = any((select $1)::bigint[]) and (j.id, j.lease_token) in (select id, token from pair)
   returning j.id, j.event_seq, j.event_occurred_at, j.lease_token, j.started_at, j.created_at,
     j.subscription_id, j.attempt, j.extra_attempts, j.origin, j.priority, j.tenant, j.last_error,
-    j.arguments, j.key, j.tick_at, j.batch_size, j.batch
+    j.arguments, j.headers, j.idempotency_key, j.key, j.tick_at, j.batch_size, j.batch
 ), released as (
   delete from {schema}.lease l
   where l.token = any($5) and not exists (

@@ -1,9 +1,10 @@
 //! The lines that follow a worker's first; `docs/reference/worker-protocol.md` describes them.
 
-use postrider_core::Event;
+use postrider_core::{Event, Headers};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
+use uuid::Uuid;
 
 use super::origin::{Id, Origin};
 use crate::engine::consume::consumer::{Input, Stop};
@@ -25,11 +26,13 @@ pub(crate) enum ToWorker<'a> {
         token: String,
         attempt: i32,
         is_last_attempt: bool,
+        idempotency_key: Uuid,
         kind: &'a str,
         tenant: &'a str,
         key: Option<&'a str>,
         #[serde(with = "time::serde::rfc3339::option")]
         tick_at: Option<OffsetDateTime>,
+        headers: &'a Headers,
         arguments: &'a RawValue,
     },
     Delivery {
@@ -39,6 +42,7 @@ pub(crate) enum ToWorker<'a> {
         token: String,
         attempt: i32,
         is_last_attempt: bool,
+        idempotency_key: Uuid,
         subscription: &'a str,
         is_replay: bool,
         replay_id: Option<i64>,
@@ -108,10 +112,12 @@ impl<'a> ToWorker<'a> {
                 token,
                 attempt,
                 is_last_attempt: job.is_last_attempt,
+                idempotency_key: job.idempotency_key(),
                 kind: &job.subscription,
                 tenant: &enqueued.tenant,
                 key: enqueued.key.as_deref(),
                 tick_at: enqueued.tick_at,
+                headers: &enqueued.headers,
                 arguments: &enqueued.arguments,
             },
             Found::Event(event) => Self::Delivery {
@@ -120,6 +126,7 @@ impl<'a> ToWorker<'a> {
                 token,
                 attempt,
                 is_last_attempt: job.is_last_attempt,
+                idempotency_key: job.idempotency_key(),
                 subscription: &job.subscription,
                 is_replay: job.is_replay,
                 replay_id: job.replay_id,

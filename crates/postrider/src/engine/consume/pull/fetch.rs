@@ -19,9 +19,10 @@ use crate::admin::{Admin, reserved, subscriptions};
 use crate::engine::claim::claimer::claim;
 use crate::engine::consume::consumer::mark_replay;
 use crate::engine::settle::{Decisions, End, Ending, Outage, write};
+use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::Scope;
 use crate::store::{ClaimRequest, Claimed, Found, Pullable};
-use crate::{Error, ErrorKind, Event, REPLAY_ID_HEADER, SinkKind, Source};
+use crate::{Error, ErrorKind, Event, Headers, REPLAY_ID_HEADER, SinkKind, Source};
 
 /// A pull stops adding jobs once their payloads reach this size.
 const BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -51,6 +52,16 @@ impl Pulled {
     pub fn replay_id(&self) -> Option<i64> {
         self.event.headers.get(REPLAY_ID_HEADER)?.parse().ok()
     }
+}
+
+/// An event leased to a client, with the fields that are newer than [`Pulled`].
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct PulledDelivery {
+    /// The event and its receipt.
+    pub pulled: Pulled,
+    /// See [`crate::Delivery::idempotency_key`].
+    pub idempotency_key: Uuid,
 }
 
 /// An enqueued job leased to a client.
@@ -83,6 +94,11 @@ pub struct PulledJob {
     pub is_in_lane: bool,
     /// Whether the job has no attempt left after this one.
     pub is_last_attempt: bool,
+    /// The headers given when the job was enqueued.
+    #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, String>))]
+    pub headers: Headers,
+    /// A key for other systems: the same for every attempt, and shared by no job of any database.
+    pub idempotency_key: Uuid,
 }
 
 /// Who pulls.
@@ -96,7 +112,7 @@ pub(super) struct Puller {
 /// The result of a pull. At most one of the lists has entries.
 #[derive(Default)]
 pub(super) struct Leased {
-    pub(super) events: Vec<Pulled>,
+    pub(super) events: Vec<PulledDelivery>,
     pub(super) jobs: Vec<PulledJob>,
 }
 
@@ -107,6 +123,19 @@ impl Admin {
     /// [`ErrorKind::Invalid`] when a value is out of range or the subscription has another sink,
     /// [`ErrorKind::NotFound`] when the subscription does not exist.
     pub async fn pull(&self, name: &str, request: &PullRequest) -> Result<Vec<Pulled>, Error> {
+        let deliveries = self.pull_deliveries(name, request).await?;
+        Ok(deliveries.into_iter().map(|delivery| delivery.pulled).collect())
+    }
+
+    /// Like [`Admin::pull`], with each delivery's idempotency key.
+    ///
+    /// # Errors
+    /// See [`Admin::pull`].
+    pub async fn pull_deliveries(
+        &self,
+        name: &str,
+        request: &PullRequest,
+    ) -> Result<Vec<PulledDelivery>, Error> {
         Ok(self.lease_due(name, Source::Events, request, Puller::default()).await?.events)
     }
 
@@ -259,7 +288,9 @@ impl Admin {
             match (job.found, source) {
                 (Ok(Found::Event(mut event)), Source::Events) => {
                     mark_replay(&mut event, job.replay_id);
-                    leased.events.push(Pulled { receipt, attempt, is_replay, event });
+                    let idempotency_key = delivery_key(&event, name, job.own_key);
+                    let pulled = Pulled { receipt, attempt, is_replay, event };
+                    leased.events.push(PulledDelivery { pulled, idempotency_key });
                 }
                 (Ok(Found::Enqueued(enqueued)), Source::Enqueue) => leased.jobs.push(PulledJob {
                     receipt,
@@ -273,6 +304,8 @@ impl Admin {
                     timeout_ms: u64::try_from(job.policy.timeout.as_millis()).unwrap_or(u64::MAX),
                     is_in_lane: receipt.is_in_lane(),
                     is_last_attempt: job.budget.left <= 0,
+                    headers: enqueued.headers,
+                    idempotency_key: enqueued.idempotency_key,
                 }),
                 (Ok(_), Source::Events) => discard("the job has no event to deliver".into()),
                 (Ok(_), Source::Enqueue) => discard("the job has no arguments".into()),

@@ -10,7 +10,7 @@ use postrider_core::Invalid;
 use uuid::Uuid;
 
 use super::answer::{ReceiptStatus, Refusal};
-use super::fetch::{Pulled, PulledJob, Puller, pullable, worker_ended};
+use super::fetch::{Pulled, PulledDelivery, PulledJob, Puller, pullable, worker_ended};
 use super::receipt::Receipt;
 use super::request::{PULL_MAX, PullRequest, check};
 use crate::admin::{Admin, reserved};
@@ -132,6 +132,19 @@ impl PullWorker<'_> {
     /// # Errors
     /// See [`Admin::pull`].
     pub async fn pull(self, name: &str, request: &PullRequest) -> Result<Vec<Pulled>, Error> {
+        let deliveries = self.pull_deliveries(name, request).await?;
+        Ok(deliveries.into_iter().map(|delivery| delivery.pulled).collect())
+    }
+
+    /// Like [`PullWorker::pull`], with each delivery's idempotency key.
+    ///
+    /// # Errors
+    /// See [`Admin::pull`].
+    pub async fn pull_deliveries(
+        self,
+        name: &str,
+        request: &PullRequest,
+    ) -> Result<Vec<PulledDelivery>, Error> {
         reserved::reject("subscription", name)?;
         Ok(self.admin.lease_due(name, Source::Events, request, self.puller()).await?.events)
     }

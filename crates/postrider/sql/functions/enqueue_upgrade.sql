@@ -1,0 +1,38 @@
+-- Takes over from the `enqueue` of schema 56, which lacks the parameter `headers`.
+--
+-- That function is renamed and not dropped, because calls may be under way, and views and functions
+-- of the application may depend on it. Its roles get the new one in the same transaction.
+do $$
+declare
+  former regprocedure := to_regprocedure({schema_literal} || '.enqueue(text, jsonb, timestamptz, interval,
+    text, integer, text, text, text[], text[], interval, interval, interval, integer)');
+  allowed record;
+begin
+  if former is null then
+    return;
+  end if;
+  execute format('alter function %s rename to enqueue_without_headers', former);
+
+  for allowed in
+    select a.grantee::regrole as role, a.is_grantable
+    from pg_catalog.pg_proc p, pg_catalog.aclexplode(p.proacl) a where p.oid = former and a.grantee <> 0
+  loop
+    execute format('grant execute on function %s.enqueue to %s %s', {schema_literal}, allowed.role,
+      case when allowed.is_grantable then 'with grant option' end);
+  end loop;
+end
+$$;
+
+create or replace function {schema}.enqueue_without_headers(
+  kind text, arguments jsonb default '{}', run_at timestamptz default null,
+  delay interval default null, priority text default null, max_attempts integer default null,
+  tenant text default '', key text default null, unique_by text[] default null,
+  unique_states text[] default '{pending}', unique_for interval default null,
+  debounce interval default null, debounce_max interval default null,
+  batch_position integer default null, out job_id bigint, out result text)
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  select * into job_id, result
+  from {schema}.enqueue($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14);
+end
+$$;

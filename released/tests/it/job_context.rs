@@ -1,0 +1,51 @@
+//! Headers and idempotency keys of jobs, which schema 56 does not know.
+
+use crate::release::{PREVIOUS, Restored};
+
+#[tokio::test]
+async fn the_previous_release_discards_and_retries_a_job_without_losing_its_context() {
+    let restored = Restored::migrated(PREVIOUS).await;
+    let Some(released) = restored.released_program() else { return };
+    let current = restored.program();
+    current.ok(&["jobs", "declare", "k"]).await;
+    let job = current.ok(&["jobs", "enqueue", "k", "--header", "locale: de", "--json"]).await;
+    let id = job.json()["job_id"].to_string();
+    let context = async || {
+        let shown = current.ok(&["jobs", "show", &id, "--json"]).await.json();
+        (shown["headers"]["locale"].to_string(), shown["idempotency_key"].to_string())
+    };
+    let first = context().await;
+    assert_eq!(first.0, r#""de""#);
+
+    let worker = released.start(&["tail", "--kind", "k", "--exec", "exit 65"]);
+    let discarded = format!("select id::text from postrider.job_discarded where id = {id}");
+    postrider_testkit::wait_until("the job is discarded", crate::programs::TIMEOUT, async || {
+        restored.texts(&discarded).await.pop().ok_or_else(|| "it is not".to_owned())
+    })
+    .await;
+    worker.stop().await;
+    assert_eq!(context().await, first);
+
+    released.ok(&["jobs", "retry", &id]).await;
+    assert_eq!(context().await, first);
+}
+
+#[tokio::test]
+async fn grants_and_objects_that_depend_on_enqueue_outlast_its_new_parameter() {
+    let restored = Restored::untouched(PREVIOUS).await;
+    // A predefined role, because a new one would outlive the test's database.
+    let before = "
+        grant usage on schema postrider to pg_monitor;
+        grant execute on function postrider.enqueue to pg_monitor;
+        create function build() returns text return (postrider.enqueue('report.build')).result;
+        prepare build as select result from postrider.enqueue('report.build');
+        execute build";
+    restored.client.batch_execute(before).await.unwrap();
+    restored.program().ok(&["migrate"]).await;
+
+    assert_eq!(restored.texts("select build()").await, ["inserted"]);
+    restored.client.batch_execute("execute build").await.unwrap();
+    let may_call = "select has_function_privilege(
+        'pg_monitor', 'postrider.enqueue'::regproc, 'execute')::text";
+    assert_eq!(restored.texts(may_call).await, ["true"]);
+}
