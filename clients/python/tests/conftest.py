@@ -1,16 +1,21 @@
 """A real server. The tests need `postrider` on the PATH and a database in DATABASE_URL.
 
-Those that let time pass need the word `test` in the database's name.
+The database needs the word `test` in its name.
 """
 
 import asyncio
+import atexit
+import compileall
 import contextlib
+import functools
 import inspect
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import textwrap
 import threading
 from collections.abc import Callable, Iterator
@@ -26,6 +31,7 @@ DATABASE_URL = os.environ["DATABASE_URL"]
 # Contains the placeholders of every driver.
 SCHEMA = f'Py %s :a $1 "{uuid4().hex[:8]}'
 PATIENCE = 60
+CLEAR = "select clear_work(); delete from session; alter sequence job_id_seq restart"
 
 
 def postrider(command: str) -> str:
@@ -33,8 +39,21 @@ def postrider(command: str) -> str:
 
 
 async def until(condition: Callable[[], object]) -> None:
+    pause = 0.02
     while not condition():
-        await asyncio.sleep(0.02)
+        await asyncio.sleep(pause)
+        pause = min(pause * 1.2, 0.2)
+
+
+@functools.cache
+def compiled_package() -> str:
+    """Returns a folder with a copy of the package, which each process would otherwise compile."""
+    folder = tempfile.mkdtemp(prefix="postrider-client-")
+    atexit.register(shutil.rmtree, folder)
+
+    shutil.copytree(Path(__file__).parent.parent / "src", folder, dirs_exist_ok=True)
+    compileall.compile_dir(folder, quiet=1)
+    return folder
 
 
 class Server:
@@ -80,7 +99,7 @@ def server() -> Iterator[Server]:
 
 
 class Project:
-    """A folder with an application, whose processes have a schema of their own."""
+    """A folder with an application, and the schema of its processes."""
 
     def __init__(self, folder: Path, db: psycopg.Connection, schema: str) -> None:
         self.folder, self.db, self.schema = folder, db, schema
@@ -91,8 +110,7 @@ class Project:
         (self.folder / name).write_text(textwrap.dedent(text))
 
     def start(self, *arguments: str, **settings: str) -> "subprocess.Popen[str]":
-        source = str(Path(__file__).parent.parent / "src")
-        variables = os.environ | {"PYTHONPATH": source, "POSTRIDER_SCHEMA": self.schema}
+        variables = os.environ | {"PYTHONPATH": compiled_package(), "POSTRIDER_SCHEMA": self.schema}
         process = subprocess.Popen(
             [sys.executable, "-Bu", *arguments],
             cwd=self.folder,
@@ -110,8 +128,12 @@ class Project:
 
     def end_processes(self) -> None:
         for process in self.processes:
-            with process, contextlib.suppress(ProcessLookupError, PermissionError):
+            with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(process.pid, signal.SIGKILL)
+
+            # The output ends with the engine, which must not take the jobs of the next test.
+            if process.stdout and not process.stdout.closed:
+                process.communicate(timeout=PATIENCE)
 
     def rows(self, query: str) -> list[tuple[Any, ...]]:
         return self.db.execute(query).fetchall()
@@ -146,20 +168,44 @@ def said(process: "subprocess.Popen[str]", words: str) -> str:
     raise AssertionError("".join(lines))
 
 
-@pytest.fixture
-def project(tmp_path: Path) -> Iterator[Project]:
+@contextlib.contextmanager
+def new_schema() -> Iterator[tuple[psycopg.Connection, str]]:
+    """Yields a connection, and the name of a schema that does not exist yet."""
     schema = f"project_{uuid4().hex[:8]}"
     with psycopg.connect(DATABASE_URL, autocommit=True) as db:
         db.execute(f"set search_path = {schema}")
-        project = Project(tmp_path, db, schema)
-        yield project
-        project.end_processes()
+        yield db, schema
         db.execute(f"drop schema if exists {schema} cascade")
 
 
 @pytest.fixture
+def new_project(tmp_path: Path) -> Iterator[Project]:
+    """A project whose schema is not installed. An installation takes a second of processor."""
+    with new_schema() as (db, schema):
+        project = Project(tmp_path, db, schema)
+        yield project
+        project.end_processes()
+
+
+@pytest.fixture(scope="session")
+def shared_schema() -> Iterator[tuple[psycopg.Connection, str]]:
+    with new_schema() as (db, schema):
+        subprocess.check_output(["postrider", "--schema", schema, "migrate"])
+        yield db, schema
+
+
+@pytest.fixture
+def project(tmp_path: Path, shared_schema: tuple[psycopg.Connection, str]) -> Iterator[Project]:
+    """A project without work or workers. The declarations of earlier tests are still there."""
+    project = Project(tmp_path, *shared_schema)
+    project.db.execute(CLEAR)
+    yield project
+    project.end_processes()
+
+
+@pytest.fixture
 def quick_project(tmp_path: Path, server: Server) -> Iterator[Project]:
-    """A project in the server's schema, which saves a migration. Its job kinds must be new."""
+    """A project in the server's schema, which has a relay. Its job kinds must be new."""
     project = Project(tmp_path, server.db, SCHEMA)
     yield project
     project.end_processes()

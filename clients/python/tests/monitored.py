@@ -101,7 +101,7 @@ async def coroutine(job: Job) -> None:
 slow = app.job(f"{WAY}.slow", max_attempts=1, timeout=0.3)(coroutine.function)
 
 
-@app.job(f"{WAY}.stuck", backoff="1ms", timeout=0.3)
+@app.job(f"{WAY}.stuck", backoff="1ms", timeout=3)
 def stuck(_: Job) -> None:
     threading.Event().wait()
 

@@ -46,8 +46,8 @@ def nothing(_: Job) -> None:
     pass
 
 
-async def test_definitions_declare_type_and_parse(project: Project) -> None:
-    app, db = App(schema=project.schema), project.db
+async def test_definitions_declare_type_and_parse(new_project: Project) -> None:
+    app, db = App(schema=new_project.schema), new_project.db
     placed = app.event("order.placed", Order, description="An order.")
 
     @app.job("ship", max_attempts=1, timeout=90, queue="slow", rate="100/1s")
@@ -67,18 +67,18 @@ async def test_definitions_declare_type_and_parse(project: Project) -> None:
         ship.enqueue(db, ORDER)
         placed.record(db, "order:42", ORDER)
         outputs = "select output from job_history order by 1"
-        await project.has(outputs, [(1,), (2,), (2027,)])
+        await new_project.has(outputs, [(1,), (2,), (2027,)])
         with pytest.raises(InvalidError, match=r"arguments\.day: must be date"):
             ship.enqueue(db, Order(1, "soon"))  # type: ignore[arg-type]
-        Recorder(schema=project.schema).enqueue(db, "ship", {"id": 1})
+        Recorder(schema=new_project.schema).enqueue(db, "ship", {"id": 1})
         error = "InvalidError: arguments.day: is missing"
-        await until(lambda: (error,) in project.rows(FIRST_LINES))
+        await until(lambda: (error,) in new_project.rows(FIRST_LINES))
     policy = "select name, queue, timeout_ms, lane_by::text from subscription where name = 'ship'"
-    assert project.rows(policy) == [("ship", "slow", 90_000, "subscription")]
+    assert new_project.rows(policy) == [("ship", "slow", 90_000, "subscription")]
     types = "select exposure::text, description from event_type where type = 'order.placed'"
-    assert project.rows(types) == [("internal", "An order.")]
-    assert project.rows("select name, time_zone from periodic") == [("ship", "Europe/Berlin")]
-    [(name,)] = project.rows("select name from session")
+    assert new_project.rows(types) == [("internal", "An order.")]
+    assert new_project.rows("select name, time_zone from periodic") == [("ship", "Europe/Berlin")]
+    [(name,)] = new_project.rows("select name from session")
     assert name.endswith(f":{os.getpid()} python")
     assert ship(Job(id=1, kind="ship", arguments=ORDER)) == 2027
 
@@ -202,13 +202,13 @@ async def test_a_worker_runs_the_queues_and_the_relay_that_it_is_told(project: P
     await serving
 
 
-async def test_mistakes_are_reported(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
-    app = App(schema=project.schema)
+async def test_mistakes_are_reported(new_project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
+    app = App(schema=new_project.schema)
     with pytest.raises(EngineError, match=r"(?s)schema.*postrider.* migrate"):
         await app.serve(migrate=False)
     app.declare()
     with pytest.raises(UndeclaredKindError, match="`run` or `declare`"):
-        app.job("k", backoff="soon")(print).enqueue(project.db)
+        app.job("k", backoff="soon")(print).enqueue(new_project.db)
     with pytest.raises(EngineError, match=r"job kind `k`: policy\.backoff"):
         async with app.running():
             pass

@@ -9,7 +9,7 @@ from uuid import uuid4
 
 import psycopg
 import pytest
-from conftest import DATABASE_URL, PATIENCE, SCHEMA, Server, postrider, until
+from conftest import DATABASE_URL, PATIENCE, SCHEMA, Project, Server, postrider, until
 from postrider_client import (
     App,
     Batch,
@@ -22,7 +22,7 @@ from postrider_client import (
     Snooze,
     Worker,
 )
-from postrider_client.testing import Testing, temporary_database
+from postrider_client.testing import Testing
 from test_drivers import DRIVERS
 from test_worker import new_worker, serving
 
@@ -72,8 +72,9 @@ class Topic:
     async def record(self, payloads: list[str]) -> None:
         query = """select record(%s, (n - 1)::text, data::jsonb)
             from unnest(%s::text[]) with ordinality as given (data, n)"""
+        expected = len(self.jobs("1")) + len(payloads)
         self.server.db.execute(query, [self.name, payloads])
-        await until(lambda: len(self.jobs("1")) == len(payloads))
+        await until(lambda: len(self.jobs("1")) == expected)
 
     @contextlib.asynccontextmanager
     async def handling(
@@ -245,23 +246,27 @@ async def test_a_payload_that_python_cannot_parse_spares_its_batch(topic: Topic)
         await topic.has(done_alone("app", 2), ("discarded", 2, error))
 
 
-@pytest.mark.parametrize("driver", DRIVERS)
-async def test_every_driver_completes_a_batch(topic: Topic, driver: str) -> None:
-    states = []
+async def test_every_driver_completes_a_batch(topic: Topic) -> None:
+    drivers, states = list(DRIVERS), []
 
     async def handle(batch: Batch) -> None:
+        driver = drivers.pop()
         batch.fail(batch.deliveries[0], Discard("no"))
         async with DRIVERS[driver]() as tx:
             if driver.startswith("async"):
                 await batch.complete_async(tx)
             else:
                 batch.complete(tx)
-            states.append(topic.jobs("state"))
-        states.append(topic.jobs("state"))
+            states.append(topic.jobs("state")[-3:])
+        states.append(topic.jobs("state")[-3:])
 
-    async with topic.handling("app", handle, 3):
-        await topic.has(("discarded", 1, "no"), DONE, DONE)
-    assert states == [[("running",)] * 3, [("running",), ("completed",), ("completed",)]]
+    async with topic.handling("app", handle, 0):
+        for batches in range(1, len(DRIVERS) + 1):
+            await topic.record(["{}"] * 3)
+            await topic.has(*[("discarded", 1, "no"), DONE, DONE] * batches)
+
+    before, after = [("running",)] * 3, [("running",), ("completed",), ("completed",)]
+    assert states == [before, after] * len(DRIVERS)
 
 
 @pytest.mark.parametrize("end", ["rollback", "commit and raise"])
@@ -321,22 +326,22 @@ def test_bad_sizes_are_refused() -> None:
         Worker().batch_subscription("s", batch=500, concurrency=101)(print)
 
 
-def test_the_test_helpers_list_each_delivery() -> None:
-    with temporary_database() as url, psycopg.connect(url) as db:
-        app, error = App(url), Retry("x", delay=3600)
-        added, testing = app.event("item.added", Item), Testing(app)
+def test_the_test_helpers_list_each_delivery(project: Project) -> None:
+    db = project.db
+    app, error = App(schema=project.schema), Retry("x", delay=3600)
+    added, testing = app.event("item.added", Item), Testing(app)
 
-        @app.batch_subscription("index", added, batch=10)
-        def index(batch: Batch[Item]) -> None:
-            batch.fail(batch.deliveries[-1], error)
+    @app.batch_subscription("index", added, batch=10)
+    def index(batch: Batch[Item]) -> None:
+        batch.fail(batch.deliveries[-1], error)
 
-        testing.reset()
+    testing.reset()
+    with db.transaction():
         for n in range(3):
             added.record(db, "item", Item(n))
-        db.commit()
-        assert [run.error for run in testing.run_due(raise_errors=False)] == [None, None, error]
-        testing.advance(4000)
-        with pytest.raises(Retry):
-            testing.run_due()
-        index(batch := Batch(Delivery(event=each) for each in testing.recorded(db, added)))
-        assert [(each.event.data, why) for each, why in batch.failures] == [(Item(2), error)]
+    assert [run.error for run in testing.run_due(raise_errors=False)] == [None, None, error]
+    testing.advance(4000)
+    with pytest.raises(Retry):
+        testing.run_due()
+    index(batch := Batch(Delivery(event=each) for each in testing.recorded(db, added)))
+    assert [(each.event.data, why) for each, why in batch.failures] == [(Item(2), error)]

@@ -197,12 +197,12 @@ def test_tasks_keep_djangos_contract_and_can_be_interrupted(project: Project) ->
 
 
 @pytest.mark.parametrize("way", ["service", "conninfo"])
-def test_the_engine_connects_as_django_does(project: Project, way: str) -> None:
+def test_the_engine_connects_as_django_does(new_project: Project, way: str) -> None:
     role = f"Shop \\ {uuid4().hex[:8]}"
     login = {key: value for key, value in GIVEN.items() if key != "password"}
-    project.write("services", "[shop]\n" + "".join(f"{k}={v}\n" for k, v in login.items()))
-    project.write("passwords", f"*:*:*:*:{GIVEN.get('password', '')}\n")
-    (project.folder / "passwords").chmod(0o600)
+    new_project.write("services", "[shop]\n" + "".join(f"{k}={v}\n" for k, v in login.items()))
+    new_project.write("passwords", f"*:*:*:*:{GIVEN.get('password', '')}\n")
+    (new_project.folder / "passwords").chmod(0o600)
 
     options = {"assume_role": role, "sslrootcert": None, "sslcert": "", "isolation_level": 2}
     ways: dict[str, dict[str, object]] = {
@@ -223,8 +223,8 @@ def test_the_engine_connects_as_django_does(project: Project, way: str) -> None:
         assert cursor.execute(owned).fetchall() == [(app.schema,)]
     """
 
-    project.db.execute(f'create role "{role}" superuser')
+    new_project.db.execute(f'create role "{role}" superuser')
     try:
-        run(project, script, DATABASES={"default": {"ENGINE": DATABASE["ENGINE"], **ways[way]}})
+        run(new_project, script, DATABASES={"default": {"ENGINE": DATABASE["ENGINE"], **ways[way]}})
     finally:
-        project.db.execute(f'drop owned by "{role}" cascade; drop role "{role}"')
+        new_project.db.execute(f'drop owned by "{role}" cascade; drop role "{role}"')

@@ -2,13 +2,14 @@
 
 import asyncio
 from collections.abc import Iterator
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import psycopg
 import pytest
-from conftest import DATABASE_URL, PATIENCE, Project, until
+from conftest import CLEAR, DATABASE_URL, PATIENCE, Project, until
 from postrider_client import App, Batch, Discard, EngineError, Fleet, InvalidError, Job
 from postrider_client._fleet import url_at
 from postrider_client.testing import Testing, temporary_database
@@ -26,17 +27,22 @@ class Databases:
         self.urls = dict(zip(NAMES, [DATABASE_URL, *urls], strict=True))
         self.file.write_text(f"acme {urls[0]}\nbeta {urls[1]}\n")
 
+        options = f"-c search_path={self.schema}"
+        self._connections = [
+            psycopg.connect(url, options=options, autocommit=True) for url in self.urls.values()
+        ]
+
+    def close(self) -> None:
+        for db in self._connections:
+            db.close()
+
     def app(self) -> App:
         return App(schema=self.schema, fleet=Fleet(file=self.file))
 
     def rows(self, query: str) -> list[list[tuple[Any, ...]]]:
         """Runs a query in each database."""
-        results = []
-        for url in self.urls.values():
-            with psycopg.connect(url, options=f"-c search_path={self.schema}") as db:
-                cursor = db.execute(query)
-                results.append(cursor.fetchall() if cursor.description else [])
-        return results
+        cursors = [db.execute(query) for db in self._connections]
+        return [cursor.fetchall() if cursor.description else [] for cursor in cursors]
 
     async def finished(self, jobs: int) -> list[list[tuple[Any, ...]]]:
         await until(lambda: all(len(rows) == jobs for rows in self.rows(HISTORY)))
@@ -44,14 +50,24 @@ class Databases:
 
 
 @pytest.fixture(scope="module")
-def urls() -> Iterator[list[str]]:
-    with temporary_database() as acme, temporary_database() as beta:
+def urls(shared_schema: tuple[psycopg.Connection, str]) -> Iterator[list[str]]:
+    _, schema = shared_schema
+    with temporary_database(schema=schema) as acme, temporary_database(schema=schema) as beta:
         yield [acme, beta]
 
 
 @pytest.fixture
-def fleet(project: Project, urls: list[str]) -> Databases:
-    return Databases(project, urls)
+def fleet(project: Project, urls: list[str]) -> Iterator[Databases]:
+    with closing(Databases(project, urls)) as databases:
+        databases.rows(f"{CLEAR}; alter sequence lease_token_seq restart")
+        yield databases
+        databases.rows("alter table lease enable trigger stamp")
+
+
+@pytest.fixture
+def new_fleet(new_project: Project, urls: list[str]) -> Iterator[Databases]:
+    with closing(Databases(new_project, urls)) as databases:
+        yield databases
 
 
 async def test_every_driver_works_only_in_the_database_of_its_job(fleet: Databases) -> None:
@@ -132,7 +148,8 @@ async def test_tests_leave_a_configured_fleet_alone(
     assert [run.output for run in await Testing(app).run_due_async()] == [DATABASE_URL]
 
 
-def test_django_runs_each_job_under_its_alias(project: Project, fleet: Databases) -> None:
+def test_django_runs_each_job_under_its_alias(new_project: Project, new_fleet: Databases) -> None:
+    project, fleet = new_project, new_fleet
     databases = {
         alias: {key.upper().removeprefix("DB"): v for key, v in conninfo_to_dict(url).items()}
         | {"ENGINE": "django.db.backends.postgresql", "CONN_MAX_AGE": None}

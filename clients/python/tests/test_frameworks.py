@@ -1,5 +1,6 @@
 """Django, and the manual's recipes for FastAPI and Alembic, as projects of their own."""
 
+import contextlib
 import re
 import signal
 import subprocess
@@ -7,6 +8,8 @@ from pathlib import Path
 from urllib.request import Request, urlopen
 
 import pytest
+from alembic import command
+from alembic.config import Config
 from conftest import DATABASE_URL, PATIENCE, Project, finished, said
 from psycopg.conninfo import conninfo_to_dict
 
@@ -55,11 +58,11 @@ DATABASES = {{"default": {database!r}}}
     project.write("shop/jobs.py", recipe("shop/jobs.py"))
     project.write("shop/views.py", recipe("shop/views.py"))
     project.db.execute("drop table if exists public.django_migrations, public.shop_order")
-    project.run("manage.py", "migrate", "--run-syncdb")
     return project
 
 
 async def test_django_enqueues_in_atomic_and_returns_connections(django: Project) -> None:
+    django.run("manage.py", "migrate", "--run-syncdb")
     django.write(
         "shop/jobs.py",
         recipe("shop/jobs.py")
@@ -117,6 +120,7 @@ with transaction.atomic():
     add.enqueue(0, 0)
     transaction.set_rollback(True)
 """
+    django.run("manage.py", "migrate")
     django.run("manage.py", "shell", "-c", script)
     django.start("manage.py", "postrider_worker")
     await django.has("select output from job_history where id = 1", [([3, 1, "1"],)])
@@ -140,22 +144,25 @@ async def test_fastapi_runs_a_worker_in_its_lifespan(project: Project) -> None:
 
 
 @pytest.mark.parametrize("driver", ["psycopg", "psycopg2", "asyncpg"])
-def test_alembic_installs_the_schema(project: Project, driver: str) -> None:
-    project.run("-m", "alembic", "init", *["--template=async"] * (driver == "asyncpg"), "db")
+def test_alembic_installs_the_schema(new_project: Project, driver: str) -> None:
+    template = "async" if driver == "asyncpg" else "generic"
+    with contextlib.chdir(new_project.folder):
+        command.init(Config("alembic.ini"), "db", template)
+
     url = re.sub(r"^\w+", f"postgresql+{driver}", DATABASE_URL).replace("%", "%%")
-    project.write(
+    new_project.write(
         "alembic.ini",
         re.sub(
             r"(?m)^sqlalchemy.url = .*",
             f"sqlalchemy.url = {url}",
-            (project.folder / "alembic.ini").read_text(),
+            (new_project.folder / "alembic.ini").read_text(),
         ),
     )
     revision = 'revision, down_revision = "1", None\n'
-    project.write("db/versions/1.py", revision + recipe("versions/1_postrider.py"))
-    project.db.execute("drop table if exists public.alembic_version")
-    project.run("-m", "alembic", "upgrade", "head")
-    assert project.rows("select count(*) from job") == [(0,)]
+    new_project.write("db/versions/1.py", revision + recipe("versions/1_postrider.py"))
+    new_project.db.execute("drop table if exists public.alembic_version")
+    new_project.run("-m", "alembic", "upgrade", "head")
+    assert new_project.rows("select count(*) from job") == [(0,)]
 
 
 def test_djangos_test_database_has_the_declarations(django: Project) -> None:

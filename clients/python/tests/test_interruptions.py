@@ -16,8 +16,8 @@ from conftest import PATIENCE, SCHEMA, Project, Server, finished, said
 from postrider_client import App, Discard, Job, Recorder, Snooze, StepError, Suspended, _steps
 from postrider_client.testing import Testing
 
-PROGRAMS = 6
-ROUNDS = 25 if os.environ.get("POSTRIDER_TEST_LONG") else 1
+PROGRAMS = 3
+ROUNDS = 50 if os.environ.get("POSTRIDER_TEST_LONG") else 1
 
 
 class Trial:

@@ -92,7 +92,7 @@ async def test_sleeps_and_waits_follow_the_testing_helpers(project: Project) -> 
         assert_type(event, Event[Parcel] | None)
         return event and event.data, job.wait_for_event("second", "packed", "a", timeout=3600)
 
-    @app.subscription("coroutine", packed, filter='$.subject == "old"', max_attempts=1)
+    @app.subscription("waiting", packed, filter='$.subject == "old"', max_attempts=1)
     async def coroutine(delivery: Delivery) -> object:
         assert delivery.is_last_attempt
         await delivery.report_progress_async(1)

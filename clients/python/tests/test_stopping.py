@@ -14,7 +14,7 @@ from conftest import PATIENCE, SCHEMA, Project, Server, engine_of, finished, sai
 from postrider_client import App, Job, _signals
 
 SHOP = """
-    import asyncio, os, signal, sys, threading
+    import asyncio, os, signal, sys, threading, time
     from concurrent.futures import ThreadPoolExecutor
     from postrider_client import App, _signals
     app, pool = App(), ThreadPoolExecutor()
@@ -55,7 +55,7 @@ SHOP = """
         signal.signal(signal.SIGTERM, lambda *_: sys.exit())
         threading.Thread(target=app.run, kwargs=options, daemon=True).start()
         while True:
-            threading.Event().wait(0.01)
+            time.sleep(0.01)
 
     def gunicorn_on_python_3_12_1(**options):
         def start_unless_exiting(thread, start=threading.Thread.start):

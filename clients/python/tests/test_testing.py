@@ -61,12 +61,12 @@ TESTS = """
 PYTEST = ("-m", "pytest", "--disable-plugin-autoload", "-p", "postrider_client._pytest", "-s")
 
 
-def test_the_plugin_lends_a_database_and_resets_it_for_each_test(project: Project) -> None:
-    project.write("shop.py", SHOP)
-    project.write("conftest.py", "import shop")
-    project.write("test_shop.py", TESTS)
-    project.write("pytest.ini", "[pytest]\npostrider_app = shop:app")
-    output = project.run(*PYTEST)
+def test_the_plugin_lends_a_database_and_resets_it_for_each_test(new_project: Project) -> None:
+    new_project.write("shop.py", SHOP)
+    new_project.write("conftest.py", "import shop")
+    new_project.write("test_shop.py", TESTS)
+    new_project.write("pytest.ini", "[pytest]\npostrider_app = shop:app")
+    output = new_project.run(*PYTEST)
     name = output.split("database: ")[1].split()[0]
     assert "2 passed" in output and name.startswith("postrider_test_")
-    assert project.rows(f"select from pg_database where datname = '{name}'") == []
+    assert new_project.rows(f"select from pg_database where datname = '{name}'") == []
