@@ -5,14 +5,18 @@ use crate::setup::{NODE_CLIENT, PYTHON};
 
 /// The Python package's tests, and the programs that use it or compare it with a release. They are
 /// in groups because mypy refuses two modules with the same name.
-const PYTHON_PROGRAMS: [&str; 5] = [
+const PYTHON_PROGRAMS: [&str; 6] = [
     "clients/python/tests examples/python/consumer.py examples/python/worker.py \
      examples/python/order_process.py",
     "released/interface.py released/43/client.py released/43/worker.py",
     "released/56/app.py released/56/client.py released/56/pipe.py released/56/test_app.py",
     "crates/postrider/tests/it/conformance/worker.py",
     "crates/postrider-torture/workers/worker.py examples/django-shop",
+    CONFORMANCE,
 ];
+
+/// The runner and the workers of the table of scenarios.
+const CONFORMANCE: &str = "clients/conformance";
 
 /// Runs the checks.
 ///
@@ -20,10 +24,19 @@ const PYTHON_PROGRAMS: [&str; 5] = [
 ///
 /// The error of the first check that fails.
 pub(crate) async fn lint() -> anyhow::Result<()> {
-    let node = command("npm", &["run", "--silent", "--prefix", NODE_CLIENT, "lint"]);
     // Each type checker uses one core.
-    let (python, node) = tokio::join!(lint_python(), run_command(node));
+    let (python, node) = tokio::join!(lint_python(), lint_node());
     python.and(node)
+}
+
+async fn lint_node() -> anyhow::Result<()> {
+    run_command(command("npm", &["run", "--silent", "--prefix", NODE_CLIENT, "lint"])).await?;
+
+    let tool = |name: &str| format!("{NODE_CLIENT}/node_modules/.bin/{name}");
+    let workers = format!("{CONFORMANCE}/workers");
+    let biome = ["ci", "--error-on-warnings", "--config-path", NODE_CLIENT, &workers];
+    run_command(command(tool("biome"), &biome)).await?;
+    run_command(command(tool("tsc"), &["--project", CONFORMANCE])).await
 }
 
 async fn lint_python() -> anyhow::Result<()> {

@@ -1,6 +1,7 @@
 //! Runs the commands of the README and the operator pages, taken from the pages' own text.
 
 mod clients;
+mod conformance;
 mod erasure;
 mod fleet;
 mod import;

@@ -1,0 +1,61 @@
+//! Each language's client passes the table of scenarios in `clients/conformance`.
+
+use super::{ROOT, Shell};
+use crate::program::Program;
+
+#[expect(dead_code, reason = "a program has a `main`, which a test does not call")]
+#[path = "../../../../postrider/examples/conformance_worker.rs"]
+mod rust_worker;
+
+const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
+const TABLE: &str = r#""$ROOT/clients/conformance""#;
+
+/// Runs the script `prepare`, and then the table against the worker that `command` starts.
+async fn passes(language: &str, prepare: &str, command: &str) {
+    let program = Program::empty().await;
+    let shell = Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT);
+    let shell = shell.with("TESTS", std::env::current_exe().unwrap().to_str().unwrap());
+
+    let script = format!("{prepare}\nexec {PYTHON} {TABLE}/run.py {language} {command}");
+    let ended = shell.run(&script).await;
+    assert_eq!(ended.code, 0, "{}\n{}", ended.out, ended.err);
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn the_python_package_keeps_every_rule() {
+    let prepare = r#"export PYTHONPATH="$ROOT/clients/python/src""#;
+    let worker = format!("{PYTHON} {TABLE}/workers/worker.py");
+
+    passes("python", prepare, &worker).await;
+    if postrider_testkit::by_tier(false, true) {
+        passes("python-threads", prepare, &format!("{worker} threads")).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn the_node_package_keeps_every_rule() {
+    // A build of its own, because other tests rewrite the one in the package's folder.
+    let prepare = format!(
+        r#"source="$ROOT/clients/node" package="$PWD/node_modules/postrider-client"
+        npm run --silent --prefix "$source" build -- --declaration false --outDir "$package/dist"
+        cp "$source/package.json" "$package"
+        ln -s "$source/node_modules/pg" node_modules
+        cp {TABLE}/workers/worker.mjs ."#
+    );
+    passes("node", &prepare, "node worker.mjs").await;
+}
+
+/// The worker is this test, in another process. So no example has to be built first.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs other languages"]
+async fn the_rust_library_keeps_every_rule() {
+    if std::env::var_os("CONFORMANCE_GATES").is_some() {
+        return rust_worker::work().await.unwrap();
+    }
+
+    let this_test = "manual::conformance::the_rust_library_keeps_every_rule";
+    let command = format!(r#""$TESTS" --quiet --ignored --nocapture --exact {this_test}"#);
+    passes("rust", "", &command).await;
+}
