@@ -12,6 +12,7 @@ export const SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
 /** A later version than 00 may have further fields. */
 const TRACEPARENT =
   /^(?!ff|00.{54})[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-([\da-f]{2})(?:$|-)/;
+const HEADERS_BYTES_MAX = 8192;
 
 export type Attributes = Record<string, string | number | undefined>;
 type Headers = Record<string, string>;
@@ -78,8 +79,25 @@ export function activeTrace(): Headers | undefined {
 export function withTrace(given: Headers | undefined, trace: Headers): Headers {
   const headers = given ?? {};
   if (!isPlainRecord(headers)) return headers;
+  if (headerIn(headers, "traceparent") !== undefined) return headers;
 
-  return headerIn(headers, "traceparent") === undefined ? { ...headers, ...trace } : headers;
+  // A trace must not get an event or a job refused, so what does not fit is left out.
+  let traced = headers;
+  for (const [name, value] of Object.entries(trace)) {
+    const longer = { ...traced, [name]: value };
+    if (storedBytes(longer) > HEADERS_BYTES_MAX) break;
+    if (headerIn(headers, name) === undefined && !/\p{Cc}/u.test(value)) traced = longer;
+  }
+  return traced;
+}
+
+/** Returns the length of the text that `jsonb` prints, which has a space after each separator. */
+function storedBytes(headers: Headers): number {
+  let bytes = 0;
+  for (const [name, value] of Object.entries(headers)) {
+    bytes += Buffer.byteLength(JSON.stringify([name, String(value)])) + 1;
+  }
+  return bytes;
 }
 
 /** Returns the span that headers name, unless they have no valid `traceparent`. */

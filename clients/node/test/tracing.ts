@@ -18,6 +18,7 @@ import {
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-node";
 import { Recorder, type RunningJob, Snooze, Worker } from "../src/index.js";
+import { withTrace } from "../src/opentelemetry.js";
 import { Testing } from "../src/testing.js";
 import { project } from "./project.js";
 import * as shared from "./server.js";
@@ -176,4 +177,15 @@ test("a trace", async (t) => {
     assertContinues(outer);
     assert.equal(inner?.parentSpanContext?.spanId, outer?.spanContext().spanId);
   });
+});
+
+test("a trace adds only headers that are missing, valid and within the limit", () => {
+  const names = (given: Record<string, string>, tracestate = "a=1") =>
+    Object.keys(withTrace(given, { ...HEADERS, tracestate })).join(" ");
+
+  assert.equal(withTrace({ tracestate: "b=2" }, HEADERS).tracestate, "b=2");
+  assert.equal(names({}, "a=1\t2"), "traceparent");
+  // The two headers take 83 bytes besides the first value.
+  assert.equal(names({ a: "x".repeat(8192 - 83) }), "a traceparent");
+  assert.equal(names({ a: "x".repeat(8192 - 82) }), "a");
 });

@@ -5,6 +5,8 @@
 
 use std::fmt;
 
+use crate::{HEADERS_BYTES_MAX, Headers, check_header};
+
 /// Identifies a span and its trace.
 ///
 /// ```
@@ -76,6 +78,29 @@ impl TraceContext {
         })
     }
 
+    /// Returns the headers that add this span and its `state` to the `given` ones, unless those
+    /// name a trace themselves. What is invalid or too long is left out: a trace must not get an
+    /// event or a job refused.
+    #[must_use]
+    pub fn missing_headers(self, state: &str, given: &Headers) -> Headers {
+        let is_given = |wanted| given.keys().any(|name| name.eq_ignore_ascii_case(wanted));
+        let mut missing = Headers::new();
+        if is_given(Self::HEADER) {
+            return missing;
+        }
+
+        let mut bytes: usize = given.iter().map(|(name, value)| stored_bytes(name, value)).sum();
+        let state = Self::state(state);
+        for (name, value) in [(Self::HEADER, self.to_string()), (Self::STATE_HEADER, state)] {
+            bytes += stored_bytes(name, &value);
+            let is_valid = !value.is_empty() && check_header(name, &value).is_ok();
+            if is_valid && bytes <= HEADERS_BYTES_MAX && !is_given(name) {
+                missing.insert(name.to_owned(), value);
+            }
+        }
+        missing
+    }
+
     /// The trace id.
     #[must_use]
     pub fn trace_id(self) -> u128 {
@@ -106,6 +131,14 @@ impl TraceContext {
     }
 }
 
+/// Returns a header's share of the text that `jsonb` prints.
+fn stored_bytes(name: &str, value: &str) -> usize {
+    // Four quotes, a colon and a comma, and a space after both.
+    const PUNCTUATION: usize = 8;
+    let escapes = value.matches(['"', '\\']).count();
+    name.len() + value.len() + escapes + PUNCTUATION
+}
+
 impl fmt::Display for TraceContext {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "00-{:032x}-{:016x}-{:02x}", self.trace_id, self.span_id, self.flags)
@@ -123,6 +156,23 @@ mod tests {
         assert!(kept.len() <= 512 && kept.len() > 480, "{kept}");
         assert!(long.join(",").starts_with(&format!("{kept},")), "{kept}");
         assert_eq!(TraceContext::state("a=1, b=2"), "a=1, b=2");
+    }
+
+    #[test]
+    fn a_trace_adds_only_headers_that_are_missing_valid_and_within_the_limit() {
+        let span = TraceContext::parse("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01");
+        let added = |state: &str, name: &str, bytes: usize| {
+            let given = Headers::from([(name.to_owned(), "x".repeat(bytes))]);
+            let missing = span.expect("valid").missing_headers(state, &given);
+            Vec::from_iter(missing.into_keys()).join(" ")
+        };
+        assert_eq!(added("a=1", "a", 1), "traceparent tracestate");
+        assert_eq!(added("a=1", "Traceparent", 1), "");
+        assert_eq!(added("a=1", "tracestate", 1), "traceparent");
+        assert_eq!(added("a=1\t2", "a", 1), "traceparent");
+        // `{"a": "…", "traceparent": "…"}` takes 83 bytes besides the first value.
+        assert_eq!(added("a=1", "a", HEADERS_BYTES_MAX - 83), "traceparent");
+        assert_eq!(added("a=1", "a", HEADERS_BYTES_MAX - 82), "");
     }
 
     #[test]

@@ -16,14 +16,9 @@ use serde_json::value::RawValue;
 /// If JSON cannot hold the value, such as NaN or a map whose keys are not strings.
 pub fn exact_json<T: Serialize + ?Sized>(value: &T) -> Result<Box<RawValue>, Error> {
     let mut bytes = Vec::with_capacity(128);
-    value.serialize(&mut serde_json::Serializer::with_formatter(&mut bytes, WithFractions))?;
-    let text = String::from_utf8(bytes).map_err(Error::custom)?;
-
-    // The writer cannot tell where a null came from, so only then is the value visited again.
-    if text.contains("null") {
-        value.serialize(Finite)?;
-    }
-    RawValue::from_string(text)
+    let mut writer = serde_json::Serializer::with_formatter(&mut bytes, WithFractions);
+    value.serialize(Finite(&mut writer))?;
+    RawValue::from_string(String::from_utf8(bytes).map_err(Error::custom)?)
 }
 
 /// Writes whole floats with `.0`, however large they are.
@@ -48,55 +43,71 @@ impl Formatter for WithFractions {
     }
 }
 
-/// A serializer that writes nothing, and fails at a float that is not finite.
-struct Finite;
+/// Wraps a serializer, a collection that it has begun, or a value, so that every float in it is
+/// checked.
+struct Finite<T>(T);
+
+impl<T: Serialize + ?Sized> Serialize for Finite<&T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.0.serialize(Finite(serializer))
+    }
+}
+
+fn check_finite<E: ser::Error>(value: f64) -> Result<(), E> {
+    match value.is_finite() {
+        true => Ok(()),
+        false => Err(E::custom(format!("JSON has no {value}; use an Option or a string"))),
+    }
+}
 
 /// Implements the methods for values that hold no float.
-macro_rules! accept {
-    ($($method:ident($($argument:ty),*))*) => {$(
-        fn $method(self, $(_: $argument),*) -> Result<(), Error> {
-            Ok(())
+macro_rules! forward {
+    ($($method:ident($($name:ident: $type:ty),*))*) => {$(
+        fn $method(self, $($name: $type),*) -> Result<S::Ok, S::Error> {
+            self.0.$method($($name),*)
         }
     )*};
 }
 
 /// Implements the methods for values that wrap one other.
-macro_rules! unwrap {
-    ($($method:ident($($argument:ty),*))*) => {$(
-        fn $method<T>(self, $(_: $argument,)* value: &T) -> Result<(), Error>
+macro_rules! wrap {
+    ($($method:ident($($name:ident: $type:ty),*))*) => {$(
+        fn $method<T>(self, $($name: $type,)* value: &T) -> Result<S::Ok, S::Error>
         where
             T: Serialize + ?Sized,
         {
-            value.serialize(self)
+            self.0.$method($($name,)* &Finite(value))
         }
     )*};
 }
 
 /// Implements the methods that begin a collection.
 macro_rules! begin {
-    ($($method:ident($($argument:ty),*))*) => {$(
-        fn $method(self, $(_: $argument),*) -> Result<Self, Error> {
-            Ok(self)
+    ($($method:ident($($name:ident: $type:ty),*) -> $collection:ident)*) => {$(
+        type $collection = Finite<S::$collection>;
+
+        fn $method(self, $($name: $type),*) -> Result<Self::$collection, S::Error> {
+            self.0.$method($($name),*).map(Finite)
         }
     )*};
 }
 
-/// Implements the traits that visit the members of a collection.
-macro_rules! visit {
-    ($($collection:ident { $($method:ident($($argument:ty),*))* })*) => {$(
-        impl ser::$collection for Finite {
-            type Ok = ();
-            type Error = Error;
+/// Implements the traits that take the members of a collection.
+macro_rules! collect {
+    ($($collection:ident { $($method:ident($($name:ident: $type:ty),*))* })*) => {$(
+        impl<C: ser::$collection> ser::$collection for Finite<C> {
+            type Ok = C::Ok;
+            type Error = C::Error;
 
-            $(fn $method<T>(&mut self, $(_: $argument,)* value: &T) -> Result<(), Error>
+            $(fn $method<T>(&mut self, $($name: $type,)* value: &T) -> Result<(), C::Error>
             where
                 T: Serialize + ?Sized,
             {
-                value.serialize(Self)
+                self.0.$method($($name,)* &Finite(value))
             })*
 
-            fn end(self) -> Result<(), Error> {
-                Ok(())
+            fn end(self) -> Result<C::Ok, C::Error> {
+                self.0.end()
             }
         }
     )*};
@@ -104,60 +115,66 @@ macro_rules! visit {
 
 type Name = &'static str;
 
-impl Serializer for Finite {
-    type Ok = ();
-    type Error = Error;
-    type SerializeSeq = Self;
-    type SerializeTuple = Self;
-    type SerializeTupleStruct = Self;
-    type SerializeTupleVariant = Self;
-    type SerializeMap = Self;
-    type SerializeStruct = Self;
-    type SerializeStructVariant = Self;
+impl<S: Serializer> Serializer for Finite<S> {
+    type Ok = S::Ok;
+    type Error = S::Error;
 
-    fn serialize_f32(self, value: f32) -> Result<(), Error> {
-        self.serialize_f64(value.into())
+    fn serialize_f32(self, value: f32) -> Result<S::Ok, S::Error> {
+        check_finite(value.into()).and_then(|()| self.0.serialize_f32(value))
     }
 
-    fn serialize_f64(self, value: f64) -> Result<(), Error> {
-        match value.is_finite() {
-            true => Ok(()),
-            false => Err(Error::custom(format!("JSON has no {value}; use an Option or a string"))),
-        }
+    fn serialize_f64(self, value: f64) -> Result<S::Ok, S::Error> {
+        check_finite(value).and_then(|()| self.0.serialize_f64(value))
     }
 
-    accept! {
-        serialize_i8(i8) serialize_i16(i16) serialize_i32(i32) serialize_i64(i64)
-        serialize_u8(u8) serialize_u16(u16) serialize_u32(u32) serialize_u64(u64)
-        serialize_i128(i128) serialize_u128(u128)
-        serialize_bool(bool) serialize_char(char) serialize_str(&str) serialize_bytes(&[u8])
-        serialize_none() serialize_unit() serialize_unit_struct(Name)
-        serialize_unit_variant(Name, u32, Name)
+    forward! {
+        serialize_i8(value: i8) serialize_i16(value: i16) serialize_i32(value: i32)
+        serialize_i64(value: i64) serialize_i128(value: i128)
+        serialize_u8(value: u8) serialize_u16(value: u16) serialize_u32(value: u32)
+        serialize_u64(value: u64) serialize_u128(value: u128)
+        serialize_bool(value: bool) serialize_char(value: char)
+        serialize_str(value: &str) serialize_bytes(value: &[u8])
+        serialize_none() serialize_unit() serialize_unit_struct(name: Name)
+        serialize_unit_variant(name: Name, index: u32, variant: Name)
     }
 
-    unwrap! {
+    wrap! {
         serialize_some()
-        serialize_newtype_struct(Name)
-        serialize_newtype_variant(Name, u32, Name)
+        serialize_newtype_struct(name: Name)
+        serialize_newtype_variant(name: Name, index: u32, variant: Name)
     }
 
     begin! {
-        serialize_seq(Option<usize>)
-        serialize_tuple(usize)
-        serialize_tuple_struct(Name, usize)
-        serialize_tuple_variant(Name, u32, Name, usize)
-        serialize_map(Option<usize>)
-        serialize_struct(Name, usize)
-        serialize_struct_variant(Name, u32, Name, usize)
+        serialize_seq(length: Option<usize>) -> SerializeSeq
+        serialize_tuple(length: usize) -> SerializeTuple
+        serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct
+        serialize_tuple_variant(name: Name, index: u32, variant: Name, length: usize)
+            -> SerializeTupleVariant
+        serialize_map(length: Option<usize>) -> SerializeMap
+        serialize_struct(name: Name, length: usize) -> SerializeStruct
+        serialize_struct_variant(name: Name, index: u32, variant: Name, length: usize)
+            -> SerializeStructVariant
     }
 }
 
-visit! {
+collect! {
     SerializeSeq { serialize_element() }
     SerializeTuple { serialize_element() }
     SerializeTupleStruct { serialize_field() }
     SerializeTupleVariant { serialize_field() }
     SerializeMap { serialize_key() serialize_value() }
-    SerializeStruct { serialize_field(Name) }
-    SerializeStructVariant { serialize_field(Name) }
+    SerializeStruct { serialize_field(name: Name) }
+    SerializeStructVariant { serialize_field(name: Name) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn raw_json_stays_as_it_is() {
+        let raw = RawValue::from_string("[1e16, null]".to_owned()).expect("JSON");
+        let written = exact_json(&(raw, 1e16)).expect("JSON");
+        assert_eq!(written.get(), "[[1e16, null],10000000000000000.0]");
+    }
 }

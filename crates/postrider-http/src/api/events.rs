@@ -78,7 +78,7 @@ struct NewEventBody {
 }
 
 impl NewEventBody {
-    fn event(self, trace: &RequestTrace) -> Result<NewEvent, Problem> {
+    fn event(self, trace: &RequestTrace<'_>) -> Result<NewEvent, Problem> {
         let mut event = NewEvent::new(self.event_type, self.subject)?;
         if self.body.is_some() || self.content_type.is_some() {
             let problem = Problem::invalid("body", "body: the API records JSON in `data` only");

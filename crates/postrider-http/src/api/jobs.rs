@@ -96,7 +96,7 @@ async fn enqueue(
     Ok((StatusCode::CREATED, Json(response)))
 }
 
-fn job_of(new: Given<JobRequest>, trace: &RequestTrace) -> Result<JobRequest, Invalid> {
+fn job_of(new: Given<JobRequest>, trace: &RequestTrace<'_>) -> Result<JobRequest, Invalid> {
     let mut job = new.values.into_job()?;
     for (name, value) in trace.missing_in(job.headers()) {
         job = job.header(name, value)?;

@@ -3,32 +3,18 @@
 use axum::http::HeaderMap;
 use postrider::{Headers, TraceContext};
 
-/// The valid trace headers of a request.
-pub(super) struct RequestTrace(Headers);
+/// The span that sent a request and its `tracestate`, if the request names a valid one.
+pub(super) struct RequestTrace<'a>(Option<(TraceContext, &'a str)>);
 
-impl RequestTrace {
-    pub(super) fn of(request: &HeaderMap) -> Self {
+impl<'a> RequestTrace<'a> {
+    pub(super) fn of(request: &'a HeaderMap) -> Self {
         let text = |name| request.get(name).and_then(|value| value.to_str().ok());
-        let Some(parent) = text(TraceContext::HEADER).and_then(TraceContext::parse) else {
-            return Self(Headers::new());
-        };
-
-        let mut headers = Headers::from([(TraceContext::HEADER.to_owned(), parent.to_string())]);
-        if let Some(state) = text(TraceContext::STATE_HEADER) {
-            // The standard allows tabs around the entries, which a stored header may not have.
-            let state = TraceContext::state(&state.replace('\t', " "));
-            headers.insert(TraceContext::STATE_HEADER.to_owned(), state);
-        }
-        Self(headers)
+        let span = text(TraceContext::HEADER).and_then(TraceContext::parse);
+        Self(span.map(|span| (span, text(TraceContext::STATE_HEADER).unwrap_or_default())))
     }
 
-    /// Returns the headers to add to `given`: none if these name a trace themselves.
+    /// Returns the headers to add to `given`.
     pub(super) fn missing_in(&self, given: &Headers) -> Headers {
-        if given.contains_key(TraceContext::HEADER) {
-            return Headers::new();
-        }
-        let mut missing = self.0.clone();
-        missing.retain(|name, _| !given.contains_key(name));
-        missing
+        self.0.map(|(span, state)| span.missing_headers(state, given)).unwrap_or_default()
     }
 }
