@@ -225,7 +225,7 @@ const FUNCTIONS_REVISION: i32 = 42;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xfd26_0b27_15e1_f6e8;
+const FUNCTIONS_HASH: u64 = 0x05ba_c690_14bd_d7cb;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -49,3 +49,15 @@ async fn grants_and_objects_that_depend_on_enqueue_outlast_its_new_parameter() {
         'pg_monitor', 'postrider.enqueue'::regproc, 'execute')::text";
     assert_eq!(restored.texts(may_call).await, ["true"]);
 }
+
+#[tokio::test]
+async fn migrating_repairs_an_enqueue_that_the_previous_release_installed_again() {
+    let restored = Restored::migrated(PREVIOUS).await;
+    let Some(released) = restored.released_program() else { return };
+    restored.client.batch_execute("update postrider.function_set set revision = 0").await.unwrap();
+    released.ok(&["migrate"]).await;
+
+    restored.program().ok(&["migrate"]).await;
+    let enqueue = "select result from postrider.enqueue('report.build')";
+    assert_eq!(restored.texts(enqueue).await, ["inserted"]);
+}

@@ -117,8 +117,11 @@ begin
     {schema}.citus_shard, {schema}.citus_run, {schema}.citus_send, {schema}.citus_send_many to public;
   for routed in
     select p.oid, t.name, t.body, case when t.name like '%many' then format('citus_send_many(%L, $1)', t.name) else (
-        select format('citus_send(tenant, format(''%I(%s)'', %s))', t.name, string_agg('%L', ', '), string_agg('$' || n, ', '))
-        from generate_series(1, p.pronargs) n) end as call
+        -- During a migration, a node's `enqueue` may still lack `headers`, so they are sent only if given.
+        select format('citus_send(tenant, concat(format(''%I(%s'', %s), %s, '')''))', t.name,
+          string_agg('%L', ', '), string_agg('$' || n, ', '),
+          case t.name when 'enqueue' then ''', headers => '' || quote_literal($15)' else 'null' end)
+        from generate_series(1, p.pronargs - (t.name = 'enqueue')::integer) n) end as call
     from (values
       ('record', 'return %s ->> 0'), ('lock_key', 'return %s ->> 0'), ('cancel_job', 'return %s ->> 0'),
       ('close_group', 'perform %s'),

@@ -10,6 +10,10 @@ declare
 begin
   if former is null then
     return;
+  elsif to_regproc({schema_literal} || '.enqueue_without_headers') is not null then
+    -- The older program has installed its functions again, as after a load without rows.
+    execute format('drop function %s', former);
+    return;
   end if;
   execute format('alter function %s rename to enqueue_without_headers', former);
 
@@ -30,7 +34,7 @@ create or replace function {schema}.enqueue_without_headers(
   unique_states text[] default '{pending}', unique_for interval default null,
   debounce interval default null, debounce_max interval default null,
   batch_position integer default null, out job_id bigint, out result text)
-  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+  language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
   select * into job_id, result
   from {schema}.enqueue($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14);
