@@ -101,9 +101,9 @@ impl EngineBuilder {
         self
     }
 
-    /// Calls `hook` after each failed attempt in this process, including a panic or a timeout. A
-    /// snooze, a suspension, a cancellation and a shutdown are no failures. The hook must not
-    /// block.
+    /// Calls `hook` after each failed attempt of this engine's handlers, including a panic or a
+    /// timeout. A snooze, a suspension, a cancellation and a shutdown are no failures. The hook
+    /// must not block.
     ///
     /// ```no_run
     /// # mod sentry { pub fn capture_error(_: &impl std::error::Error) {} }

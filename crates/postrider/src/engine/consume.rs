@@ -26,6 +26,7 @@ mod sinks;
 mod sql;
 mod steps;
 mod supervisor;
+mod timeout;
 mod together;
 mod trace;
 mod transaction;

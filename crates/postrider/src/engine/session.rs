@@ -199,7 +199,7 @@ impl Sessions {
             running,
             process_limit: None,
             isolation: None,
-            failure_hooks: self.config.failure_hooks.clone(),
+            failure_hooks: FailureHooks::default(),
         };
         let worker = self.worker(session, supervision);
         self.handover.open(Arc::clone(&worker.holdings), worker.takers.clone());
@@ -267,8 +267,11 @@ impl Sessions {
                 Capacity::with_permits(limit, scheduler.queues().of(queue), permits)
             });
             let (declared, consumer) = (&own.subscription, Arc::clone(&own.consumer));
-            let isolation = own.runs_application_code().then(|| Arc::clone(&config.isolation));
-            let supervision = Supervision { process_limit, isolation, ..supervision.clone() };
+            let mut supervision = Supervision { process_limit, ..supervision.clone() };
+            if own.runs_application_code() {
+                supervision.isolation = Some(Arc::clone(&config.isolation));
+                supervision.failure_hooks = config.failure_hooks.clone();
+            }
             let taker = Concurrent::new(declared, consumer, Arc::clone(capacity), supervision);
             takers.insert(*id, Arc::new(taker));
         }

@@ -11,6 +11,7 @@ use opentelemetry::{Context, KeyValue, global};
 use postrider_core::TraceContext;
 
 use super::consumer::Input;
+use crate::store::Found;
 
 /// The open span of one attempt.
 pub(super) struct HandlerSpan(Context);
@@ -28,7 +29,11 @@ impl HandlerSpan {
 
         let (mut parent, mut links) = (Context::new(), Vec::new());
         if let [job] = jobs {
-            attributes.push(KeyValue::new("messaging.message.id", job.lease.job_id.to_string()));
+            let id = match &job.found {
+                Found::Event(event) => event.id.to_string(),
+                Found::Enqueued(_) => job.lease.job_id.to_string(),
+            };
+            attributes.push(KeyValue::new("messaging.message.id", id));
             attributes.push(KeyValue::new("postrider.attempt", i64::from(job.attempt)));
             if let Some(producer) = producer_of(job) {
                 parent = parent.with_remote_span_context(producer);

@@ -19,6 +19,7 @@ use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
 use super::failure::{FailedAttempt, FailureHooks};
 #[cfg(feature = "opentelemetry")]
 use super::handler_span::HandlerSpan;
+use super::timeout::Timeout;
 use super::trace;
 use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, Reserved};
 use crate::engine::lease::{Phase, SessionStatus, Status};
@@ -43,6 +44,7 @@ pub(crate) struct Supervision {
     pub(crate) process_limit: Option<Arc<Semaphore>>,
     /// `None` unless the attempts run the application's code.
     pub(crate) isolation: Option<Arc<Isolation>>,
+    /// Empty unless the attempts run the application's code.
     pub(crate) failure_hooks: FailureHooks,
 }
 
@@ -245,7 +247,8 @@ impl Supervisor {
         let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&attempt));
         #[cfg(feature = "opentelemetry")]
         let work = handler_span.around(work);
-        let mut task = tokio::spawn(work.instrument(span));
+        let timer = Timeout::new(timeout);
+        let mut task = tokio::spawn(timer.measure(work).instrument(span));
 
         let is_lost = |status: &Status| {
             status.phase == Phase::Lost || status.is_expired && (lane.is_some() || is_shared)
@@ -263,7 +266,7 @@ impl Supervisor {
                 // The lease may have been renewed since.
                 Over::Stopped(status.read(must_stop).unwrap_or(Stop::LeaseLost))
             }
-            () = tokio::time::sleep(timeout) => Over::Silence(Silence::Timeout(timeout)),
+            () = timer.elapsed() => Over::Silence(Silence::Timeout(timeout)),
         };
         let was_asked = self.stop(&over, &attempt, &mut task).await;
         task.abort();
@@ -273,7 +276,7 @@ impl Supervisor {
         }
 
         self.set_ends(jobs, &attempt, &over, was_asked);
-        let failures = failures(&self.name, jobs, &attempt);
+        let failures = failures(&self.name, jobs, &attempt, was_asked);
         #[cfg(feature = "opentelemetry")]
         handler_span.end(!failures.is_empty());
         for failure in &failures {
@@ -344,9 +347,15 @@ impl Supervisor {
     }
 }
 
-/// Lists the failures of a closed attempt.
-fn failures(name: &Arc<str>, jobs: &[&mut Charge], attempt: &Attempt) -> Vec<FailedAttempt> {
-    let shared = attempt.shared_error.get().map(|error| (&jobs[0], error.as_str()));
+/// Lists the failures of a closed attempt. The error of a call that `was_asked` to stop is none.
+fn failures(
+    name: &Arc<str>,
+    jobs: &[&mut Charge],
+    attempt: &Attempt,
+    was_asked: bool,
+) -> Vec<FailedAttempt> {
+    let shared =
+        attempt.shared_error.get().filter(|_| !was_asked).map(|error| (&jobs[0], error.as_str()));
     let own = jobs.iter().filter_map(|job| Some((job, job.ending.end.failure()?)));
     let describe = |(job, error): (&&mut Charge, &str)| FailedAttempt {
         subscription: Arc::clone(name),

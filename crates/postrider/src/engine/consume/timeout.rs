@@ -1,0 +1,97 @@
+//! Times an attempt without charging it for a neighbour that blocks the runtime.
+//!
+//! The timeout passes in short parts. A part that ends far too late shows that nothing could run,
+//! and counts only with its planned length. The attempt that was to blame is found by the time that
+//! its own future took to poll.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+/// The number of parts of a timeout. Each stall of the runtime costs the others one part at most.
+const PARTS: u32 = 100;
+const PART_MIN: Duration = Duration::from_millis(10);
+/// A timer that is later than this was stalled.
+const LATENESS_MAX: Duration = Duration::from_millis(50);
+
+/// The timeout of one attempt.
+pub(super) struct Timeout {
+    limit: Duration,
+    /// How long the attempt has kept a thread, in microseconds.
+    busy: Arc<AtomicU64>,
+}
+
+impl Timeout {
+    pub(super) fn new(limit: Duration) -> Self {
+        Self { limit, busy: Arc::default() }
+    }
+
+    /// Measures how long `work` keeps its thread.
+    pub(super) fn measure<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
+        let busy = Arc::clone(&self.busy);
+        async move {
+            let mut work = pin!(work);
+            let measured = std::future::poll_fn(|context| {
+                let began = Instant::now();
+                let polled = work.as_mut().poll(context);
+                let micros = u64::try_from(began.elapsed().as_micros()).unwrap_or_default();
+                busy.fetch_add(micros, Ordering::Relaxed);
+                polled
+            });
+            measured.await
+        }
+    }
+
+    /// Resolves when the attempt has had its time.
+    pub(super) async fn elapsed(&self) {
+        let mut spent = Duration::ZERO;
+        while spent.max(self.busy()) < self.limit {
+            let part = (self.limit / PARTS).max(PART_MIN).min(self.limit.saturating_sub(spent));
+            let began = Instant::now();
+            let busy_before = self.busy();
+            sleep(part).await;
+
+            let took = began.elapsed();
+            let own = self.busy().saturating_sub(busy_before);
+            spent += if took > part + LATENESS_MAX { own.clamp(part, took) } else { took };
+        }
+    }
+
+    fn busy(&self) -> Duration {
+        Duration::from_micros(self.busy.load(Ordering::Relaxed))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+    use tokio::time::advance;
+
+    use super::*;
+
+    const LIMIT: Duration = Duration::from_secs(60);
+
+    #[tokio::test(start_paused = true)]
+    async fn an_undisturbed_attempt_gets_its_limit() {
+        let began = Instant::now();
+        Timeout::new(LIMIT).elapsed().await;
+        assert_eq!(began.elapsed().as_secs(), LIMIT.as_secs());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_stall_counts_only_against_the_attempt_that_caused_it() {
+        let (healthy, guilty) = (Timeout::new(LIMIT), Timeout::new(LIMIT));
+        let (mut of_healthy, mut of_guilty) = (pin!(healthy.elapsed()), pin!(guilty.elapsed()));
+        assert_eq!([(&mut of_healthy).now_or_never(), (&mut of_guilty).now_or_never()], [None; 2]);
+
+        // The clock jumps within one poll, as it does for a blocking call.
+        guilty.measure(advance(Duration::from_secs(50))).await;
+
+        let began = Instant::now();
+        let seconds = |()| began.elapsed().as_secs();
+        assert_eq!(tokio::join!(of_healthy.map(seconds), of_guilty.map(seconds)), (59, 10));
+    }
+}
