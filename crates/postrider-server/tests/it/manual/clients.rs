@@ -9,7 +9,7 @@ use crate::program::{Program, Running};
 const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
 /// The files that test what happens around a handler.
 const PYTHON_WORKER: &str =
-    "test_interruptions.py or test_neighbours.py or test_stopping.py or test_processes.py";
+    "test_interruptions.py test_neighbours.py test_stopping.py test_processes.py";
 
 fn developer_shell(program: &Program) -> Shell {
     let shell = Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT);
@@ -97,17 +97,18 @@ async fn the_typescript_shop_passes_its_tests_and_runs() {
     run_shop("typescript-shop", "node", test, work).await;
 }
 
-/// Runs the Python tests that a keyword expression selects. All of them together take minutes.
+/// Runs pytest with these arguments in the package's tests. All of them together take minutes.
 async fn python_passes(selected: &str) {
-    passes(&format!(r#"{PYTHON} -m pytest --exitfirst -k '{selected}' "$ROOT/clients/python""#))
-        .await;
+    let pytest = format!("{PYTHON} -m pytest --exitfirst {selected}");
+    passes(&format!(r#"cd "$ROOT/clients/python/tests" && {pytest}"#)).await;
 }
 
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn the_python_package_passes_its_tests() {
-    let others = "test_app.py or test_fleet.py or test_frameworks.py or test_testing.py";
-    python_passes(&format!("not ({others} or {PYTHON_WORKER})")).await;
+    let others =
+        format!("test_app.py test_fleet.py test_frameworks.py test_testing.py {PYTHON_WORKER}");
+    python_passes(&format!(". --ignore={}", others.replace(' ', " --ignore="))).await;
 }
 
 #[tokio::test]
