@@ -2,6 +2,9 @@
 //!
 //! Stored steps are read once, when the first begins, so a job without steps costs no statement.
 
+mod call;
+mod turns;
+
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -10,6 +13,7 @@ use std::time::{Duration, Instant};
 use serde_json::value::RawValue;
 use tokio::sync::Mutex;
 
+use self::turns::Turns;
 use crate::model::wait::Wait;
 use crate::store::{Store, Waited};
 use crate::{Error, ErrorKind, JobLease};
@@ -79,6 +83,8 @@ pub(super) struct Checkpoints {
     has_open_wait: AtomicBool,
     /// The name of a sleep or wait that began while another was open.
     second_wait: OnceLock<String>,
+    /// Used only for a Rust handler.
+    turns: Turns,
 }
 
 impl Checkpoints {
@@ -91,6 +97,7 @@ impl Checkpoints {
             suspended_until: OnceLock::new(),
             has_open_wait: AtomicBool::new(false),
             second_wait: OnceLock::new(),
+            turns: Turns::default(),
         }
     }
 
@@ -106,14 +113,7 @@ impl Checkpoints {
 
     /// Returns a step's stored result, or `None` if it must run.
     pub(super) async fn begin(&self, name: &str) -> Result<Option<Stored>, Halt> {
-        self.begin_in(&mut *self.steps.lock().await, name).await
-    }
-
-    async fn begin_in(
-        &self,
-        steps: &mut Option<HashMap<String, Step>>,
-        name: &str,
-    ) -> Result<Option<Stored>, Halt> {
+        let mut steps = self.steps.lock().await;
         if self.suspension().is_some() {
             return Err(Halt::Suspended);
         }
@@ -153,20 +153,32 @@ impl Checkpoints {
     /// Returns the result of a sleep or wait if it is over, and otherwise suspends the job.
     pub(super) async fn wait(&self, name: &str, wait: Wait) -> Result<Box<RawValue>, Halt> {
         let _open = self.open_wait(name)?;
-        let mut steps = self.steps.lock().await;
-        if let Some(stored) = self.begin_in(&mut steps, name).await? {
-            return Ok(stored.result);
+        match self.begin(name).await? {
+            Some(stored) => Ok(stored.result),
+            None => self.result_of(self.begin_wait(name, wait).await?),
         }
+    }
+
+    /// Begins or continues a sleep or wait that has no stored result.
+    async fn begin_wait(&self, name: &str, wait: Wait) -> Result<Waited, Halt> {
         if self.is_in_transaction {
             let problem = "a handler in a transaction cannot sleep or wait; use a plain handler";
             return Err(Halt::retry(name, problem));
         }
+
+        let mut steps = self.steps.lock().await;
         let waited = self.store.begin_wait(self.lease()?, name, wait).await;
-        match waited.map_err(|error| Halt::of(name, &error))? {
-            Waited::Over(result) => {
-                steps.get_or_insert_default().insert(name.to_owned(), Step::Used);
-                Ok(result)
-            }
+        let waited = waited.map_err(|error| Halt::of(name, &error))?;
+        if matches!(waited, Waited::Over(_)) {
+            steps.get_or_insert_default().insert(name.to_owned(), Step::Used);
+        }
+        Ok(waited)
+    }
+
+    /// Returns the result of a sleep or wait, or suspends the job if it has none yet.
+    fn result_of(&self, waited: Waited) -> Result<Box<RawValue>, Halt> {
+        match waited {
+            Waited::Over(result) => Ok(result),
             Waited::Lasts(delay) => {
                 // A suspension would hide the error of the second wait.
                 self.refuse_second_wait()?;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::future::Future;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -62,11 +63,12 @@ impl Steps {
         name: &str,
         work: impl Future<Output = Result<T, HandlerError>>,
     ) -> Result<T, HandlerError> {
-        if let Some(stored) = self.checkpoints.begin(name).await.map_err(halted)? {
+        let call = self.checkpoints.call(name);
+        if let Some(stored) = call.begin().await.map_err(halted)? {
             return read(name, &stored.result);
         }
-        let result = write(name, &work.await?)?;
-        self.checkpoints.save(name, &result).await.map_err(halted)?;
+        let result = write(name, &call.work(pin!(work)).await?)?;
+        call.save(&result).await.map_err(halted)?;
         read(name, &result)
     }
 
@@ -93,13 +95,14 @@ impl Steps {
         transaction: &mut X,
         work: impl FnOnce(&mut X) -> BoxFuture<'_, Result<T, HandlerError>>,
     ) -> Result<T, HandlerError> {
-        if let Some(stored) = self.checkpoints.begin(name).await.map_err(halted)? {
+        let call = self.checkpoints.call(name);
+        if let Some(stored) = call.begin().await.map_err(halted)? {
             return read(name, &stored.result);
         }
         let (began, lease) = (Instant::now(), self.checkpoints.lease().map_err(halted)?);
-        let result = write(name, &work(transaction).await?)?;
+        let result = write(name, &call.work(pin!(work(transaction))).await?)?;
         let saved = self.recorder.save_step(transaction, lease, name, &result, began.elapsed());
-        saved.await.map_err(|error| halted(Halt::of(name, &error)))?;
+        call.work(pin!(saved)).await.map_err(|error| halted(Halt::of(name, &error)))?;
         read(name, &result)
     }
 
@@ -110,7 +113,7 @@ impl Steps {
     /// engine's transaction cannot sleep, and fails. So does one that begins a sleep or wait while
     /// another is open, as in `select!`.
     pub async fn sleep(&self, name: &str, duration: Duration) -> Result<(), HandlerError> {
-        self.checkpoints.wait(name, Wait::sleep(duration)).await.map(drop).map_err(halted)
+        self.checkpoints.call(name).wait(Wait::sleep(duration)).await.map(drop).map_err(halted)
     }
 
     /// Suspends the job until an event has come, and returns the oldest that it has not had yet.
@@ -119,7 +122,7 @@ impl Steps {
     /// # Errors
     /// As for [`Steps::sleep`], and if the type is not declared.
     pub async fn wait(&self, name: &str, wait: Wait) -> Result<Option<Event>, HandlerError> {
-        let result = self.checkpoints.wait(name, wait).await.map_err(halted)?;
+        let result = self.checkpoints.call(name).wait(wait).await.map_err(halted)?;
         Ok(read::<Option<CopiedEvent>>(name, &result)?.map(Event::from))
     }
 
@@ -138,7 +141,7 @@ impl Steps {
         &self,
         progress: &(impl Serialize + Sync),
     ) -> Result<(), HandlerError> {
-        self.checkpoints.report_progress(&exact_json(progress)?).await.map_err(halted)
+        self.checkpoints.call("").report_progress(exact_json(progress)?).await.map_err(halted)
     }
 
     /// Fails if the job is suspended, so that its transaction does not complete it.
