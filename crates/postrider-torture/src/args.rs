@@ -38,7 +38,7 @@ pub struct Args {
     #[arg(long, value_name = "N", default_value_t = 20)]
     #[arg(value_parser = value_parser!(u32).range(1..=i64::from(RATE_MAX)))]
     rate: u32,
-    /// Only these loads, separated by commas. [default: all that this machine can run]
+    /// Only these loads, separated by commas. [default: the usual ones that this machine can run]
     #[arg(long, value_name = "LOADS", value_delimiter = ',')]
     loads: Option<Vec<Load>>,
     /// Only these faults, or none without a value. [default: all that this machine can run]
@@ -93,8 +93,9 @@ impl Args {
             }
         };
         let mut left_out = LeftOut(Vec::new());
-        let loads =
-            left_out.select(loads, Load::value_variants(), &|x| machine.lacks_for_load(x))?;
+        let mut usual = Load::value_variants().to_vec();
+        usual.retain(|load| !load.tests_handlers());
+        let loads = left_out.select(loads, &usual, &|x| machine.lacks_for_load(x))?;
         let light = [Broker::Mqtt, Broker::Nats, Broker::Redis];
         let brokers = match loads.contains(&Load::Brokers) {
             true => left_out.select(brokers, &light, &|x| machine.lacks_for_broker(x))?,

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use postrider_checker::{Effect, Fact, Micros, Writer, now};
 
 use crate::Result;
+use crate::kinds::Kind;
 use crate::plan::Fault;
 use crate::report::{Finding, Moment, time_of};
 
@@ -129,6 +130,21 @@ impl Journal {
     pub(crate) fn faults_between(&self, from: Micros, to: Micros) -> Vec<Fault> {
         let overlaps = |span: &&Span| span.began <= to && span.ended.is_none_or(|end| end >= from);
         self.spans.borrow().iter().filter(overlaps).map(|span| span.fault).collect()
+    }
+
+    /// Returns whether a fault may have cut or repeated an attempt between `from` and `to`.
+    pub(crate) fn was_disturbed(&self, from: Micros, to: Micros) -> bool {
+        self.spans.borrow().iter().any(|span| {
+            let margin = match span.fault.kind {
+                Kind::Kill | Kind::Deploy => 5 * SECOND,
+                kind if kind.is_harmless() => return false,
+                // The times may be those of the server's clock.
+                Kind::ClockStep => 60 * SECOND,
+                // A process may work on for a while before it learns that it has lost its jobs.
+                _ => 20 * SECOND,
+            };
+            span.began - margin <= to && span.ended.is_none_or(|end| end + margin >= from)
+        })
     }
 
     /// Adds a finding about the time from `from` to `to`, with the faults and warnings around it.

@@ -56,6 +56,10 @@ named! {
         Batches,
         /// Processes with steps, sleeps and waits; groups; discard events.
         Steps,
+        /// Random programs of steps, sleeps and waits, with random values. Runs only if named.
+        Programs,
+        /// Jobs that exit, abort, block, hang or throw, beside healthy ones. Runs only if named.
+        Neighbours,
     }
 }
 
@@ -153,6 +157,13 @@ impl Load {
     pub(crate) fn needs_workers(self) -> bool {
         matches!(self, Self::Workers | Self::Jobs | Self::Schedules | Self::Bulk)
             || matches!(self, Self::Batches | Self::Steps)
+            || self.tests_handlers()
+    }
+
+    /// Returns whether the load tests what happens around a handler. Such a load runs only if it
+    /// is named, because not every `--worker` knows it, and its jobs stay out of the history.
+    pub(crate) fn tests_handlers(self) -> bool {
+        matches!(self, Self::Programs | Self::Neighbours)
     }
 }
 

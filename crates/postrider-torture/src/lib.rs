@@ -18,6 +18,7 @@ mod monitor;
 mod plan;
 mod postgres;
 mod process;
+mod program;
 mod protocol;
 mod proxy;
 mod random;
@@ -25,6 +26,7 @@ mod report;
 mod run;
 mod sandbox;
 mod shrink;
+mod values;
 mod verdict;
 mod witness;
 mod world;
@@ -35,6 +37,7 @@ use std::time::Duration;
 
 pub use args::Args;
 pub use command::main;
+pub use program::{Part, next_number};
 
 type Result<T = ()> = std::result::Result<T, Box<dyn Error>>;
 

@@ -2,8 +2,10 @@
 
 pub(crate) mod brokers;
 pub(crate) mod handlers;
+pub(crate) mod neighbours;
 pub(crate) mod operators;
 pub(crate) mod producers;
+pub(crate) mod programs;
 pub(crate) mod pull;
 pub(crate) mod recipients;
 pub(crate) mod replays;
@@ -46,6 +48,9 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
     if world.plan.has(Load::Steps) {
         steps::set_up(world).await?;
     }
+    if world.plan.has(Load::Programs) {
+        programs::set_up(world).await?;
+    }
     if world.plan.has(Load::Watches) {
         world.operate(operators::WATCH).await?;
     }
@@ -70,6 +75,12 @@ pub(crate) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     }
     if world.plan.has(Load::Steps) {
         tasks.push(crate::spawn(steps::keep_starting(Rc::clone(world))));
+    }
+    if world.plan.has(Load::Programs) {
+        tasks.push(crate::spawn(programs::keep_starting(Rc::clone(world))));
+    }
+    if world.plan.has(Load::Neighbours) {
+        tasks.push(crate::spawn(neighbours::keep_enqueueing(Rc::clone(world))));
     }
     tasks
 }

@@ -16,6 +16,7 @@ pub(crate) struct Program {
     pub(crate) has_replays: bool,
     pub(crate) has_batches: bool,
     has_steps: bool,
+    has_interpreter: bool,
     /// Whether its schema can repair a move, and move triggers to a table's copy.
     repairs: bool,
 }
@@ -47,6 +48,7 @@ impl Machine {
             let worker = help("torture-worker").await;
             let has_worker = worker.is_ok();
             let has_steps = worker.as_ref().is_ok_and(|text| text.contains("--steps"));
+            let has_interpreter = worker.as_ref().is_ok_and(|text| text.contains("--interpreter"));
             let has_batches = worker.is_ok_and(|text| text.contains("--batch-handler"));
             let has_replays = help("replay").await.is_ok();
             let repairs = help("erase").await.is_ok_and(|text| text.contains("--all-tenants"));
@@ -56,6 +58,7 @@ impl Machine {
                 has_replays,
                 has_batches,
                 has_steps,
+                has_interpreter,
                 repairs,
             });
         }
@@ -74,6 +77,10 @@ impl Machine {
         let all_have_steps = self.programs.iter().all(|program| program.has_steps);
         if load == Load::Steps && !(all_have_steps && self.workers.is_empty()) {
             return Some("steps and `torture` in every --program, and no --worker".into());
+        }
+        // Earlier versions break the rules of these loads, also as the engine of a `--worker`.
+        if load.tests_handlers() && !self.programs.iter().all(|program| program.has_interpreter) {
+            return Some("version 0.2.0 or later with `torture` in every --program".into());
         }
         let came_with_replays = matches!(load, Load::Adoptions | Load::LeastPrivileges);
         if came_with_replays && !self.programs[0].has_replays {

@@ -13,7 +13,7 @@ use tokio::sync::{Mutex, mpsc};
 
 use crate::journal::SECOND;
 use crate::kinds::{Kind, Target};
-use crate::load::handlers;
+use crate::load::{handlers, neighbours};
 use crate::plan::Fault;
 use crate::proxy::Proxy;
 use crate::world::World;
@@ -102,7 +102,9 @@ pub(crate) async fn supervise(world: Rc<World>, target: Target) -> Result {
             };
             let faults = world.journal.faults_between(began - 2 * SECOND, now());
             let failed_to_start = status.code().is_some() && !process.has_started.get();
-            if !failed_to_start || !faults.iter().any(prevents_start) {
+            let is_explained = failed_to_start && faults.iter().any(prevents_start)
+                || neighbours::explain_exit(&world, target, &name, began);
+            if !is_explained {
                 let summary = format!("{name} ended by itself ({status})");
                 world.journal.find("crash", summary, (now(), now()), Vec::new());
             }

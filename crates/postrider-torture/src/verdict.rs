@@ -5,7 +5,7 @@ use tokio_postgres::Client;
 
 use crate::journal::{FINDINGS_MAX, SECOND};
 use crate::kinds::{Kind, Load};
-use crate::load::{producers, replays, steps};
+use crate::load::{neighbours, producers, programs, replays, steps};
 use crate::plan::Fault;
 use crate::postgres::rows;
 use crate::report::{Finding, INCOMPLETE, Moment};
@@ -48,6 +48,12 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
     judge_discards(world, &client).await?;
     if world.plan.has(Load::Steps) {
         steps::judge(world, &client).await?;
+    }
+    if world.plan.has(Load::Programs) {
+        programs::judge(world, &client).await?;
+    }
+    if world.plan.has(Load::Neighbours) {
+        neighbours::judge(world, &client).await?;
     }
     for summary in rows(&client, include_str!("sql/ticks.sql")).await?.concat() {
         journal.find("schedule", summary, (journal.began, now()), Vec::new());
@@ -109,7 +115,9 @@ fn explain(faults: &[Fault], error: &str) -> bool {
     faults.iter().any(|fault| {
         let is_named = fault.target.is_some_and(|target| error.contains(&target.to_string()));
         match fault.kind {
-            Kind::Kill | Kind::Freeze | Kind::Silence | Kind::Outage => is_named,
+            // Only the load `neighbours` has timeouts that a freeze outlasts.
+            Kind::Freeze => is_named || error.contains("took longer than"),
+            Kind::Kill | Kind::Silence | Kind::Outage => is_named,
             // A process that stops while it cannot write leaves its jobs behind.
             Kind::Deploy | Kind::Pooler => {
                 (is_named || fault.target.is_none())

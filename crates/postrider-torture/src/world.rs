@@ -16,7 +16,9 @@ use tokio::task::JoinHandle;
 
 use crate::journal::Journal;
 use crate::kinds::{Kind, Target};
+use crate::load::neighbours::Misdeeds;
 use crate::load::producers::Ledger;
+use crate::load::programs::Starts;
 use crate::load::recipients::{self, Recipient};
 use crate::machine::Machine;
 use crate::plan::Plan;
@@ -36,6 +38,8 @@ pub(crate) struct World {
     pub(crate) journal: Journal,
     pub(crate) recipients: Vec<Recipient>,
     pub(crate) ledger: Ledger,
+    pub(crate) starts: Starts,
+    pub(crate) misdeeds: Misdeeds,
     /// The proxies in front of brokers and webhook receivers.
     pub(crate) receivers: RefCell<Vec<Rc<Proxy>>>,
     /// The reads from each broker since all work was finished.
@@ -72,6 +76,8 @@ impl World {
             journal: Journal::create(output)?,
             recipients: recipients::of(plan),
             ledger: Ledger::default(),
+            starts: Starts::default(),
+            misdeeds: Misdeeds::default(),
             receivers: RefCell::default(),
             broker_reads: RefCell::default(),
             migrated: RefCell::new(vec![0]),

@@ -4,14 +4,17 @@
 // It exchanges the lines of `postrider torture-worker` with the driver, and now and then blocks its
 // event loop for longer than a lease. Run `npm install` and `npm run build` in clients/node first.
 
-import { setMaxListeners } from "node:events";
+import { once, setMaxListeners } from "node:events";
 import { writeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
+import { Run } from "./interpreter.mjs";
 
 const client = new URL("../../../clients/node/", import.meta.url);
 /** @type {typeof import("postrider-client")} */
-const { App, Retry, Snooze, stringify } = await import(new URL("dist/index.js", client).href);
+const { App, parse, Retry, Snooze, stringify } = await import(
+  new URL("dist/index.js", client).href
+);
 /** @type {typeof import("pg")} */
 const pg = createRequire(client)("pg");
 
@@ -30,6 +33,11 @@ const OPTIONS = {
   "--timeout-ms": ["timeoutMs", Number],
 };
 
+/** How long a guilty job blocks: longer than the timeout of healthy jobs. */
+const BLOCK_MS = 12_000;
+
+// Guilty jobs replace the random blocks, and one that hangs should end its worker within the run.
+const hasGuilty = process.argv.some((declaration) => declaration.startsWith("guilty "));
 const app = new App();
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 2 });
 pool.on("connect", (db) => db.on("error", () => {})).on("error", () => {});
@@ -43,36 +51,74 @@ function report(line) {
   writeSync(1, `${JSON.stringify(line)}\n`);
 }
 
+/** @param {number} milliseconds */
+function block(milliseconds) {
+  console.error("blocking the event loop");
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
+}
+
+/**
+ * Reports the start and the end of a call, and returns the outcome that the driver decides.
+ *
+ * @param {object} start
+ * @param {AbortSignal} signal
+ * @returns {Promise<string>}
+ */
+async function ask(start, signal, mayBlock = false) {
+  const call = calls++;
+  signal.throwIfAborted();
+  report({ call, ...start });
+  if (mayBlock && Date.now() > blockAt) {
+    block(Math.random() < 0.5 ? 2_000 : 20_000);
+    blockAt = Date.now() + 30_000 + Math.random() * 60_000;
+  }
+
+  const outcome = await new Promise((resolve) => {
+    waiting.set(call, resolve);
+    signal.addEventListener("abort", () => resolve("stopped"));
+  });
+  waiting.delete(call);
+  report({ call, end: outcome });
+  return outcome;
+}
+
 /**
  * @param {import("postrider-client").RunningJob | import("postrider-client").Delivery} message
  * @param {string} subscription
  */
 async function attempt(message, subscription) {
-  const call = calls++;
-  const start =
+  const item =
     "kind" in message
       ? { job: message.id, arguments: stringify(message.arguments) }
       : { event: message.event.id };
-  message.signal.throwIfAborted();
-  report({ call, subscription, attempt: message.attempt, ...start });
-  if (Date.now() > blockAt) {
-    console.error("blocking the event loop");
-    Atomics.wait(
-      new Int32Array(new SharedArrayBuffer(4)),
-      0,
-      0,
-      Math.random() < 0.5 ? 2_000 : 20_000,
-    );
-    blockAt = Date.now() + 30_000 + Math.random() * 60_000;
-  }
-  const outcome = await new Promise((resolve) => {
-    waiting.set(call, resolve);
-    message.signal.addEventListener("abort", () => resolve("stopped"));
-  });
-  waiting.delete(call);
-  report({ call, end: outcome });
+  const start = { subscription, attempt: message.attempt, ...item };
+
+  const outcome = await ask(start, message.signal, !hasGuilty);
   if (outcome === "snooze") throw new Snooze(200);
   if (outcome !== "done") throw new Retry("failed on purpose");
+}
+
+/** @param {import("postrider-client").RunningJob} job */
+async function interpret(job) {
+  setMaxListeners(0, job.signal);
+  return await new Run(job, { report, ask, parse, stringify }).interpret();
+}
+
+/**
+ * Commits the misdeed that the job names, and then waits for its interruption.
+ *
+ * @param {import("postrider-client").RunningJob} job
+ */
+async function misbehave({ arguments: misdeed, signal }) {
+  report({ misdeed });
+  if (misdeed === "throw") void Promise.reject(new Error("thrown on purpose"));
+  if (misdeed === "block") block(BLOCK_MS);
+  if (misdeed === "abort") process.abort();
+  if (misdeed === "exit") process.exit(3);
+  if (misdeed === "hang") await new Promise(() => {});
+
+  if (!signal.aborted) await once(signal, "abort");
+  signal.throwIfAborted();
 }
 
 /** @param {import("postrider-client").RunningDelivery} delivery */
@@ -126,7 +172,9 @@ for (const [name = "", ...words] of process.argv.slice(2).map((text) => text.spl
       return option ? [[option[0], option[1](words[index + 1] ?? "")]] : [];
     }),
   );
-  if (types.length === 0) app.job(name, options, (job) => attempt(job, name));
+  if (name === "programs") app.job(name, options, interpret);
+  else if (name === "guilty") app.job(name, options, misbehave);
+  else if (types.length === 0) app.job(name, options, (job) => attempt(job, name));
   else if (name.startsWith("batch-handler"))
     app.batchSubscription(name, types, { ...options, batch: Number(options.batch) }, attemptBatch);
   else
@@ -141,5 +189,10 @@ createInterface(process.stdin).on("line", (line) => {
   const [call, outcome = ""] = line.split(" ");
   waiting.get(Number(call))?.(outcome);
 });
-await app.run({ concurrency: 50, migrate: false, name: `${process.env.HOSTNAME}:${process.pid}` });
+await app.run({
+  concurrency: 50,
+  migrate: false,
+  name: `${process.env.HOSTNAME}:${process.pid}`,
+  stuckAfterMs: hasGuilty ? 30_000 : 600_000,
+});
 process.exit(0);

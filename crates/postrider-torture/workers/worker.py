@@ -6,6 +6,7 @@ event loop for longer than a lease. It needs psycopg.
 """
 
 import asyncio
+import contextlib
 import itertools
 import json
 import os
@@ -21,6 +22,7 @@ from typing import Any
 import psycopg
 
 sys.path.insert(0, str(Path(__file__).parents[3] / "clients/python/src"))
+from interpreter import Line, Run
 from postrider_client import App, Batch, Delivery, Job, Retry, Snooze, dumps
 
 EFFECT = "insert into torture.effect (subscription, event_id) values (%s, %s)"
@@ -36,31 +38,74 @@ OPTIONS: dict[str, tuple[str, Any]] = {
     "--timeout-ms": ("timeout", lambda text: int(text) / 1000),
 }
 
+# How long a guilty job blocks: longer than the timeout of healthy jobs.
+BLOCK_SECONDS = 12
+
+# Guilty jobs replace the random blocks, and one that hangs should end its worker within the run.
+has_guilty = any(declaration.startswith("guilty ") for declaration in sys.argv[1:])
 app, calls, connections = App(), itertools.count(), asyncio.Semaphore(2)
 waiting: dict[int, Future[str]] = {}
 block = SimpleNamespace(at=time.monotonic() + random.uniform(5, 30))
 
 
-async def attempt(message: Job | Delivery) -> None:
+def report(line: Line) -> None:
+    print(json.dumps(line), flush=True)
+
+
+async def ask(start: Line, *, may_block: bool = False) -> str:
+    """Reports the start and the end of a call, and returns the outcome that the driver decides."""
     call, outcome = next(calls), "stopped"
-    start: dict[str, object] = {"call": call, "attempt": message.attempt}
-    if isinstance(message, Job):
-        start |= {"subscription": message.kind, "arguments": dumps(message.arguments)}
-    else:
-        start |= {"subscription": message.subscription, "event": str(message.event.id)}
     answer = waiting[call] = Future[str]()
-    print(json.dumps({**start, "job": message._held().job_id}), flush=True)
+    report({"call": call, **start})
     try:
-        if time.monotonic() > block.at:
+        if may_block and time.monotonic() > block.at:
             print("blocking the event loop", file=sys.stderr)
             threading.Event().wait(random.choice([2, 20]))
             block.at = time.monotonic() + random.uniform(30, 90)
         outcome = await asyncio.wrap_future(answer)
     finally:
         del waiting[call]
-        print(json.dumps({"call": call, "end": outcome}), flush=True)
+        report({"call": call, "end": outcome})
+    return outcome
+
+
+async def attempt(message: Job | Delivery) -> None:
+    start: Line = {"attempt": message.attempt, "job": message._held().job_id}
+    if isinstance(message, Job):
+        start |= {"subscription": message.kind, "arguments": dumps(message.arguments)}
+    else:
+        start |= {"subscription": message.subscription, "event": str(message.event.id)}
+
+    outcome = await ask(start, may_block=not has_guilty)
     if outcome != "done":
         raise Snooze(0.2) if outcome == "snooze" else Retry("failed on purpose")
+
+
+async def interpret(job: Job) -> object:
+    return await Run(job, report, ask).interpret()
+
+
+async def misbehave(job: Job) -> None:
+    """Commits the misdeed that the job names, and then waits for its interruption."""
+
+    async def throw() -> None:
+        raise KeyboardInterrupt("thrown on purpose")
+
+    report({"misdeed": job.arguments})
+    match job.arguments:
+        case "throw":
+            await asyncio.create_task(throw())
+        case "block":
+            threading.Event().wait(BLOCK_SECONDS)
+        case "abort":
+            os.abort()
+        case "exit":
+            sys.exit(3)
+        case "hang":
+            while True:
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.Future()
+    await asyncio.Future()
 
 
 async def attempt_in_transaction(delivery: Delivery) -> None:
@@ -99,7 +144,8 @@ def declare(name: str, *words: str) -> None:
         options["coalesce"] = "--coalesce" in words
         app.subscription(name, *types, **options)(handler)
     else:
-        app.job(name, **options)(attempt)
+        handlers: dict[str, Any] = {"programs": interpret, "guilty": misbehave}
+        app.job(name, **options)(handlers.get(name, attempt))
 
 
 def read_outcomes() -> None:
@@ -113,4 +159,9 @@ def read_outcomes() -> None:
 for declaration in sys.argv[1:]:
     declare(*declaration.split())
 threading.Thread(target=read_outcomes, daemon=True).start()
-app.run(concurrency=50, migrate=False, name=f"{os.environ['HOSTNAME']}:{os.getpid()}")
+app.run(
+    concurrency=50,
+    migrate=False,
+    name=f"{os.environ['HOSTNAME']}:{os.getpid()}",
+    stuck_after=30 if has_guilty else 600,
+)

@@ -4,6 +4,8 @@
 //! line of JSON, and in between waits for a line `CALL OUTCOME` on standard input. Drivers of other
 //! versions run this command too, so its arguments and lines may only be extended.
 
+mod guilty;
+mod programs;
 mod steps;
 
 use std::collections::BTreeMap;
@@ -47,6 +49,12 @@ pub(super) struct Args {
     /// Those of the subscriptions that have a batch handler.
     #[arg(long, value_name = "NAME")]
     batch_handler: Vec<String>,
+    /// Those of the job kinds whose arguments are a program.
+    #[arg(long, value_name = "NAME")]
+    interpreter: Vec<String>,
+    /// Those of the job kinds whose argument names a misdeed.
+    #[arg(long, value_name = "NAME")]
+    guilty: Vec<String>,
     /// Also handle the processes of the load `steps`.
     #[arg(long)]
     steps: bool,
@@ -72,10 +80,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     for name in &args.names {
         let declared = declaration(&admin, name).await?;
         let queue = declared.policy.queue.clone();
-        builder = if declared.source == Source::Enqueue {
-            let kind = Kind::named(name.as_str()).map_err(Failure::usage)?;
-            let kind = kind.policy(declared.policy).version(declared.version);
-            builder.queue(queue, args.concurrency).handle(kind, |job| attempt(of_job(&job)))
+        builder = if args.interpreter.contains(name) {
+            builder.queue(queue, args.concurrency).handle(kind(declared)?, programs::interpret)
+        } else if args.guilty.contains(name) {
+            builder.queue(queue, args.concurrency).handle(kind(declared)?, guilty::misbehave)
+        } else if declared.source == Source::Enqueue {
+            let handler = |job| attempt(of_job(&job));
+            builder.queue(queue, args.concurrency).handle(kind(declared)?, handler)
         } else if args.batch_handler.contains(name) && args.in_transaction.contains(name) {
             builder
                 .queue(queue, 2)
@@ -107,6 +118,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 async fn declaration(admin: &Admin, name: &str) -> Result<Subscription, Failure> {
     let missing = || Failure::operation(format!("`{name}` does not exist"));
     Ok(admin.subscription(name).await?.ok_or_else(missing)?.declared)
+}
+
+/// Returns the job kind that repeats a stored declaration.
+fn kind<A>(declared: Subscription) -> Result<Kind<A>, Failure> {
+    let kind = Kind::named(declared.name.as_str()).map_err(Failure::usage)?;
+    let kind = declared.discard_event_type().into_iter().fold(kind, Kind::discard_event);
+    Ok(kind.policy(declared.policy).version(declared.version))
 }
 
 async fn consume(sink: SinkKind, url: &str) -> Result<ExitCode, HandlerError> {

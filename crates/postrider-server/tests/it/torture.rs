@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use postrider_testkit::wait_until;
+use postrider_testkit::{by_tier, wait_until};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
@@ -84,27 +84,51 @@ async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
     }
 }
 
+/// Lets these files of `workers` run the handlers of a torture command.
+async fn with_workers(mut command: Command, files: &[&str]) -> Command {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    if files.contains(&"worker.mjs") {
+        let mut build = Command::new("npm");
+        build.args(["run", "--silent", "build"]).current_dir(root.join("clients/node"));
+        assert!(build.status().await.unwrap().success());
+    }
+
+    for file in files {
+        command.arg("--worker").arg(root.join("crates/postrider-torture/workers").join(file));
+    }
+    let (tools, path) = (root.join("target/ci-tools/bin"), std::env::var("PATH").unwrap());
+    command.env("PATH", format!("{}:{path}", tools.display()));
+    command
+}
+
 #[tokio::test]
 #[ignore = "full tier: runs torture, and needs other languages"]
 async fn python_and_node_workers_survive_a_kill() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let mut build = Command::new("npm");
-    build.args(["run", "--silent", "build"]).current_dir(root.join("clients/node"));
-    assert!(build.status().await.unwrap().success());
     let scratch = Scratch::new();
-    let mut command = scratch
-        .torture("--seed=1 --minutes=0.2 --rate=5 --loads=workers,jobs,batches --faults=kill");
-    for file in ["worker.py", "worker.mjs"] {
-        command.arg("--worker").arg(root.join("crates/postrider-torture/workers").join(file));
-    }
-    let path = format!(
-        "{}:{}",
-        root.join("target/ci-tools/bin").display(),
-        std::env::var("PATH").unwrap()
-    );
-    let report = report_of(command.env("PATH", path).arg("--points=in-handler"), 0).await;
+    let mut command = scratch.torture("--seed=1 --minutes=0.2 --rate=5 --faults=kill");
+    command.args(["--loads=workers,jobs,batches,programs", "--points=in-handler"]);
+    let report = report_of(&mut with_workers(command, &["worker.py", "worker.mjs"]).await, 0).await;
+
     assert!(report["counts"]["deliveries"].is_object(), "{report}");
-    assert!(report["counts"]["effects"]["batch-handler-transactional"].is_u64(), "{report}");
+    for effect in ["batch-handler-transactional", "programs"] {
+        assert!(report["counts"]["effects"][effect].is_u64(), "no {effect} in {report}");
+    }
+}
+
+#[tokio::test]
+#[ignore = "full tier: runs torture, and needs other languages"]
+async fn each_language_runs_programs_beside_guilty_jobs() {
+    // Too slow for CI: a guilty job can take a minute.
+    for files in by_tier(&[][..], &[&[][..], &["worker.py"], &["worker.mjs"]]) {
+        let scratch = Scratch::new();
+        let command = scratch
+            .torture("--seed=1 --minutes=1 --rate=5 --loads=programs,neighbours --faults=kill");
+        let report = report_of(&mut with_workers(command, files).await, 0).await;
+
+        for rule in ["program", "value", "guilty"] {
+            assert!(report["counts"]["checked"][rule].is_u64(), "no {rule} in {report}");
+        }
+    }
 }
 
 #[tokio::test]

@@ -12,6 +12,8 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::Mutex;
 
+use super::neighbours::{self, GUILTY, HEALTHY};
+use super::programs;
 use crate::journal::SECOND;
 use crate::kinds::{Load, Point, Target};
 use crate::random::Random;
@@ -42,6 +44,11 @@ pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
         if recipient.is_transactional() {
             words.extend(["--in-transaction", name]);
         }
+        match name {
+            programs::KIND => words.extend(["--interpreter", name]),
+            GUILTY => words.extend(["--guilty", name]),
+            _ => {}
+        }
         // An older program handles the same deliveries one by one.
         if recipient.has_batch_handler() && program.has_batches {
             words.extend(["--batch-handler", name]);
@@ -70,12 +77,8 @@ pub(crate) async fn serve(
     let (mut lines, mut running) = (BufReader::new(output).lines(), BTreeMap::new());
     while let Some(line) = lines.next_line().await? {
         let line: Value = serde_json::from_str(&line)?;
-        if line["orphan"] == true {
-            let summary = format!("a command was still running 10 s after {name} had ended");
-            world.journal.find("shutdown", summary, (now(), now()), Vec::new());
-            continue;
-        }
-        let call = line["call"].as_u64().ok_or("a line has no call number")?;
+        judge_line(&world, &name, &line)?;
+        let Some(call) = line["call"].as_u64() else { continue };
         if let Some(end) = line["end"].as_str() {
             let delivery = running.remove(&call).ok_or("an attempt ended without a start")?;
             let Some(delivery) = delivery else { continue };
@@ -88,9 +91,13 @@ pub(crate) async fn serve(
         if line["together"].as_u64() > Some(1) {
             world.journal.count("shared a call", &delivery.recipient, 1);
         }
-        let (work_ms, outcome) = decide(&world, &delivery.recipient, &mut random);
-        // Steps are judged by their effects, and stay out of the history.
-        let delivery = line["step"].is_null().then_some(delivery);
+        let (work_ms, outcome) = match line["program"].is_null() {
+            true => decide(&world, &delivery.recipient, &mut random),
+            false => (random.between(0, 30), "done"),
+        };
+        // Steps and healthy jobs are judged by their effects, and stay out of the history.
+        let is_recorded = line["step"].is_null() && delivery.recipient != HEALTHY;
+        let delivery = is_recorded.then_some(delivery);
         running.insert(call, delivery.clone());
         if let Some(delivery) = delivery {
             world.journal.write(&writer, Fact::Started(delivery));
@@ -108,6 +115,21 @@ pub(crate) async fn serve(
     }
     for delivery in running.into_values().flatten() {
         world.journal.write(&writer, Fact::Failed(delivery));
+    }
+    Ok(())
+}
+
+/// Judges what a line says besides the start or end of a call.
+fn judge_line(world: &Rc<World>, by: &str, line: &Value) -> Result {
+    if line["orphan"] == true {
+        let summary = format!("a command was still running 10 s after {by} had ended");
+        world.journal.find("shutdown", summary, (now(), now()), Vec::new());
+    } else if let Some(misdeed) = line["misdeed"].as_str() {
+        neighbours::note(world, by, misdeed)?;
+    } else if let Some(number) = line["program"].as_u64() {
+        programs::judge_line(world, by, number, line);
+    } else if !line["call"].is_u64() {
+        Err("a line has no call number")?;
     }
     Ok(())
 }
@@ -133,6 +155,7 @@ fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static
             let is_long = random.one_in(10) && seconds_left > LONG_SECONDS.into();
             return (if is_long { LONG_SECONDS * 1000 } else { random.between(500, 3000) }, "done");
         }
+        HEALTHY => return (random.between(200, 2500), "done"),
         "limited" | "queued" => random.between(20, 150),
         "transactional" => 0,
         // Rarer than for the others, so that some batches stay whole.

@@ -110,5 +110,8 @@ pub(crate) async fn finish(world: &World) -> Result {
     if world.plan.has(Load::Steps) {
         super::steps::finish(world).await?;
     }
+    if world.plan.has(Load::Programs) {
+        super::programs::finish(world).await?;
+    }
     super::replays::backfill(world).await
 }

@@ -141,9 +141,29 @@ pub(crate) async fn write_burst(world: &World) -> Result {
     Ok(())
 }
 
-pub(super) async fn connect(world: &World) -> Result<Client> {
+async fn connect(world: &World) -> Result<Client> {
     let port = world.process(Target::Producers).proxy.port;
     postgres::connect(&world.postgres.url("app", port, "producers").parse()?).await
+}
+
+/// Runs business writes on `client`, which it opens if necessary and closes after a failure.
+/// Returns the first value of the last row, unless they failed.
+pub(super) async fn write_once(
+    world: &World,
+    client: &mut Option<Client>,
+    sql: &str,
+) -> Option<String> {
+    let began = now();
+    if client.is_none() {
+        *client = connect(world).await.ok();
+    }
+
+    let written = value(client.as_ref()?, sql).await;
+    if let Err(error) = &written {
+        judge_failure(world, &**error, began);
+        *client = None;
+    }
+    written.ok()
 }
 
 fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Business {
@@ -280,11 +300,7 @@ async fn transact(world: &World, client: &Client, business: &Business) -> Result
 }
 
 /// Reports a business write that the server refused, unless a fault of the server explains it.
-pub(super) fn judge_failure(
-    world: &World,
-    error: &(dyn std::error::Error + 'static),
-    began: Micros,
-) {
+fn judge_failure(world: &World, error: &(dyn std::error::Error + 'static), began: Micros) {
     world.journal.log("producers", &crate::describe(error));
     let refusal = error.downcast_ref().and_then(tokio_postgres::Error::as_db_error);
     let Some(refusal) = refusal.filter(|refusal| refusal.severity() == "ERROR") else { return };

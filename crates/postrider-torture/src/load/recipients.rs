@@ -4,6 +4,8 @@
 
 use postrider_checker::{Fact, Limit, Per};
 
+use super::neighbours::{GUILTY, HEALTHY};
+use super::programs;
 use super::replays::{BACKFILLED, REPLAYED};
 use crate::Result;
 use crate::kinds::Load;
@@ -27,7 +29,7 @@ pub(super) const BURST: &str = "stock.counted";
 pub(super) const TYPES: [&str; 7] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED, BURST];
 
 /// The load, name, types and flags of each recipient. One without types is a job kind.
-const RECIPIENTS: [(Load, &str, &[&str], &str); 31] = [
+const RECIPIENTS: [(Load, &str, &[&str], &str); 34] = [
     (Load::Workers, "plain", &[PLACED, LARGE, WATCHED], ""),
     (Load::Workers, "ordered", &[PAID, LARGE, WATCHED], "--in-order block"),
     (Load::Workers, "limited", &[RARE, LARGE], "--lanes tenant --running 2"),
@@ -59,6 +61,9 @@ const RECIPIENTS: [(Load, &str, &[&str], &str); 31] = [
     (Load::Batches, "batch-handler", &[BURST, LARGE], "--batch 40"),
     (Load::Batches, "batch-handler-ordered", &[BURST, PAID], "--batch 40 --in-order block"),
     (Load::Batches, "batch-handler-transactional", &[BURST], "--batch 25 --queue transactions"),
+    (Load::Programs, programs::KIND, &[], "--max-attempts 1000 --queue programs"),
+    (Load::Neighbours, HEALTHY, &[], "--max-attempts 1 --timeout-ms 10000"),
+    (Load::Neighbours, GUILTY, &[], "--timeout-ms 2000"),
 ];
 
 /// The recipients that handle only a few jobs at once. Above [`SLOW_RATE_MAX`] they get the rare
@@ -101,8 +106,11 @@ impl Recipient {
         let mut flags = self.flags.to_owned();
         flags.extend(self.types.iter().flat_map(|name| [" --type ", name]));
         if self.load != Load::Webhooks {
+            flags += " --backoff 200ms..2s";
+        }
+        if self.load != Load::Webhooks && self.flag("--timeout-ms").is_none() {
             // No attempt times out during the longest outage.
-            flags += " --backoff 200ms..2s --timeout-ms 900000";
+            flags += " --timeout-ms 900000";
         }
         flags
     }
@@ -131,7 +139,7 @@ impl Recipient {
 /// Limits the shared queue, and tells the checker what the flags promise.
 pub(super) async fn record_promises(world: &World) -> Result {
     let mut narrow = Limit { running_max: Some(NARROW_MAX), ..Limit::default() };
-    for recipient in &world.recipients {
+    for recipient in world.recipients.iter().filter(|recipient| !recipient.load.tests_handlers()) {
         let name = &recipient.name;
         world.journal.record(Fact::Recipient(postrider_checker::Recipient {
             name: name.clone(),

@@ -12,7 +12,7 @@ use std::rc::Rc;
 use postrider_checker::now;
 use tokio_postgres::Client;
 
-use super::producers::{connect, judge_failure};
+use super::producers::write_once;
 use crate::postgres::rows;
 use crate::random::Random;
 use crate::world::World;
@@ -44,7 +44,7 @@ pub(super) async fn keep_starting(world: Rc<World>) {
     let (mut random, mut client) = (Random::new(world.plan.seed, "steps"), None);
     let gap_ms = 40_000 / world.plan.rate.clamp(20, 100);
     while world.has_load.get() {
-        let (mut sql, began) = ("begin; select torture.signal_late(false);".to_owned(), now());
+        let mut sql = "begin; select torture.signal_late(false);".to_owned();
         for _ in 0..random.between(1, 3) {
             let (tenant, is_delivery) = (random.between(0, 1), random.one_in(2));
             let timing = random.pick(&["before", "around", "after"]);
@@ -52,15 +52,7 @@ pub(super) async fn keep_starting(world: Rc<World>) {
                 &format!("select torture.start_process('t{tenant}', '{timing}', {is_delivery});");
         }
         sql += if random.one_in(12) { "rollback" } else { "commit" };
-        if client.is_none() {
-            client = connect(&world).await.ok();
-        }
-        if let Some(open) = &client
-            && let Err(error) = open.batch_execute(&sql).await
-        {
-            judge_failure(&world, &error, began);
-            client = None;
-        }
+        write_once(&world, &mut client, &sql).await;
         pause(random.between(0, 2 * gap_ms)).await;
     }
 }

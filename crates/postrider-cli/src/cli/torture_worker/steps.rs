@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use postrider::admin::Admin;
-use postrider::{Database, Delivery, EngineBuilder, HandlerError, Job, Kind, Outcome, Steps, Wait};
+use postrider::{Database, Delivery, EngineBuilder, HandlerError, Job, Outcome, Steps, Wait};
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
-use super::{Failure, PAUSE, attempt, declaration};
+use super::{Failure, PAUSE, attempt, declaration, kind};
 
 /// Overrides hostile defaults, and keeps a frozen worker from locking its job for long.
 const BEGIN: &str = "begin isolation level read committed read write;
@@ -40,21 +40,16 @@ pub(super) async fn handle(
     let (deliveries, members) = (Arc::clone(&jobs), Arc::clone(&jobs));
     Ok(builder
         .queue("steps", CONCURRENCY)
-        .handle(kind(admin, "process").await?, move |job: Job<i64>| {
+        .handle(kind(declaration(admin, "process").await?)?, move |job: Job<i64>| {
             let application = Arc::clone(&jobs);
             async move { Box::pin(application.process(job.steps(), job.arguments)).await }
         })
         .subscribe(declaration(admin, "process-delivery").await?, move |delivery: Delivery| {
             Arc::clone(&deliveries).deliver(delivery)
         })
-        .handle(kind(admin, "member").await?, move |job| Arc::clone(&members).member(job)))
-}
-
-async fn kind<A>(admin: &Admin, name: &str) -> Result<Kind<A>, Failure> {
-    let declared = declaration(admin, name).await?;
-    let kind = Kind::named(name).map_err(Failure::usage)?;
-    let kind = declared.discard_event_type().into_iter().fold(kind, Kind::discard_event);
-    Ok(kind.policy(declared.policy).version(declared.version))
+        .handle(kind(declaration(admin, "member").await?)?, move |job| {
+            Arc::clone(&members).member(job)
+        }))
 }
 
 impl Application {

@@ -1,0 +1,150 @@
+//! Healthy jobs, and beside them one guilty job after another that harms its process.
+//!
+//! A healthy job has a single attempt, so it is discarded if it is charged for its neighbour, which
+//! the rule `attempt-lost` reports. A guilty job must be discarded with an error that names its
+//! misdeed. To the checker, a misdeed is a fault.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use postrider_checker::{Effect, Fact, Micros, now};
+use tokio_postgres::Client;
+
+use super::producers::write_once;
+use crate::journal::SECOND;
+use crate::kinds::{Kind, Load, Target};
+use crate::postgres::rows;
+use crate::random::Random;
+use crate::world::World;
+use crate::{Result, pause, spawn};
+
+/// The kind of the healthy jobs.
+pub(super) const HEALTHY: &str = "healthy";
+/// The kind whose argument is the name of a misdeed.
+pub(super) const GUILTY: &str = "guilty";
+
+/// The first id of a misdeed in the history, beyond those of planned faults.
+const FIRST_ID: u64 = 1_000_000;
+
+/// What a guilty job does, in the way of the worker's language.
+struct Misdeed {
+    name: &'static str,
+    /// A job is named as the cause of a crash only after two others.
+    attempts: u32,
+    /// For how long it may disturb its process.
+    seconds: u32,
+    may_end_process: bool,
+    /// The job's error must contain one of these.
+    errors: &'static [&'static str],
+}
+
+const ALONE: &str = "the job ran alone, so it is the likely cause";
+const TIMEOUT: &str = "took longer than";
+
+static MISDEEDS: [Misdeed; 5] = [
+    // A panic, an unhandled rejection, or `KeyboardInterrupt` in a task.
+    Misdeed { name: "throw", attempts: 1, seconds: 0, may_end_process: false, errors: &["thrown"] },
+    // For longer than the timeout of healthy jobs.
+    Misdeed { name: "block", attempts: 1, seconds: 20, may_end_process: false, errors: &[TIMEOUT] },
+    Misdeed { name: "abort", attempts: 3, seconds: 20, may_end_process: true, errors: &[ALONE] },
+    Misdeed { name: "hang", attempts: 1, seconds: 90, may_end_process: true, errors: &[TIMEOUT] },
+    Misdeed {
+        name: "exit",
+        attempts: 3,
+        seconds: 20,
+        may_end_process: true,
+        errors: &[ALONE, "SystemExit", "with the exit code 3"],
+    },
+];
+
+/// The misdeeds so far, each with the name of its process and the time until which it may last.
+#[derive(Default)]
+pub(crate) struct Misdeeds(RefCell<Vec<(&'static Misdeed, String, Micros)>>);
+
+impl Misdeeds {
+    /// Returns whether a misdeed may have disturbed a process since this time.
+    pub(super) fn since(&self, time: Micros) -> bool {
+        self.0.borrow().iter().any(|(misdeed, _, until)| misdeed.seconds > 0 && *until >= time)
+    }
+}
+
+fn named(name: &str) -> Result<&'static Misdeed> {
+    let misdeed = MISDEEDS.iter().find(|misdeed| misdeed.name == name);
+    Ok(misdeed.ok_or_else(|| format!("there is no misdeed `{name}`"))?)
+}
+
+/// Enqueues two healthy jobs a second, and the misdeeds in turn.
+pub(super) async fn keep_enqueueing(world: Rc<World>) {
+    let (mut random, mut client) = (Random::new(world.plan.seed, "neighbours"), None);
+    let mut next = random.index(MISDEEDS.len());
+    while world.has_load.get() {
+        let Misdeed { name, attempts, .. } = MISDEEDS[next % MISDEEDS.len()];
+        let sql = include_str!("../sql/neighbours_enqueue.sql").replace("MISDEED", name);
+        let sql = sql.replace("ATTEMPTS", &attempts.to_string());
+        next += usize::from(write_once(&world, &mut client, &sql).await.as_deref() == Some("t"));
+        pause(random.between(0, 1000)).await;
+    }
+}
+
+/// Records that a process is about to commit a misdeed.
+pub(super) fn note(world: &Rc<World>, process: &str, name: &str) -> Result {
+    let (misdeed, mut all) = (named(name)?, world.misdeeds.0.borrow_mut());
+    let id = FIRST_ID + all.len() as u64;
+    all.push((misdeed, process.into(), now() + i64::from(misdeed.seconds) * SECOND));
+    world.journal.count("misdeeds", name, 1);
+
+    let name = format!("{name} by a job in {process}");
+    world.journal.say(&name);
+    if misdeed.seconds > 0 {
+        // A blocked process may lose its lease.
+        let effect = if misdeed.may_end_process { Effect::Interrupt } else { Effect::Freeze };
+        let fault = postrider_checker::Fault { id, name, effect, process: None };
+        world.journal.record(Fact::FaultBegan(fault));
+
+        let world = Rc::clone(world);
+        spawn(async move {
+            pause(misdeed.seconds * 1000).await;
+            world.journal.record(Fact::FaultEnded { id });
+        });
+    }
+    Ok(())
+}
+
+/// Returns whether this load explains that a process, which started at `began`, has just ended.
+pub(crate) fn explain_exit(world: &World, target: Target, process: &str, began: Micros) -> bool {
+    let misdeeds = world.misdeeds.0.borrow();
+    let is_guilty = misdeeds
+        .iter()
+        .any(|(misdeed, by, until)| misdeed.may_end_process && by == process && now() <= *until);
+
+    // With this load, a `--worker` counts as stuck so soon that a freeze can end it.
+    let is_impatient = world.plan.has(Load::Neighbours) && !world.machine.workers.is_empty();
+    let mut faults = world.journal.faults_between(began, now()).into_iter();
+    let was_frozen = faults.any(|fault| fault.kind == Kind::Freeze && fault.target == Some(target));
+    is_guilty || is_impatient && was_frozen && target.is_worker()
+}
+
+/// Checks the end of each guilty job, once the run is at rest. A fault may change its error.
+pub(crate) async fn judge(world: &World, client: &Client) -> Result {
+    let journal = &world.journal;
+    for row in rows(client, include_str!("../sql/neighbours_ends.sql")).await? {
+        let (id, misdeed, state, error) = (&row[0], named(&row[1])?, &row[2], &row[3]);
+        let (created, ended): (Micros, Micros) = (row[4].parse()?, row[5].parse()?);
+        let is_named = misdeed.errors.iter().any(|words| error.contains(words));
+        journal.count("checked", "guilty", 1);
+
+        if state != "discarded" || !is_named && !journal.was_disturbed(created, ended) {
+            let name = misdeed.name;
+            let summary = format!("job {id} is guilty of `{name}`, but was {state} with: {error}");
+            journal.find("guilty", summary, (created, ended), Vec::new());
+        }
+    }
+
+    let completed = "select count(*) from postrider.job_history h
+        join postrider.subscription s on s.id = h.subscription_id
+        where s.name = 'healthy' and h.state = 'completed' having count(*) > 0";
+    for count in rows(client, completed).await?.concat() {
+        journal.count("effects", HEALTHY, count.parse()?);
+    }
+    Ok(())
+}
