@@ -117,6 +117,21 @@ async fn the_jobs_of_a_worker_that_exits_fail_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_an_exiting_worker_has_not_read_is_not_taken_for_the_cause() {
+    let fixture = Fixture::new().await;
+    let mut worker = Worker::start(&fixture, json!({ "max_attempts": 1 }), json!({})).await;
+    let guilty = worker.job().await;
+    fixture.sql("select postrider.enqueue('k')").await;
+    worker.job().await;
+
+    worker.send(json!({ "type": "stop" })).await;
+    worker.send(json!({ "type": "failed", "id": guilty, "error": "it called exit" })).await;
+    worker.exit().await;
+    let discarded = fixture.texts("select last_error from postrider.job_discarded").await;
+    assert_eq!(discarded, ["it called exit"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn jobs_that_were_in_two_crashes_run_alone_and_only_a_crash_there_uses_an_attempt() {
     let fixture = Fixture::new().await;
     let policy = json!({ "max_attempts": 1 });

@@ -62,6 +62,9 @@ struct State {
     is_gone: bool,
     /// How many calls of handlers were unanswered when the worker went.
     unanswered: usize,
+    /// Whether it answered a call after it had asked to stop. It may then have been exiting for
+    /// that call's sake, with the line of another still unread.
+    has_answered_in_stop: bool,
 }
 
 struct Running {
@@ -131,10 +134,10 @@ impl Link {
         self.closed.borrow().clone()
     }
 
-    /// Whether the worker has more than one unanswered call, or had when it went.
+    /// Whether the worker has more than one unanswered call, or had when it began to go.
     pub(super) fn is_crowded(&self) -> bool {
         let state = self.state();
-        state.running.len() + state.unanswered > 1
+        state.running.len() + state.unanswered > 1 || state.is_gone && state.has_answered_in_stop
     }
 
     /// Whether the worker has asked for no further jobs.
@@ -238,6 +241,7 @@ impl Link {
         }
         match state.running.remove(id) {
             Some(running) => {
+                state.has_answered_in_stop |= self.closed.borrow().is_some();
                 running.batch.iter().for_each(|job| _ = state.first_ids.remove(job));
                 // The attempt is over already if the engine gave up on it.
                 drop(running.lines.try_send(Box::new(answer)));
