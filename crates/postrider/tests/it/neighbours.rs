@@ -60,3 +60,31 @@ async fn healthy_jobs_complete_beside_one_that_panics_hangs_or_blocks_the_only_t
     ];
     assert_eq!(fixture.texts(ends).await, expected);
 }
+
+#[tokio::test]
+async fn a_blocked_thread_uses_up_no_timeout_but_that_of_its_job() {
+    const TIMEOUT: Duration = Duration::from_secs(1);
+    let (fixture, meeting) = (Fixture::new().await, Arc::new(tokio::sync::Barrier::new(2)));
+    let handler = move |job: Job<bool>| {
+        let meeting = Arc::clone(&meeting);
+        async move {
+            meeting.wait().await;
+            if job.arguments {
+                std::thread::sleep(TIMEOUT);
+                std::future::pending::<()>().await;
+            }
+            // The healthy job is still at work when the timers fire.
+            tokio::time::sleep(TIMEOUT / 10).await;
+            tokio::time::sleep(TIMEOUT / 10).await;
+        }
+    };
+    let engine = fixture.engine().handle(kind("k", 1_000), handler).start().await.unwrap();
+    fixture
+        .sql("select postrider.enqueue('k', to_jsonb(n = 2)) from generate_series(1, 2) n")
+        .await;
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    let ends = fixture.texts("select state::text from postrider.job_history order by id").await;
+    assert_eq!(ends, ["completed", "discarded"]);
+}

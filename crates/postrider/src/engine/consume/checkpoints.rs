@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 use serde_json::value::RawValue;
 use tokio::sync::Mutex;
 
+use self::call::Unreturned;
 use self::turns::Turns;
 use crate::model::wait::Wait;
 use crate::store::{Store, Waited};
@@ -36,6 +37,10 @@ impl Halt {
             error: format!("step `{name:.NAME_BYTES_MAX$}`: {problem}"),
             is_permanent: false,
         }
+    }
+
+    fn reused(name: &str) -> Self {
+        Self::retry(name, "has already finished; give each step its own name")
     }
 
     /// What the database cannot store, it will refuse after the next attempt too.
@@ -83,8 +88,9 @@ pub(super) struct Checkpoints {
     has_open_wait: AtomicBool,
     /// The name of a sleep or wait that began while another was open.
     second_wait: OnceLock<String>,
-    /// Used only for a Rust handler.
+    /// Used only for a Rust handler, as is `unreturned`.
     turns: Turns,
+    unreturned: Unreturned,
 }
 
 impl Checkpoints {
@@ -98,6 +104,7 @@ impl Checkpoints {
             has_open_wait: AtomicBool::new(false),
             second_wait: OnceLock::new(),
             turns: Turns::default(),
+            unreturned: Unreturned::default(),
         }
     }
 
@@ -129,9 +136,7 @@ impl Checkpoints {
         let steps = steps.get_or_insert_default();
         match steps.insert(name.to_owned(), Step::Used) {
             Some(Step::Stored(stored)) => Ok(Some(stored)),
-            Some(Step::Used) => {
-                Err(Halt::retry(name, "has already finished; give each step its own name"))
-            }
+            Some(Step::Used) => Err(Halt::reused(name)),
             Some(Step::Begun(_)) | None => {
                 steps.insert(name.to_owned(), Step::Begun(Instant::now()));
                 Ok(None)

@@ -110,8 +110,8 @@ impl Steps {
     ///
     /// # Errors
     /// Until then, an error that the handler should return. It uses no attempt. A handler in the
-    /// engine's transaction cannot sleep, and fails. So does one that begins a sleep or wait while
-    /// another is open, as in `select!`.
+    /// engine's transaction cannot sleep, and fails. So does one that begins a sleep or wait inside
+    /// a step, or while another is open, as in `select!`.
     pub async fn sleep(&self, name: &str, duration: Duration) -> Result<(), HandlerError> {
         self.checkpoints.call(name).wait(Wait::sleep(duration)).await.map(drop).map_err(halted)
     }

@@ -1,19 +1,37 @@
 //! One step, sleep or wait of a Rust handler, which takes turns with those beside it. The package
 //! of a piped worker does the same in its own language.
 
+use std::collections::HashMap;
 use std::future::Future;
 use std::pin::{Pin, pin};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use serde_json::value::RawValue;
 
 use super::turns::Stage;
 use super::{Checkpoints, Halt, Stored};
 use crate::model::wait::Wait;
+use crate::store::Waited;
 
 tokio::task_local! {
     /// Is set while the work of a step is polled.
     static IN_STEP: ();
+}
+
+/// The stored results that have not reached the handler yet, by name. A call that is dropped on the
+/// way, as by a timeout, leaves its result here for the next call with that name.
+#[derive(Default)]
+pub(super) struct Unreturned(Mutex<HashMap<String, Stored>>);
+
+impl Unreturned {
+    fn results(&self) -> MutexGuard<'_, HashMap<String, Stored>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Keeps a result of this run, which comes after those of earlier runs.
+    fn keep_new(&self, name: String, result: Box<RawValue>) {
+        self.results().insert(name, Stored { result, order: usize::MAX });
+    }
 }
 
 /// A call of a method of `Steps`.
@@ -43,27 +61,43 @@ impl Call<'_> {
     /// Stores the result of a step, and returns after the steps that were stored before it.
     pub(in super::super) async fn save(&self, result: &RawValue) -> Result<(), Halt> {
         let (turn, result) = (self.checkpoints.turns.enter(Stage::Saving), result.to_owned());
-        let saving = self.run(|steps, name| async move { steps.save(&name, &result).await });
+        let saving = self.run(|steps, name| async move {
+            steps.save(&name, &result).await?;
+            steps.unreturned.keep_new(name, result);
+            Ok(())
+        });
         turn.during(pin!(saving)).await?;
 
         turn.until_first().await;
-        Ok(())
+        self.take_result().map(drop)
     }
 
     /// Returns the result of a sleep or wait if it is over, and otherwise suspends the job.
     pub(in super::super) async fn wait(&self, wait: Wait) -> Result<Box<RawValue>, Halt> {
-        if IN_STEP.try_with(|()| ()).is_ok() {
-            let problem = "is inside a step, whose work would run again after it; move it out";
-            return Err(Halt::retry(self.name, problem));
-        }
-
+        // Inside a step, it cannot wait for the steps to finish.
+        let is_in_step = IN_STEP.try_with(|()| ()).is_ok();
+        let stage = if is_in_step { Stage::Starting } else { Stage::Waiting };
         let _open = self.checkpoints.open_wait(self.name)?;
-        if let Some(stored) = self.ask(Stage::Waiting).await? {
+        if let Some(stored) = self.ask(stage).await? {
             return Ok(stored.result);
         }
 
-        let waiting = self.run(|steps, name| async move { steps.begin_wait(&name, wait).await });
-        self.checkpoints.result_of(waiting.await?)
+        let waiting = self.run(|steps, name| async move {
+            let waited = steps.begin_wait(&name, wait).await?;
+            if let Waited::Over(result) = &waited {
+                steps.unreturned.keep_new(name, result.clone());
+            }
+            Ok(waited)
+        });
+        match waiting.await? {
+            // This also ends a wait that an older program began inside a step.
+            Waited::Over(_) => self.take_result().map(|stored| stored.result),
+            Waited::Lasts(_) if is_in_step => {
+                let problem = "is inside a step, whose work would run again after it; move it out";
+                Err(Halt::retry(self.name, problem))
+            }
+            lasting @ Waited::Lasts(_) => self.checkpoints.result_of(lasting),
+        }
     }
 
     pub(in super::super) async fn report_progress(&self, text: Box<RawValue>) -> Result<(), Halt> {
@@ -73,12 +107,27 @@ impl Call<'_> {
     /// Looks for a stored result, and waits for the turn of that result or else of `stage`.
     async fn ask(&self, stage: Stage) -> Result<Option<Stored>, Halt> {
         let turns = &self.checkpoints.turns;
-        let asking = self.run(|steps, name| async move { steps.begin(&name).await });
-        let stored = turns.enter(Stage::Asking).during(pin!(asking)).await?;
+        let asking = self.run(|steps, name| async move {
+            let is_known = steps.unreturned.results().contains_key(&name);
+            if !is_known && let Some(stored) = steps.begin(&name).await? {
+                steps.unreturned.results().insert(name.clone(), stored);
+            }
+            Ok(steps.unreturned.results().get(&name).map(|stored| stored.order))
+        });
+        let order = turns.enter(Stage::Asking).during(pin!(asking)).await?;
 
-        let stage = stored.as_ref().map_or(stage, |stored| Stage::Stored(stored.order));
-        turns.enter(stage).until_first().await;
-        Ok(stored)
+        turns.enter(order.map_or(stage, Stage::Stored)).until_first().await;
+        match order {
+            Some(_) => self.take_result().map(Some),
+            None if self.checkpoints.suspension().is_some() => Err(Halt::Suspended),
+            None => Ok(None),
+        }
+    }
+
+    /// Hands over the stored result, which uses up the name.
+    fn take_result(&self) -> Result<Stored, Halt> {
+        let stored = self.checkpoints.unreturned.results().remove(self.name);
+        stored.ok_or_else(|| Halt::reused(self.name))
     }
 
     /// Runs a statement in a task of its own.

@@ -17,9 +17,10 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, yield_now};
+use tokio::time::Instant;
 use tracing::Instrument as _;
 
-/// How often a call looks whether those before it are still polled.
+/// How long a call may ignore a wake-up, and how often the calls behind it look.
 const PROBE_EVERY: Duration = Duration::from_millis(25);
 
 /// What a call is doing. Earlier stages go first.
@@ -47,14 +48,17 @@ struct Queue {
     calls: BTreeMap<Place, Polled>,
     /// A counter that serves as the time.
     clock: u64,
+    /// When the calls were last woken to see whether they are polled.
+    probed_at: Option<Instant>,
     /// Closes when the latest statement has ended.
     last_statement: Option<oneshot::Receiver<()>>,
 }
 
 /// The last poll of a call.
 struct Polled {
-    at: u64,
     waker: Waker,
+    /// When a probe woke the call, if it has not been polled since.
+    woken_at: Option<Instant>,
 }
 
 /// A call's place in the queue, until this is dropped.
@@ -105,17 +109,17 @@ impl Turn<'_> {
     /// Waits until no call is before this one.
     pub(super) async fn until_first(&self) {
         let is_first = |_: &mut std::task::Context<'_>| {
-            let is_behind = self.turns.queue().calls.range(..self.place).next().is_some();
-            if is_behind { Poll::Pending } else { Poll::Ready(()) }
+            if self.turns.queue().is_behind(self.place) { Poll::Pending } else { Poll::Ready(()) }
         };
 
         // Each yield lets the handler poll its other branches.
         let waiting = async {
-            yield_now().await;
-            let mut probed_at = 0;
-            while tokio::time::timeout(PROBE_EVERY, poll_fn(is_first)).await.is_err() {
+            loop {
                 yield_now().await;
-                probed_at = self.turns.queue().probe(self.place, probed_at);
+                self.turns.queue().probe(self.place);
+                if tokio::time::timeout(PROBE_EVERY, poll_fn(is_first)).await.is_ok() {
+                    return;
+                }
             }
         };
         self.during(pin!(waiting)).await;
@@ -137,8 +141,11 @@ impl Queue {
     }
 
     fn note_poll(&mut self, place: Place, waker: &Waker) {
-        let at = self.tick();
-        self.calls.insert(place, Polled { at, waker: waker.clone() });
+        self.calls.insert(place, Polled { waker: waker.clone(), woken_at: None });
+    }
+
+    fn is_behind(&self, place: Place) -> bool {
+        self.calls.range(..place).next().is_some()
     }
 
     fn wake_first(&self) {
@@ -147,11 +154,25 @@ impl Queue {
         }
     }
 
-    /// Removes the calls before `place` that have ignored the last probe, and wakes the others.
-    /// Returns the time of this probe.
-    fn probe(&mut self, place: Place, probed_at: u64) -> u64 {
-        self.calls.retain(|other, polled| *other >= place || polled.at > probed_at);
-        self.calls.range(..place).for_each(|(_, polled)| polled.waker.wake_by_ref());
-        self.tick()
+    /// Removes the calls at the front that have ignored a probe. If `place` is still behind others,
+    /// wakes all calls, but once a period at most, however many are waiting.
+    fn probe(&mut self, place: Place) {
+        let is_old = |time: Instant| time.elapsed() >= PROBE_EVERY;
+        while let Some(first) = self.calls.first_entry()
+            && *first.key() < place
+            && first.get().woken_at.is_some_and(is_old)
+        {
+            first.remove();
+            self.wake_first();
+        }
+
+        if self.is_behind(place) && self.probed_at.is_none_or(is_old) {
+            let now = Instant::now();
+            self.probed_at = Some(now);
+            for polled in self.calls.values_mut() {
+                polled.woken_at.get_or_insert(now);
+                polled.waker.wake_by_ref();
+            }
+        }
     }
 }
