@@ -11,7 +11,7 @@ const PYTHON_PROGRAMS: [&str; 6] = [
     "released/interface.py released/43/client.py released/43/worker.py",
     "released/56/app.py released/56/client.py released/56/pipe.py released/56/test_app.py",
     "crates/postrider/tests/it/conformance/worker.py",
-    "crates/postrider-torture/workers/worker.py examples/django-shop",
+    "crates/postrider-torture/workers examples/django-shop",
     CONFORMANCE,
 ];
 
