@@ -56,7 +56,7 @@ test("a trace", async (t) => {
     return exporter.getFinishedSpans().splice(0);
   }
 
-  const { schema, db, app } = await project(t);
+  const { schema, db, app, has } = await project(t);
   const [testing, recorder] = [new Testing(app), new Recorder({ schema })];
   const handlers: ((job: RunningJob) => unknown)[] = [];
   const call = (job: RunningJob<number>) => handlers[job.arguments]?.(job);
@@ -135,7 +135,12 @@ test("a trace", async (t) => {
     assert.doesNotMatch(JSON.stringify([single?.name, single?.attributes]), /secret/);
 
     const event = { type: viewed.name, subject: "page" };
+    // A relay may fan the two out one by one, so the handler gets none until both are there.
+    await db.query("update subscription set paused_at = now() where name = 'index'");
     await recorder.recordMany(db, [{ ...event, headers: HEADERS }, event]);
+    await has("select from owed", []);
+    await db.query("update subscription set paused_at = null");
+
     const [batch] = await spans(1);
     assert.equal(batch?.parentSpanContext, undefined);
     assert.equal(batch?.attributes["messaging.batch.message_count"], 2);
