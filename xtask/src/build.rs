@@ -134,7 +134,8 @@ pub(crate) async fn run(subcommand: &[&str], targets: &[&str]) -> anyhow::Result
         false => "--message-format=json",
     };
     let options = ["--workspace", "--all-features", "--locked", format];
-    let (mut warnings, mut artifacts) = (BTreeSet::new(), Vec::new());
+    let mut warnings = BTreeSet::new();
+    let mut artifacts = Vec::new();
     run_and_read(cargo([subcommand, &options, targets].concat()), |line| {
         let Ok(line) = serde_json::from_str(line) else { return };
         // A library and its tests share source files, so their warnings repeat.

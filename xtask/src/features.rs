@@ -91,7 +91,8 @@ struct FeatureSet {
 impl FeatureSet {
     /// Resolves a comma-separated list of features transitively.
     fn of(package: &Value, choice: &str) -> Self {
-        let (mut features, mut crates) = (BTreeSet::new(), BTreeSet::new());
+        let mut features = BTreeSet::new();
+        let mut crates = BTreeSet::new();
         let mut pending: Vec<&str> = choice.split(',').filter(|name| !name.is_empty()).collect();
         while let Some(name) = pending.pop() {
             if let Some(name) = name.strip_prefix("dep:") {

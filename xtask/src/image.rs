@@ -79,7 +79,8 @@ impl Stage {
             run_command(step).await?;
         }
         for (from, to) in &self.copies {
-            let (from, to) = (format!("{PORTABLE}/{from}"), format!("{IMAGE}{to}"));
+            let from = format!("{PORTABLE}/{from}");
+            let to = format!("{IMAGE}{to}");
             run_command(command("cp", &["-R", &from, &to])).await?;
         }
         Ok(())

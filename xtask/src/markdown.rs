@@ -72,7 +72,8 @@ pub(crate) fn links(text: &str) -> Vec<Link> {
 /// Returns the anchors of the headings. The numbered anchors of a repeated heading are left out,
 /// because the code host and the site write them differently.
 pub(crate) fn anchors(text: &str) -> BTreeSet<String> {
-    let (mut anchors, mut words) = (BTreeSet::new(), String::new());
+    let mut anchors = BTreeSet::new();
+    let mut words = String::new();
     for (event, _) in events(text) {
         match event {
             Event::Start(Tag::Heading { .. }) => words.clear(),

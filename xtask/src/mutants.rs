@@ -56,7 +56,9 @@ async fn judge_all(mutants: &[Mutant], services: &Services, scratch: &Path) -> a
         run_command(cargo(["build", "--release", "--locked"])).await?;
     }
     announce("the mutants");
-    let (copy, mut caught, mut surprises) = (scratch.join("mutant"), 0, Vec::new());
+    let copy = scratch.join("mutant");
+    let mut caught = 0;
+    let mut surprises = Vec::new();
     for mutant in mutants {
         let began = Instant::now();
         let catcher = match &mutant.judge {
@@ -117,7 +119,8 @@ fn tests_of(
 /// Runs tests until one fails, and returns its name.
 async fn first_failure(mut tests: Command) -> anyhow::Result<Option<String>> {
     tests.stderr(Stdio::null());
-    let (mut failed, mut passed) = (None, 0);
+    let mut failed = None;
+    let mut passed = 0;
     let status = run_until(tests, |line| {
         match line.strip_prefix("test ").and_then(|rest| rest.split_once(" ... ")) {
             Some((name, "FAILED")) => failed = Some(name.to_owned()),

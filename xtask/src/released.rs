@@ -124,7 +124,8 @@ impl Release {
     /// with today's build, whose program they would overwrite.
     async fn build_program(&self, to: &Path) -> anyhow::Result<()> {
         eprintln!("This takes minutes. {PROGRAMS} can name a folder with the programs instead.");
-        let (checkout, target) = (self.cache.join("checkout"), self.cache.join("build"));
+        let checkout = self.cache.join("checkout");
+        let target = self.cache.join("build");
         self.unpack_source(&checkout).await?;
         let mut build = cargo(["build", "--locked", "--package=postrider-server", "--target-dir"]);
         build.arg(&target).current_dir(&checkout).env_remove("RUSTC_WORKSPACE_WRAPPER");

@@ -13,7 +13,8 @@ pub fn svg(results: &Results) -> String {
     let metrics = results.metrics();
     let systems = metrics.iter().map(|metric| results.ranking(*metric).len()).max().unwrap_or(0);
     let chart_height = (systems + 2) * LINE;
-    let (width, height) = (2 * CHART_WIDTH, HEADING + metrics.len().div_ceil(2) * chart_height);
+    let width = 2 * CHART_WIDTH;
+    let height = HEADING + metrics.len().div_ceil(2) * chart_height;
     let mut svg = format!(
         "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 {width} {height}' \
          font-family='sans-serif' font-size='12' fill='#1f2328'>\n\
@@ -23,7 +24,8 @@ pub fn svg(results: &Results) -> String {
         results.postgres
     );
     for (number, metric) in metrics.into_iter().enumerate() {
-        let (x, y) = (number % 2 * CHART_WIDTH, HEADING + number / 2 * chart_height);
+        let x = number % 2 * CHART_WIDTH;
+        let y = HEADING + number / 2 * chart_height;
         svg += &format!("<g transform='translate({x} {y})'>\n{}</g>\n", chart(results, metric));
     }
     svg + "</svg>\n"
@@ -52,7 +54,9 @@ fn chart(results: &Results, metric: Metric) -> String {
             Role::Peer => "#afb8c1",
             Role::Baseline => "#e1e4e8",
         };
-        let (bar, min, max) = (length(summary.median), length(summary.min), length(summary.max));
+        let bar = length(summary.median);
+        let min = length(summary.min);
+        let max = length(summary.max);
         svg += &format!(
             "<g transform='translate({NAME_WIDTH} {})'>\
              <text x='-6' y='11' text-anchor='end'>{}</text>\

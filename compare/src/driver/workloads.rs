@@ -124,7 +124,8 @@ impl<'a> Run<'a> {
     }
 
     async fn write(mut self) -> Result<Vec<Sample>> {
-        let (mut bare, mut job) = (0.0, 0.0);
+        let mut bare = 0.0;
+        let mut job = 0.0;
         // This order cancels out a steady drift.
         for what in ["bare", "job", "job", "bare"] {
             let command = format!("write {what} {WRITERS} {WRITE_SECONDS}");
@@ -176,7 +177,9 @@ impl<'a> Run<'a> {
         sleep(WORKER_START).await;
         let wanted = f64::from(size.jobs * self.subscribers);
         let before = Cost::total(self.postmaster, &mut self.observer).await?;
-        let (start, mut sent, mut history) = (Instant::now(), 0.0, Progress::new());
+        let start = Instant::now();
+        let mut sent = 0.0;
+        let mut history = Progress::new();
         while sent < wanted && start.elapsed() < size.time {
             self.producer.ask(&format!("batch {BATCH}")).await?;
             sent += f64::from(BATCH * self.database.subscribers);
@@ -206,7 +209,8 @@ impl<'a> Run<'a> {
     async fn latency(mut self) -> Result<Vec<Sample>> {
         let mut worker = self.worker().await?;
         worker.ask("trace").await?;
-        let (mut committed, mut handled) = (Vec::new(), Vec::new());
+        let mut committed = Vec::new();
+        let mut handled = Vec::new();
         let send = async {
             while committed.len() < LATENCY_WARM_UP + LATENCY_SAMPLES {
                 sleep(LATENCY_PAUSE).await;
@@ -238,7 +242,8 @@ impl<'a> Run<'a> {
 
     /// Sends batches, and returns the number of jobs.
     async fn produce(&mut self, size: Size) -> Result<f64> {
-        let (start, mut jobs) = (Instant::now(), 0);
+        let start = Instant::now();
+        let mut jobs = 0;
         while jobs < size.jobs && start.elapsed() < size.time {
             self.producer.ask(&format!("batch {BATCH}")).await?;
             jobs += BATCH;

@@ -197,7 +197,8 @@ impl Evidence {
                     .push((action, recipient, at));
             }
             Fact::ReplayExpected { recipient, replay, items } => {
-                let (recipient, replay) = (self.names.add(&recipient), self.names.add(&replay));
+                let recipient = self.names.add(&recipient);
+                let replay = self.names.add(&replay);
                 self.replayed.extend(items.iter().map(|item| (id(item), recipient, replay)));
             }
             Fact::FaultBegan(fault) => {
@@ -266,7 +267,8 @@ impl Evidence {
             && let Some(mut open) = self.open.remove(&key)
             && let Some(index) = open.pop()
         {
-            (self.runs[index].kind, self.runs[index].end) = (kind, at);
+            self.runs[index].kind = kind;
+            self.runs[index].end = at;
             if !open.is_empty() {
                 self.open.insert(key, open);
             }

@@ -204,7 +204,9 @@ impl fmt::Display for Finding {
         let width = self.timeline.iter().map(|moment| moment.by.len().min(40)).max().unwrap_or(0);
         for Moment { at, by, text } in &self.timeline {
             let ms = (at / 1000).rem_euclid(86_400_000);
-            let (hour, minute, second) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60);
+            let hour = ms / 3_600_000;
+            let minute = ms / 60_000 % 60;
+            let second = ms / 1000 % 60;
             write!(f, "  {hour:02}:{minute:02}:{second:02}.{:03}Z", ms % 1000)?;
             writeln!(f, "  {:<width$}  {}", printable(by), printable(text))?;
         }

@@ -37,7 +37,8 @@ pub fn check(history: &History, options: &Options) -> Result<Report, Error> {
     let mut evidence = Evidence::default();
     let mut tally = Tally::default();
     let mut tables = transactions::Tables::default();
-    let (began, mut later) = (now(), 0);
+    let began = now();
+    let mut later = 0;
     let incomplete = history.read(&mut |entry| {
         // The cause of such a delivery may be appended to a file that has already been read.
         if entry.at > began && timeline::delivery(&entry.fact).is_some() {

@@ -241,7 +241,8 @@ impl<'a> Draft<'a> {
         let times = self.moments.iter().map(|moment| moment.at);
         let times = times.filter(|&at| evidence.at_rest.is_none_or(|rest| at < rest));
         let (Some(first), Some(last)) = (times.clone().min(), times.max()) else { return };
-        let (from, to) = (first - margin, last + margin);
+        let from = first - margin;
+        let to = last + margin;
         let faults = evidence.faults.iter().filter(|it| it.began <= to && it.ended >= from);
         for period in faults.take(CIRCUMSTANCES_MAX) {
             self.add(period.began, "fault", format!("began: {}", period.fault.name));

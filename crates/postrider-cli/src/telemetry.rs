@@ -171,7 +171,8 @@ where
 fn data(metadata: &Metadata<'_>, open: OpenSpan) -> Option<SpanData> {
     let OpenSpan { started, fields } = open;
     let id = |id: u64| SpanId::from_bytes(id.to_be_bytes());
-    let (flags, state) = (TraceFlags::SAMPLED, TraceState::default());
+    let flags = TraceFlags::SAMPLED;
+    let state = TraceState::default();
     let at = |us: u64| SystemTime::UNIX_EPOCH + Duration::from_micros(us);
     let start_time = fields.since_us.map_or(started, at);
     let end_time = match (fields.since_us, fields.until_us) {

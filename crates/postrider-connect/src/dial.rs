@@ -222,7 +222,8 @@ async fn read_files(
     host: &Host,
     with_certificate: bool,
 ) -> Result<(Config, tls::Connector), Error> {
-    let (target, host) = (Arc::clone(target), host.clone());
+    let target = Arc::clone(target);
+    let host = host.clone();
     let read = tokio::task::spawn_blocking(move || {
         Ok((target.config(&host), target.tls(&host, with_certificate)?))
     });

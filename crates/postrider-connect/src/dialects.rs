@@ -50,7 +50,8 @@ fn normalize(name: &str) -> String {
 /// The meaning of a parameter, or `None` if no known driver has it.
 pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
     use Meaning::{Alias, Ignored, Irrelevant, MinimumSslMode, Refused, Setting};
-    let (name, value) = (normalize(name), value.to_ascii_lowercase());
+    let name = normalize(name);
+    let value = value.to_ascii_lowercase();
     Some(match (name.as_str(), value.as_str()) {
         ("ssl" | "requiressl", "true" | "1") | ("ssl" | "sslmode", "no-verify") => {
             MinimumSslMode("require")

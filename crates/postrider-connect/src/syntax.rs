@@ -134,7 +134,8 @@ fn is_known(parameter: &str) -> bool {
 
 /// Turns `a:1,[::1]:2` into the lists `a,::1` and `1,2`.
 fn split_hosts(authority: &str) -> Result<(String, String), Error> {
-    let (mut hosts, mut ports) = (Vec::new(), Vec::new());
+    let mut hosts = Vec::new();
+    let mut ports = Vec::new();
     for entry in authority.split(',') {
         let (host, port) = match entry.strip_prefix('[') {
             None => entry.split_once(':').unwrap_or((entry, "")),
@@ -151,7 +152,9 @@ fn split_hosts(authority: &str) -> Result<(String, String), Error> {
 }
 
 fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
-    let (mut pairs, mut hosts, mut ports) = (Vec::new(), Vec::new(), Vec::new());
+    let mut pairs = Vec::new();
+    let mut hosts = Vec::new();
+    let mut ports = Vec::new();
     for parameter in query.split('&').filter(|parameter| !parameter.is_empty()) {
         let (name, value) = parameter.split_once('=').ok_or_else(|| {
             malformed("a parameter has no `=`", "write ?name=value&name=value, and & as %26")
@@ -221,7 +224,8 @@ fn parse_keywords(text: &str) -> Result<Vec<Pair>, Error> {
         return Err(malformed(problem, "write host=… port=… dbname=… user=… password='…'"));
     }
     let is_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-    let (mut pairs, mut rest) = (Vec::new(), text);
+    let mut pairs = Vec::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let Some((name, tail)) = rest.split_once('=').filter(|(name, _)| is_name(name.trim()))
         else {
@@ -240,7 +244,8 @@ fn parse_keywords(text: &str) -> Result<Vec<Pair>, Error> {
 /// Returns the value at the start of `text`, and the text after it.
 fn take_value(text: &str) -> Result<(String, &str), Error> {
     let quoted = text.strip_prefix('\'');
-    let (mut value, mut characters) = (String::new(), quoted.unwrap_or(text).chars());
+    let mut value = String::new();
+    let mut characters = quoted.unwrap_or(text).chars();
     loop {
         match (characters.next(), quoted.is_some()) {
             (None, true) => return Err(malformed("a quote is not closed", QUOTING)),

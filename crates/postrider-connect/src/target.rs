@@ -114,7 +114,8 @@ impl Target {
 
     /// Reads the password file, unless a password was given.
     pub(crate) fn config(&self, host: &Host) -> Config {
-        let (mut config, parameters) = (Config::new(), &self.parameters);
+        let mut config = Config::new();
+        let parameters = &self.parameters;
         config.host(&host.name).port(host.port).user(&self.user).dbname(self.dbname());
         if let Some(address) = host.address {
             config.hostaddr(address);
@@ -169,8 +170,8 @@ impl Target {
 
     fn password(&self, host: &Host) -> Option<Vec<u8>> {
         self.parameters.bytes("password").map(<[u8]>::to_vec).or_else(|| {
-            let (path, port) =
-                (self.parameters.file("passfile", ".pgpass")?, host.port.to_string());
+            let path = self.parameters.file("passfile", ".pgpass")?;
+            let port = host.port.to_string();
             passfile::look_up(&path, [host.name_in_passfile(), &port, self.dbname(), &self.user])
         })
     }

@@ -144,7 +144,8 @@ mod tests {
 
     #[test]
     fn backoffs_at_the_limits_are_accepted() {
-        let (least, most) = (Duration::from_millis(1), Duration::from_hours(30 * 24));
+        let least = Duration::from_millis(1);
+        let most = Duration::from_hours(30 * 24);
         assert!(Backoff::exponential(least, least).is_ok());
         assert!(Backoff::exponential(most, most).is_ok());
         assert!(Backoff::exponential(least, most + least).is_err());

@@ -178,7 +178,8 @@ impl NewEvent {
         name: impl Into<String>,
         value: impl Into<String>,
     ) -> Result<Self, Invalid> {
-        let (name, value) = (name.into(), value.into());
+        let name = name.into();
+        let value = value.into();
         check_header(&name, &value)?;
         self.headers.insert(name, value);
         Ok(self)

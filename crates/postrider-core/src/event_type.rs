@@ -151,7 +151,8 @@ impl EventType {
             let problem = format!("`{name}` is reserved: `postrider.` is for built-in types");
             return Err(Invalid::new("type", problem));
         }
-        let (description, exposure) = (String::new(), Exposure::Internal);
+        let description = String::new();
+        let exposure = Exposure::Internal;
         Ok(Self { name, description, exposure, version: 1, schema: None, check: Check::default() })
     }
 
@@ -180,7 +181,8 @@ impl EventType {
     /// ```
     #[must_use]
     pub fn schema(mut self, schema: TypeSchema, check: Check) -> Self {
-        (self.schema, self.check) = (Some(schema), check);
+        self.schema = Some(schema);
+        self.check = check;
         self
     }
 

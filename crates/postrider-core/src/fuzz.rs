@@ -31,7 +31,8 @@ fn json_is_read_as_serde_reads_it_and_nul_is_never_stored() {
 
 /// Returns the records up to the first error, and whether there was none.
 fn records(bytes: &[u8], chunk_size: usize) -> (Vec<(usize, Value)>, bool) {
-    let (mut records, mut found) = (JsonRecords::default(), Vec::new());
+    let mut records = JsonRecords::default();
+    let mut found = Vec::new();
     for chunk in bytes.chunks(chunk_size).chain([&[][..]]) {
         records.push(chunk);
         while let Some(record) = records.next_record().transpose() {

@@ -127,7 +127,8 @@ impl From<Glob> for String {
 fn matches_segments(glob: &str, name: &str) -> bool {
     let glob: Vec<&str> = glob.split('.').collect();
     let name: Vec<&str> = name.split('.').collect();
-    let (mut g, mut n) = (0, 0);
+    let mut g = 0;
+    let mut n = 0;
     let mut last_wild: Option<(usize, usize)> = None;
     while n < name.len() {
         if g < glob.len() && glob[g] == "**" {
@@ -322,10 +323,8 @@ mod tests {
             let texts = (segments(&glob), segments(&name));
             let parsed = Glob::parse(glob.join(".")).expect("valid by construction");
             let name = TypeName::parse(name.join(".")).expect("valid by construction");
-            let (glob, segments): (Vec<&str>, Vec<&str>) = (
-                texts.0.iter().map(String::as_str).collect(),
-                texts.1.iter().map(String::as_str).collect(),
-            );
+            let glob: Vec<&str> = texts.0.iter().map(String::as_str).collect();
+            let segments: Vec<&str> = texts.1.iter().map(String::as_str).collect();
             prop_assert_eq!(parsed.matches(&name), by_definition(&glob, &segments));
         }
     }

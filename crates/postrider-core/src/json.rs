@@ -57,7 +57,9 @@ fn unstorable(text: &str) -> Option<usize> {
 /// for values that are stored without them.
 #[must_use]
 pub fn has_large_exponents(json: &str) -> bool {
-    let (mut in_string, mut escaped, mut digits) = (false, false, 0_usize);
+    let mut in_string = false;
+    let mut escaped = false;
+    let mut digits = 0_usize;
     for (at, byte) in json.bytes().enumerate() {
         match byte {
             _ if escaped => escaped = false,

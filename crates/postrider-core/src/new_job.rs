@@ -307,7 +307,8 @@ mod tests {
     #[test]
     fn errors_name_the_invalid_field() {
         let new = || NewJob::new("a").expect("a kind");
-        let (hour, years) = (Duration::from_secs(3600), WAIT_MAX * 2);
+        let hour = Duration::from_secs(3600);
+        let years = WAIT_MAX * 2;
         let wrong = [
             (new().tenant("a\nb"), "tenant"),
             (new().key(""), "key"),

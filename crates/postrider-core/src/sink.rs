@@ -164,7 +164,8 @@ impl SinkType {
         for (name, _) in given.iter() {
             if !self.settings.iter().any(|setting| setting.name == name) {
                 let known: Vec<&str> = self.settings.iter().map(|setting| setting.name).collect();
-                let (kind, known) = (self.kind.as_str(), known.join(", "));
+                let kind = self.kind.as_str();
+                let known = known.join(", ");
                 let problem = format!("the sink `{kind}` has no setting `{name}`; it has {known}");
                 return Err(Invalid::new("settings", problem));
             }

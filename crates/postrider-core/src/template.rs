@@ -46,7 +46,8 @@ impl Template {
     /// [`Invalid`] if the template is empty, names an unknown field, or has an unmatched brace.
     pub fn parse(name: &'static str, text: &str) -> Result<Self, Invalid> {
         let stray = || Invalid::new(name, "has an unmatched brace; write fields like {type}");
-        let (mut parts, mut rest) = (Vec::new(), text);
+        let mut parts = Vec::new();
+        let mut rest = text;
         while let Some(open) = rest.find(['{', '}']) {
             let (before, from) = rest.split_at(open);
             let inside = from.strip_prefix('{').ok_or_else(stray)?;

@@ -105,7 +105,8 @@ pub fn json_for_terminal(json: &str) -> String {
 pub fn for_page(html: &str) -> String {
     const AREA: &str = "textarea";
     let mut escaped = String::with_capacity(html.len());
-    let (mut in_tag, mut in_area) = (false, false);
+    let mut in_tag = false;
+    let mut in_area = false;
     for (at, c) in html.char_indices() {
         match c {
             '<' => {

@@ -36,7 +36,8 @@ impl Account {
         if let Ok(metadata) = std::fs::metadata(data)
             && metadata.uid() != 0
         {
-            let (uid, gid) = (metadata.uid(), metadata.gid());
+            let uid = metadata.uid();
+            let gid = metadata.gid();
             return Ok(Self::Other { uid, gid, name: format!("user {uid}") });
         }
         let user = CANDIDATES.iter().find_map(|name| User::from_name(name).ok().flatten());

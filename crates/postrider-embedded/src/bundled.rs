@@ -143,7 +143,8 @@ fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
     cache::create_public(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (metadata, copy) = (entry.metadata()?, to.join(entry.file_name()));
+        let metadata = entry.metadata()?;
+        let copy = to.join(entry.file_name());
         if metadata.is_dir() && entry.file_name() != "include" {
             copy_tree(&entry.path(), &copy)?;
         } else if metadata.is_file() {

@@ -39,7 +39,8 @@ pub fn bytes(examples: &[&[u8]], check: &dyn Fn(&[u8])) {
     let fails = |input: &[u8]| panic::catch_unwind(AssertUnwindSafe(|| check(input))).is_err();
     let mut corpus: Vec<Vec<u8>> = examples.iter().map(|example| example.to_vec()).collect();
     let mut mutator = Mutator::new(seed);
-    let (began, mut cases) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut cases = 0;
     while seconds.map_or(cases < CASES, |seconds| began.elapsed().as_secs() < seconds) {
         let example = examples.get(cases as usize);
         let input = example.map_or_else(|| mutator.input(&corpus), |example| example.to_vec());

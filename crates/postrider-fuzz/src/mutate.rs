@@ -42,8 +42,10 @@ impl Mutator {
     }
 
     fn change(&mut self, input: &mut Vec<u8>, other: &[u8]) {
-        let (at, length) = (self.up_to(input.len()), input.len());
-        let (next, end) = (length.min(at + 1), length.min(at + 1 + self.up_to(11)));
+        let at = self.up_to(input.len());
+        let length = input.len();
+        let next = length.min(at + 1);
+        let end = length.min(at + 1 + self.up_to(11));
         let piece = other[self.up_to(other.len())..].iter().copied().take(1 + self.up_to(23));
         let (range, replacement) = match self.up_to(9) {
             0 => (at..end, Vec::new()),

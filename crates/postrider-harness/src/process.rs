@@ -61,7 +61,8 @@ impl Process {
         let mut child = piped.spawn()?;
         let streams = child.stdin.take().zip(child.stdout.take()).zip(child.stderr.take());
         let ((input, output), errors) = streams.ok_or(io::ErrorKind::BrokenPipe)?;
-        let ((ended, status), (lines, log)) = (watch::channel(None), mpsc::channel(LOG_LINES_MAX));
+        let (ended, status) = watch::channel(None);
+        let (lines, log) = mpsc::channel(LOG_LINES_MAX);
         let (kept, last_lines) = watch::channel(VecDeque::new());
         let this =
             Self { pid: child.id(), status, last_lines, is_exit_expected: AtomicBool::new(false) };
@@ -76,7 +77,8 @@ impl Process {
                 let _ = lines.blocking_send(line);
             }
         });
-        let (input, output) = (ChildStdin::from_std(input)?, ChildStdout::from_std(output)?);
+        let input = ChildStdin::from_std(input)?;
+        let output = ChildStdout::from_std(output)?;
         Ok((this, Pipes { input, output, log }))
     }
 

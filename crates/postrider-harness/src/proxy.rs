@@ -90,20 +90,22 @@ impl Proxy {
         upstream: Upstream,
         tap: impl Fn(&watch::Sender<Conditions>) -> Option<Tap> + Send + Sync + 'static,
     ) -> io::Result<Self> {
-        let (refusals, resets, silences, delay, cuts) = Default::default();
         let link = Link(watch::Sender::new(Conditions {
             upstream,
-            refusals,
-            resets,
-            silences,
-            delay,
-            cuts,
+            refusals: Default::default(),
+            resets: Default::default(),
+            silences: Default::default(),
+            delay: Default::default(),
+            cuts: Default::default(),
         }));
         // This socket never listens. It reserves the port while connections are refused.
         let reserved = bind(0)?;
-        let (address, accepted) = (reserved.local_addr()?, Arc::<AtomicU64>::default());
+        let address = reserved.local_addr()?;
+        let accepted = Arc::<AtomicU64>::default();
         let listen = move || bind(address.port())?.listen(1024);
-        let (mut listener, shared, count) = (listen(), link.clone(), Arc::clone(&accepted));
+        let mut listener = listen();
+        let shared = link.clone();
+        let count = Arc::clone(&accepted);
         let listening = tokio::spawn(async move {
             let _reserved = reserved;
             loop {
@@ -227,8 +229,8 @@ impl Link {
         server: impl AsyncRead + AsyncWrite,
         tap: Option<Tap>,
     ) -> io::Result<()> {
-        let ((from_client, to_client), (from_server, to_server)) =
-            (client.split(), tokio::io::split(server));
+        let (from_client, to_client) = client.split();
+        let (from_server, to_server) = tokio::io::split(server);
         let tap = Mutex::new(tap);
         tokio::try_join!(
             self.forward(from_client, to_server, Direction::Request, &tap),
@@ -252,7 +254,8 @@ impl Link {
         };
         let mut buffer = Vec::with_capacity(16 * 1024);
         while from.read_buf(&mut buffer).await? > 0 {
-            let (mut sent, mut passed) = (0, 0);
+            let mut sent = 0;
+            let mut passed = 0;
             while let Some(Message { length, hold }) = next(&buffer[passed..]) {
                 if let Some((before, hold)) = hold {
                     self.send(&mut to, &buffer[sent..passed + before]).await?;

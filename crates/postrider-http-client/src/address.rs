@@ -157,7 +157,8 @@ mod tests {
         starts.dedup();
         let mut covered = 0;
         for interval in starts.windows(2) {
-            let (first, last) = (interval[0], interval[1] - 1);
+            let first = interval[0];
+            let last = interval[1] - 1;
             covered += last - first + 1;
             for address in [first, u64::midpoint(first, last), last] {
                 let address = u32::try_from(address).expect("below 2^32");

@@ -46,7 +46,8 @@ type Pool = legacy::Client<Opener, ObservedBody>;
 /// let guard = Guard::default();
 /// let target = Target::parse("https://example.com/hooks", &guard)?;
 /// let client = Client::new(guard);
-/// let (headers, body) = (HeaderMap::new(), Bytes::from_static(b"{}"));
+/// let headers = HeaderMap::new();
+/// let body = Bytes::from_static(b"{}");
 /// let timeout = Duration::from_secs(10);
 /// let response = client.send(&target, Method::POST, headers, body, timeout).await?;
 /// println!("{}", response.status);
@@ -126,7 +127,8 @@ impl Client {
                 .http1_ignore_invalid_headers_in_responses(true)
                 .build(opener.clone())
         };
-        let (pool, unpooled) = (keeping(KEEP_ALIVE_MAX), keeping(0));
+        let pool = keeping(KEEP_ALIVE_MAX);
+        let unpooled = keeping(0);
         Self { pool, unpooled, connector, tls, open, body_bytes_max: KEPT_BYTES_MAX }
     }
 
@@ -166,7 +168,8 @@ impl Client {
         if self.open.load(Ordering::Relaxed) >= KEEP_ALIVE_MAX {
             request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
-        let (mut pool, mut again) = (&self.pool, Some(request.clone()));
+        let mut pool = &self.pool;
+        let mut again = Some(request.clone());
         let end = Instant::now() + deadline.min(DEADLINE_MAX);
         loop {
             let (exchange, observed) = Exchange::begin(request);

@@ -155,7 +155,8 @@ impl Service<Uri> for Opener {
     }
 
     fn call(&mut self, uri: Uri) -> Self::Future {
-        let (connecting, open) = (self.connector.call(uri), Arc::clone(&self.open));
+        let connecting = self.connector.call(uri);
+        let open = Arc::clone(&self.open);
         Box::pin(async move {
             let stream = TokioIo::new(connecting.await?);
             let shared = Shared { opened_at: Instant::now(), current: Arc::default() };
@@ -196,7 +197,8 @@ impl AsyncRead for Observed {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
             read => read?,
         }
-        let (arrived, current) = (&buffer.filled()[before..], lock(&self.shared.current));
+        let arrived = &buffer.filled()[before..];
+        let current = lock(&self.shared.current);
         let mut start = lock(&current.1);
         let room = START_BYTES_MAX - start.len();
         start.extend_from_slice(&arrived[..arrived.len().min(room)]);

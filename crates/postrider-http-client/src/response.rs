@@ -34,7 +34,8 @@ impl Answer {
 
     /// Reads the body up to the limit or until `end`, and leaves the rest unread.
     pub(crate) async fn read(response: Response<Incoming>, limit: usize, end: Instant) -> Self {
-        let ((parts, mut incoming), mut body) = (response.into_parts(), Vec::new());
+        let (parts, mut incoming) = response.into_parts();
+        let mut body = Vec::new();
         let mut is_cut = loop {
             let frame = match timeout_at(end, incoming.frame()).await {
                 Ok(Some(Ok(frame))) => frame,

@@ -305,7 +305,8 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
         };
         let form_proof = web.csrf_token(parts);
         let Caller { name, role, credential, via } = caller;
-        let (web, required) = (web.clone(), PhantomData);
+        let web = web.clone();
+        let required = PhantomData;
         Ok(Self { admin, web, name, role, credential, form_proof, via, scope, required })
     }
 }
@@ -378,8 +379,10 @@ async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
 /// Looks up a token's holder. Throttles guessing without blocking valid tokens from the same
 /// address, which all clients behind a proxy share.
 pub(super) async fn holder_of(token: &str, parts: &Parts, web: &Web) -> Result<Holder, Problem> {
-    let (hash, throttle) = (web.keys().hash(Purpose::Token, token), web.throttle());
-    let (address, now) = (peer(parts).ip(), Instant::now());
+    let hash = web.keys().hash(Purpose::Token, token);
+    let throttle = web.throttle();
+    let address = peer(parts).ip();
+    let now = Instant::now();
     let wait = throttle.wait(address, now);
     // Held until the lookup ends.
     let _permit = match wait {

@@ -45,7 +45,8 @@ impl Color {
             let on = if accent.contrast(WHITE) >= accent.contrast(BLACK) { WHITE } else { BLACK };
             format!(":root {{ --accent: {accent}; --on-accent: {on}; --accent-wash: {ground}; }}")
         };
-        let (light, dark) = (variables(LIGHT_GROUND, BLACK), variables(DARK_GROUND, WHITE));
+        let light = variables(LIGHT_GROUND, BLACK);
+        let dark = variables(DARK_GROUND, WHITE);
         format!("{light}\n@media (prefers-color-scheme: dark) {{ {dark} }}\n")
     }
 
@@ -67,7 +68,8 @@ impl Color {
 
     /// Computes the WCAG 2 contrast ratio, from 1 to 21.
     fn contrast(self, other: Self) -> f64 {
-        let (one, other) = (self.luminance(), other.luminance());
+        let one = self.luminance();
+        let other = other.luminance();
         (one.max(other) + 0.05) / (one.min(other) + 0.05)
     }
 

@@ -38,7 +38,8 @@ impl Cookie {
         value: &str,
         lifetime: Duration,
     ) -> Vec<String> {
-        let ((name, path), suffix) = (scope(request), self.suffix());
+        let (name, path) = scope(request);
+        let suffix = self.suffix();
         // Not `Strict`: the return from an identity provider is a navigation from another site.
         let attributes = format!("HttpOnly; SameSite=Lax; Max-Age={}", lifetime.as_secs());
         let mut cookies =

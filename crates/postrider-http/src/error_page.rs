@@ -42,7 +42,8 @@ pub(super) async fn render(
     request: Request,
     next: Next,
 ) -> Response {
-    let (uri, wants_page) = (request.uri().clone(), wants_page(request.headers()));
+    let uri = request.uri().clone();
+    let wants_page = wants_page(request.headers());
     let headers = if wants_page { request.headers().clone() } else { HeaderMap::new() };
     let listed = Scope::listed_in(request.extensions());
     let listed = listed.as_deref();

@@ -73,12 +73,20 @@ impl Databases {
         sinks: Vec<SinkType>,
         keys: Option<MasterKeys>,
     ) -> Result<Self, Error> {
-        let (members, list_problem) = Default::default();
-        let (waiters, searches) = (Semaphore::new(WAITERS_MAX), Semaphore::new(SEARCHES_MAX));
-        let shared =
-            Arc::new(Shared { schema, sinks, keys, members, list_problem, waiters, searches });
+        let waiters = Semaphore::new(WAITERS_MAX);
+        let searches = Semaphore::new(SEARCHES_MAX);
+        let shared = Arc::new(Shared {
+            schema,
+            sinks,
+            keys,
+            members: Default::default(),
+            list_problem: Default::default(),
+            waiters,
+            searches,
+        });
         shared.read_list(&fleet, &main).await?;
-        let (following, sweeping) = (Arc::downgrade(&shared), Arc::downgrade(&shared));
+        let following = Arc::downgrade(&shared);
+        let sweeping = Arc::downgrade(&shared);
         tokio::spawn(async move {
             loop {
                 tokio::time::sleep(LIST_INTERVAL).await;
@@ -107,7 +115,8 @@ impl Databases {
 
     /// Waits for a turn in a database, and returns its unrestricted handle.
     async fn enter(&self, name: &str) -> Result<(Admin, Turn), Problem> {
-        let (member, Shared { schema, sinks, keys, .. }) = (self.member(name)?, &*self.0);
+        let member = self.member(name)?;
+        let Shared { schema, sinks, keys, .. } = &*self.0;
         let turn = Turn::take(&member).await?;
         let connect = member.admin.get_or_try_init(|| async {
             let database = member.listed.database().clone().pool_size(POOL_SIZE);

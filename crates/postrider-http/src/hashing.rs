@@ -129,7 +129,8 @@ mod tests {
 
     #[test]
     fn a_hash_depends_on_the_key_the_purpose_and_the_text() {
-        let (one, other) = (Keys::new(vec![1; 32]), Keys::new(vec![2; 32]));
+        let one = Keys::new(vec![1; 32]);
+        let other = Keys::new(vec![2; 32]);
         let hash = one.hash(Purpose::Token, "text");
         assert_eq!(hash, one.hash(Purpose::Token, "text"));
         assert_ne!(hash, one.hash(Purpose::Session, "text"));
@@ -150,7 +151,8 @@ mod tests {
 
     #[test]
     fn tokens_are_long_and_never_the_same() {
-        let (one, other) = (new_token(), new_token());
+        let one = new_token();
+        let other = new_token();
         assert_eq!(one.len(), TOKEN_PREFIX.len() + 64);
         assert_ne!(one, other);
     }

@@ -290,7 +290,8 @@ async fn accept(
             }
         };
         let keep_alive = slots.available_permits() >= SINGLE_REQUEST_SLOTS;
-        let (watcher, router) = (graceful.watcher(), router.clone());
+        let watcher = graceful.watcher();
+        let router = router.clone();
         tokio::spawn(async move {
             let _slot = slot;
             serve(stream, peer, keep_alive, router, watcher).await;

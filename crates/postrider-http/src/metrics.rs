@@ -65,7 +65,8 @@ async fn metrics(caller: As<Viewer>, State(web): State<Web>) -> Result<impl Into
 /// Registers the counters and health of this process's engine.
 fn process(web: &Web, registry: &mut Registry) {
     let observer = web.observer();
-    let (health, counts) = (observer.health(), observer.counts());
+    let health = observer.health();
+    let counts = observer.counts();
     let trouble = Gauges::default();
     for part in Part::all() {
         let is_failing = health.is_in_trouble(part);
@@ -102,8 +103,10 @@ impl Collector for AttemptTimes {
         let Self(counts) = self;
         let ends = ATTEMPT_BUCKETS_MS.iter().map(|ms| *ms as f64 / 1000.0).chain([f64::INFINITY]);
         let buckets: Vec<(f64, u64)> = ends.zip(counts.attempt_buckets).collect();
-        let (sum, count) = (counts.attempt_ms as f64 / 1000.0, counts.attempt_buckets.iter().sum());
-        let (name, help) = ("attempt_duration", "How long attempts took");
+        let sum = counts.attempt_ms as f64 / 1000.0;
+        let count = counts.attempt_buckets.iter().sum();
+        let name = "attempt_duration";
+        let help = "How long attempts took";
         encoder
             .encode_descriptor(name, help, Some(&Unit::Seconds), MetricType::Histogram)?
             .encode_histogram::<NoLabelSet>(sum, count, &buckets, None)
@@ -133,7 +136,9 @@ async fn instance(admin: &RedactedAdmin, registry: &mut Registry) -> Result<(), 
         alerts.get_or_create(&[("cause", alert.cause.as_str().to_owned())]).inc();
     }
     registry.register("alerts", "Active alerts, by cause", alerts);
-    let (waiting, capped, oldest) = (Gauges::default(), Gauges::default(), Gauges::default());
+    let waiting = Gauges::default();
+    let capped = Gauges::default();
+    let oldest = Gauges::default();
     for info in admin.subscriptions().await?.into_iter().take(SUBSCRIPTIONS_MAX) {
         let label = [("subscription", info.declared.name)];
         waiting.get_or_create(&label).set(info.lag.waiting.at_least as f64);
@@ -153,7 +158,9 @@ async fn instance(admin: &RedactedAdmin, registry: &mut Registry) -> Result<(), 
 
 /// Registers the backlogs that have a limit, labelled with their tenant or type.
 fn backpressure(limits: Vec<BacklogLimit>, registry: &mut Registry) {
-    let (backlog, max, refusing) = (Gauges::default(), Gauges::default(), Gauges::default());
+    let backlog = Gauges::default();
+    let max = Gauges::default();
+    let refusing = Gauges::default();
     for limit in limits {
         let label = [("limit", format!("{}/{}", limit.scope.as_str(), limit.name))];
         let is_refusing = limit.state == BacklogState::Refusing;

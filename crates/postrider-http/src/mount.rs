@@ -94,7 +94,8 @@ impl Location {
 pub(super) fn router(routes: Router<Web>, web: &Web) -> Router {
     let routes: Router =
         routes.layer(from_fn_with_state(web.clone(), add_base_path)).with_state(web.clone());
-    let (stripped, web) = (routes.clone().fallback(async || not_found()), web.clone());
+    let stripped = routes.clone().fallback(async || not_found());
+    let web = web.clone();
     routes.fallback(move |request: Request| route_stripped(stripped, web, request))
 }
 
@@ -163,7 +164,8 @@ async fn add_base_path(State(web): State<Web>, mut request: Request, next: Next)
     if !base.is_root() {
         request.extensions_mut().insert(base.clone());
     }
-    let (uri, listed) = (request.uri().clone(), Scope::listed_in(request.extensions()));
+    let uri = request.uri().clone();
+    let listed = Scope::listed_in(request.extensions());
     let mut response = prefix_response(next.run(request).await, &base, listed.as_deref()).await;
     if response.status() >= StatusCode::BAD_REQUEST {
         response.extensions_mut().insert(Location::new(base, uri));

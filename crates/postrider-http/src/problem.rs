@@ -219,7 +219,8 @@ impl From<Error> for Problem {
         let is_about_input = error.blame() == Blame::Configuration && error.field().is_some();
         let is_public = error.blame() == Blame::Caller || is_about_input;
         if !is_public {
-            let (kind, sqlstate) = (error.kind(), error.sqlstate());
+            let kind = error.kind();
+            let sqlstate = error.sqlstate();
             tracing::error!(target: LOG, %error, ?kind, sqlstate, "a request failed");
             let problem = Self::new(status, code, "the request failed; see the server log");
             return if error.is_transient() { problem.retry_after(1) } else { problem };

@@ -96,7 +96,8 @@ impl TextSearch {
     }
 
     async fn scan(&self, database: &str, admin: &RedactedAdmin) -> Result<Matches, Problem> {
-        let (text, limit) = (Some(self.text.clone()), MATCHES_MAX);
+        let text = Some(self.text.clone());
+        let limit = MATCHES_MAX;
         let is_by_arguments = self.arguments().is_some();
         let mut found = Matches { is_by_arguments, ..Matches::default() };
         let events = |subject, key| async move {
@@ -104,7 +105,8 @@ impl TextSearch {
             let filter = EventFilter { subject, limit, look_max, ..EventFilter::default() };
             admin.search_events(&filter, &EventSearch::default().key(key)).await
         };
-        let (by_subject, by_key) = (events(text.clone(), None), events(None, text.clone()));
+        let by_subject = events(text.clone(), None);
+        let by_key = events(None, text.clone());
         let events = async { Ok::<_, Problem>([by_subject.await?, by_key.await?]) };
         let search = match is_by_arguments {
             true => JobSearch::default().arguments(text),
@@ -130,9 +132,11 @@ impl TextSearch {
         database: &str,
         admin: &RedactedAdmin,
     ) -> Result<Vec<FleetMatch>, Problem> {
-        let (request, keys) = (Idempotency::of(&self.text), self.web.keys());
+        let request = Idempotency::of(&self.text);
+        let keys = self.web.keys();
         let listed = Some(database).filter(|name| *name != Fleet::MAIN);
-        let (mut event_ids, mut job_keys) = (Vec::new(), Vec::new());
+        let mut event_ids = Vec::new();
+        let mut job_keys = Vec::new();
         for (name, token_id) in &self.producers {
             for owner in [name, &idempotency::owner(name, *token_id, listed)] {
                 event_ids.extend(request.event_ids(keys, owner, 1));

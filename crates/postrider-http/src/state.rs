@@ -59,7 +59,8 @@ impl Web {
         let key = if observer.is_some() { admin.access_key().await? } else { secret().into() };
         let keys = Keys::new(key);
         let admin = observer.iter().fold(admin, Admin::woken_by);
-        let (throttle, is_closed) = (Throttle::default(), AtomicBool::new(false));
+        let throttle = Throttle::default();
+        let is_closed = AtomicBool::new(false);
         Ok(Self(Arc::new(Shared {
             admin: admin.into(),
             webhooks,

@@ -37,7 +37,8 @@ struct Failures {
 
 impl Default for Throttle {
     fn default() -> Self {
-        let (failures, good) = (Mutex::default(), Mutex::default());
+        let failures = Mutex::default();
+        let good = Mutex::default();
         Self { failures, good, lookup: Semaphore::new(1) }
     }
 }
@@ -103,8 +104,10 @@ mod tests {
 
     #[test]
     fn ten_failures_throttle_an_address_for_the_rest_of_the_minute() {
-        let (throttle, start) = (Throttle::default(), Instant::now());
-        let (bad, good) = (IpAddr::from([1, 1, 1, 1]), IpAddr::from([2, 2, 2, 2]));
+        let throttle = Throttle::default();
+        let start = Instant::now();
+        let bad = IpAddr::from([1, 1, 1, 1]);
+        let good = IpAddr::from([2, 2, 2, 2]);
         for _ in 0..9 {
             throttle.failed(bad, start);
         }
@@ -121,7 +124,8 @@ mod tests {
 
     #[test]
     fn memory_use_is_bounded() {
-        let (throttle, start) = (Throttle::default(), Instant::now());
+        let throttle = Throttle::default();
+        let start = Instant::now();
         for number in 0..=u32::try_from(REMEMBERED_MAX).unwrap() {
             throttle.failed(IpAddr::from(number.to_be_bytes()), start);
         }

@@ -113,7 +113,8 @@ mod tests {
         let (ours, mut theirs) = tokio::io::duplex(1024);
         let writes = async { WriteTimeout::new(ours).write_all(&[7; 10_000]).await };
         let reads = async {
-            let (mut read, mut buffer) = (0, [0; 100]);
+            let mut read = 0;
+            let mut buffer = [0; 100];
             while read < 10_000 {
                 sleep(WRITE_TIMEOUT / 2).await;
                 read += theirs.read(&mut buffer).await.expect("written");

@@ -52,7 +52,8 @@ pub(crate) struct Operation {
 impl Operation {
     fn of(tool: &'static Tool, document: &Value) -> Option<Self> {
         let (path, method, operation) = find(document, tool.operation)?;
-        let (mut arguments, mut required) = (JsonObject::new(), Vec::new());
+        let mut arguments = JsonObject::new();
+        let mut required = Vec::new();
         let parameters = operation["parameters"].as_array().into_iter().flatten();
         for parameter in parameters.filter(|parameter| parameter["in"] != "header") {
             let name = parameter["name"].as_str()?;
@@ -72,7 +73,8 @@ impl Operation {
         required.extend(names.map(str::to_owned));
         arguments.remove(DRY_RUN);
         if let Some(limit) = arguments.get_mut(LIMIT) {
-            (limit["default"], limit["maximum"]) = (LIMIT_DEFAULT.into(), LIMIT_MAX.into());
+            limit["default"] = LIMIT_DEFAULT.into();
+            limit["maximum"] = LIMIT_MAX.into();
         }
         let title = operation["summary"].as_str()?.to_owned();
         let mut description = format!("{title}.");
@@ -127,7 +129,9 @@ impl Operation {
 
     /// Builds the request for arguments that passed [`Operation::check`].
     pub(crate) fn call(&self, arguments: &JsonObject) -> Result<Call, Failure> {
-        let (mut path, mut query, mut body) = (self.path.clone(), Vec::new(), JsonObject::new());
+        let mut path = self.path.clone();
+        let mut query = Vec::new();
+        let mut body = JsonObject::new();
         for (name, value) in arguments {
             let placeholder = format!("{{{name}}}");
             if self.path.contains(&placeholder) {

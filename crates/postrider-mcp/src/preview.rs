@@ -56,7 +56,8 @@ impl Plan {
 
     /// Describes the plan to the person who decides.
     pub(crate) fn text(&self) -> String {
-        let (effect, max) = (&self.effect, self.count_max());
+        let effect = &self.effect;
+        let max = self.count_max();
         match self.count {
             Some(Count::Exactly(count)) => format!(
                 "{effect} Affected now: {count}. If that rises above {max} first, nothing changes."
@@ -116,7 +117,8 @@ fn target(name: &str) -> String {
 }
 
 fn cancel_job(job: &Value) -> Result<Found, Failure> {
-    let (id, subscription) = (&job["id"], word(&job["subscription"]));
+    let id = &job["id"];
+    let subscription = word(&job["subscription"]);
     let consequence = match word(&job["state"]) {
         "running" => "It is running and is asked to stop; its work so far is not undone.",
         "pending" | "scheduled" | "retryable" => "It is waiting, and will not run unless retried.",
@@ -127,7 +129,9 @@ fn cancel_job(job: &Value) -> Result<Found, Failure> {
 }
 
 fn redeliver(delivery: &Value) -> Result<Found, Failure> {
-    let (id, seq, name) = (&delivery["id"], &delivery["event_seq"], word(&delivery["event_type"]));
+    let id = &delivery["id"];
+    let seq = &delivery["event_seq"];
+    let name = word(&delivery["event_type"]);
     let consequence = match word(&delivery["state"]) {
         "running" => return Err(Failure::conflict(&format!("delivery {id} is running"))),
         "completed" => "The receiver has already accepted it, and gets it a second time.",
@@ -139,7 +143,8 @@ fn redeliver(delivery: &Value) -> Result<Found, Failure> {
 }
 
 fn skip_event(event: &Value) -> Result<Found, Failure> {
-    let (seq, state) = (&event["seq"], word(&event["state"]));
+    let seq = &event["seq"];
+    let state = word(&event["state"]);
     if !matches!(state, "failing" | "poisoned") {
         let detail = format!("event {seq} is neither failing nor poisoned, but {state}");
         return Err(Failure::conflict(&detail));
@@ -158,7 +163,8 @@ fn pause_subscription(subscription: &Value) -> Result<Found, Failure> {
 }
 
 fn run_periodic(periodic: &Value) -> Found {
-    let (name, kind) = (word(&periodic["name"]), word(&periodic["kind"]));
+    let name = word(&periodic["name"]);
+    let kind = word(&periodic["kind"]);
     let effect = format!("Run `{name}` now: enqueue one `{kind}` job in addition to its schedule.");
     (effect, None, target(&format!("periodic/{name}")))
 }
@@ -205,7 +211,8 @@ async fn recover(
         Some("discarded") => "the events whose delivery was discarded",
         _ => "the events without a waiting or completed delivery",
     };
-    let (name, filters) = (endpoint_name(&endpoint), filters(arguments, &["endpoint", "which"]));
+    let name = endpoint_name(&endpoint);
+    let filters = filters(arguments, &["endpoint", "which"]);
     let count = count(&counted["events"], counted["next"].is_null())?;
     let mut effect = format!("Resend to {name} {which}{filters}.");
     if counted["unverified"] != 0 {
@@ -237,7 +244,8 @@ async fn change_jobs(
         true => "",
         false => ", of every subscription and job kind",
     };
-    let (states, filters) = (states.join(" or "), filters(arguments, &["action", "states"]));
+    let states = states.join(" or ");
+    let filters = filters(arguments, &["action", "states"]);
     let count = count(&counted["jobs"], counted["is_all"] == true)?;
     let effect = format!("{verb} all {states} jobs{scope}{filters}.");
     Ok((effect, Some(count), format!("actor={}", encode(caller.actor()))))

@@ -65,7 +65,8 @@ impl ServerHandler for Server {
         _: Option<PaginatedRequestParams>,
         _: RequestContext<RoleServer>,
     ) -> Result<ListToolsResult, ErrorData> {
-        let (role, database) = (self.caller.role(), self.caller.database());
+        let role = self.caller.role();
+        let database = self.caller.database();
         let offered = OPERATIONS.iter().filter(|operation| role.includes(operation.tool.role()));
         let offered = offered.filter(|it| database.is_some() || !it.tool.is_of_fleet());
         Ok(ListToolsResult::with_all_items(offered.map(|it| it.describe(database)).collect()))
@@ -96,7 +97,8 @@ impl Server {
         request: CallToolRequestParams,
         context: &RequestContext<RoleServer>,
     ) -> Result<CallToolResponse, Failure> {
-        let (tool, mut arguments) = (operation.tool, request.arguments.unwrap_or_default());
+        let tool = operation.tool;
+        let mut arguments = request.arguments.unwrap_or_default();
         self.check_role(operation)?;
         let caller = &match self.caller.database() {
             Some(_) if !tool.is_of_fleet() => database::choose(&self.caller, &mut arguments)?,
@@ -132,7 +134,8 @@ impl Server {
 
     /// Rejects a tool that is not offered to the caller. The API would too, but after the preview.
     fn check_role(&self, operation: &Operation) -> Result<(), Failure> {
-        let (role, needed) = (self.caller.role(), operation.tool.role());
+        let role = self.caller.role();
+        let needed = operation.tool.role();
         if role.includes(needed) {
             return Ok(());
         }

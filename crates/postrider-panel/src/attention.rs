@@ -47,7 +47,8 @@ pub(super) fn count(concerns: &[Concern]) -> Count {
 
 fn causes(frame: &Frame, all: &[Concern], max: usize, is_open: bool, rest: &Markup) -> Markup {
     html! { @if !all.is_empty() { div .paper .problems { @for same in by_cause(all) {
-        @let (kind, total) = (same[0].kind, display::count(count(same)));
+        @let kind = same[0].kind;
+        @let total = display::count(count(same));
         details id=(format!("{kind:?}")) .mild[!kind.is_urgent()] open[is_open] {
             summary {
                 strong { (title(kind)) }

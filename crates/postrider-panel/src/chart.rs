@@ -203,7 +203,9 @@ impl Chart<'_> {
             Some((self.position(*at), 100.0 - 100.0 * (*value)? / top))
         };
         let points: Vec<_> = self.times.iter().zip(&line.values).map(place).collect();
-        let (mut stroke, mut area, mut dots) = (String::new(), String::new(), String::new());
+        let mut stroke = String::new();
+        let mut area = String::new();
+        let mut dots = String::new();
         // Writing to a `String` cannot fail.
         for run in points.split(Option::is_none) {
             let (Some(Some(first)), Some(Some(last))) = (run.first(), run.last()) else { continue };
@@ -232,7 +234,8 @@ impl Chart<'_> {
 
     /// Renders each point's column, followed by the label that it reveals.
     fn labels(&self, style: Style) -> Markup {
-        let (band, is_long) = (self.band(), self.seconds() > DAY / 2);
+        let band = self.band();
+        let is_long = self.seconds() > DAY / 2;
         let width = format!("{:.2}%", band + 0.01);
         html! { @for (index, at) in self.times.iter().enumerate() {
             @let x = (self.position(*at) - band / 2.0).abs();
@@ -269,9 +272,11 @@ impl Chart<'_> {
             Some(_) => style.format(value) + self.unit,
             None => "unknown".to_owned(),
         };
-        let (mut text, what) = (format!("{}.", self.title), style.summary());
+        let mut text = format!("{}.", self.title);
+        let what = style.summary();
         for line in &self.lines {
-            let (value, peak) = (line.summary(style), line.known().reduce(f64::max));
+            let value = line.summary(style);
+            let peak = line.known().reduce(f64::max);
             let _ = write!(text, " {}: {what} {}, peak {}.", line.name, say(value), say(peak));
         }
         text

@@ -91,13 +91,15 @@ async fn load(
 
 /// Declares the object and returns the path of its page.
 async fn save(caller: &As<Operator>, object: Object, form: &SettingsForm) -> Result<String, Error> {
-    let (admin, changes) = (caller.admin(), form.changes()?);
+    let admin = caller.admin();
+    let changes = form.changes()?;
     let mut values = form.current.clone().with(&changes);
     if changes.has("policy.lanes.by") && changes.get("policy.lanes.by").is_null() {
         // The form still shows the limit of the lanes that were just turned off.
         values.set("policy.lanes.running_max", None::<i32>);
     }
-    let (name, is_new) = (values.text("name").to_owned(), !form.current.has("name"));
+    let name = values.text("name").to_owned();
+    let is_new = !form.current.has("name");
     let taken = || Invalid::new("name", format!("`{name}` is already in use")).into();
     let outdated =
         |stored: i32| Invalid::new("version", format!("must be at least {stored}")).into();

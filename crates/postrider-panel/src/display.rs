@@ -109,7 +109,10 @@ pub(super) fn error_line(error: &str, max: usize) -> String {
 
 /// Pretty-prints JSON, keeping numbers exactly as written.
 pub(super) fn indented(json: &str) -> String {
-    let (mut text, mut depth, mut in_string, mut escaped) = (String::new(), 0_usize, false, false);
+    let mut text = String::new();
+    let mut depth = 0_usize;
+    let mut in_string = false;
+    let mut escaped = false;
     // Control characters inside strings are escaped, so this drops only whitespace.
     let mut rest = json.chars().filter(|c| *c >= ' ').peekable();
     while let Some(c) = rest.next() {

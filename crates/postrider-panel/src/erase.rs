@@ -50,9 +50,12 @@ impl Request {
         let given = |text: &str| (!text.is_empty()).then(|| text.to_owned());
         let payload = given(&self.payload).as_deref().map(Erasure::parse_payload).transpose()?;
         let mut erasure = Erasure::default();
-        (erasure.tenant, erasure.subject) = (given(&self.tenant), given(&self.subject));
-        (erasure.payload, erasure.delete) = (payload, self.delete);
-        (erasure.reference, erasure.after) = (given(&self.reference), given(&self.after));
+        erasure.tenant = given(&self.tenant);
+        erasure.subject = given(&self.subject);
+        erasure.payload = payload;
+        erasure.delete = self.delete;
+        erasure.reference = given(&self.reference);
+        erasure.after = given(&self.after);
         erasure.all_tenants = self.all_tenants;
         match self.step {
             Step::Erase => admin.erase(&erasure, WITHIN).await,
@@ -130,7 +133,8 @@ fn action(deletes: bool) -> &'static str {
 }
 
 fn result(frame: &Frame, request: &Request, erased: &Erased) -> Html<String> {
-    let (is_preview, is_done) = (request.step != Step::Erase, erased.next.is_none());
+    let is_preview = request.step != Step::Erase;
+    let is_done = erased.next.is_none();
     let is_nothing = is_done && erased.counts.is_nothing();
     let title = match (is_preview, is_done) {
         (true, _) if !erased.mentions.is_empty() => "Other rows still name the customer",

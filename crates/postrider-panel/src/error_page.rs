@@ -14,7 +14,8 @@ const SIGN_IN_FAILED: &str = "Sign-in failed";
 
 /// Renders a problem as a page of the panel or the portal.
 pub(super) fn render(problem: &Problem) -> Response {
-    let (status, message) = (problem.status(), message(problem));
+    let status = problem.status();
+    let message = message(problem);
     if let Some(portal) = problem.portal() {
         return portal::error_page(portal, status, title(status), &message);
     }

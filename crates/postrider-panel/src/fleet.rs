@@ -35,8 +35,9 @@ pub(super) async fn page(
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
     let mut filter = FleetFilter::default();
-    (filter.name, filter.state, filter.after) =
-        (Some(params.name.trim().to_owned()), Some(params.state.clone()), params.after);
+    filter.name = Some(params.name.trim().to_owned());
+    filter.state = Some(params.state.clone());
+    filter.after = params.after;
     let found = FleetPage::read(caller.admin(), &filter).await?;
     let frame = Frame::of(&caller).await?;
     let tab = |word: &str, name: &str, at_least: i64| {

@@ -71,7 +71,8 @@ impl SettingsForm {
     pub(super) fn changes(&self) -> Result<Values, Invalid> {
         let mut changes = Values::new(self.current.description());
         for field in &self.fields {
-            let (kind, initial) = (field.kind, self.initial(field));
+            let kind = field.kind;
+            let initial = self.initial(field);
             let items = kind.split(self.entered.get(self.name(field)).unwrap_or(&initial));
             let is_removed = kind.is_sealed() && self.entered.contains_key(&removal(field));
             if items != kind.split(&initial) || is_removed {
@@ -170,10 +171,12 @@ impl SettingsForm {
     }
 
     fn input(&self, field: &Field) -> Markup {
-        let (name, kind) = (self.name(field), field.kind);
+        let name = self.name(field);
+        let kind = field.kind;
         let entered = self.entered.get(name).filter(|_| !kind.is_sealed()).cloned();
         let text = entered.unwrap_or_else(|| self.initial(field));
-        let (help, placeholder) = (format!("{name}-help"), placeholder(field));
+        let help = format!("{name}-help");
+        let placeholder = placeholder(field);
         let words: &[&str] = match kind {
             FieldKind::Choice(_, words) => words,
             FieldKind::Switch => &["no", "yes"],

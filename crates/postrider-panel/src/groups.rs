@@ -46,7 +46,8 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let mut filter = GroupFilter::of(non_empty(&params.tenant));
     filter.name = non_empty(&params.name);
-    (filter.unfinished, filter.before) = (params.unfinished, params.before);
+    filter.unfinished = params.unfinished;
+    filter.before = params.before;
     let found = caller.admin().groups(&filter).await?;
     let frame = Frame::of(&caller).await?;
     let body = html! {
@@ -124,7 +125,8 @@ fn count(group: &GroupSummary, jobs: i64) -> String {
 
 /// Renders how many jobs have ended. A partial count says nothing about the share, so has no bar.
 fn progress(group: &GroupSummary) -> Markup {
-    let (total, ended) = (group.status.total, group.status.total - group.status.unfinished);
+    let total = group.status.total;
+    let ended = group.status.total - group.status.unfinished;
     html! {
         (count(group, ended)) " of " (count(group, total)) " ended"
         @if !group.is_partial && group.finished_at.is_none() {
@@ -158,7 +160,8 @@ pub(super) async fn one(
 }
 
 fn detail(frame: &Frame, found: &GroupDetail) -> Markup {
-    let (group, status) = (&found.summary, &found.summary.status);
+    let group = &found.summary;
+    let status = &found.summary.status;
     let tile = |name: &str, jobs: i64| {
         html! { div .paper { dt { (name) } dd .big { (count(group, jobs)) } } }
     };

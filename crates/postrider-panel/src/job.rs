@@ -76,7 +76,8 @@ fn view(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>, url: Option<
 
 /// Renders what the job is waiting for, with the way to end the wait.
 fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
-    let (of, key) = (&job.summary, job.key.as_deref().unwrap_or_default());
+    let of = &job.summary;
+    let key = job.key.as_deref().unwrap_or_default();
     let post = |path: String, text: &str| {
         html! { @if frame.may_act { (button(&frame.csrf, &path, text, ButtonStyle::Plain, "")) } }
     };
@@ -173,7 +174,8 @@ fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
             html! { (attempt.worker.as_deref().unwrap_or_default()) },
         ]);
     }
-    let (of, hidden) = (&job.summary, job.attempts.len().saturating_sub(ATTEMPTS_SHOWN));
+    let of = &job.summary;
+    let hidden = job.attempts.len().saturating_sub(ATTEMPTS_SHOWN);
     html! {
         div .head {
             h2 { "Attempts" }

@@ -127,7 +127,9 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let (admin, filter, search) = (caller.admin(), params.filter()?, params.search());
+    let admin = caller.admin();
+    let filter = params.filter()?;
+    let search = params.search();
     let list = async {
         let found = admin.search_jobs(&filter, &search).await?;
         let unfinished: Vec<i64> =
@@ -136,7 +138,8 @@ pub(super) async fn page(
         Ok::<_, Problem>((found, arguments, admin.waiting(&unfinished).await?))
     };
     let counts = async {
-        let (subscription, queue) = (filter.subscription.as_deref(), filter.queue.as_deref());
+        let subscription = filter.subscription.as_deref();
+        let queue = filter.queue.as_deref();
         match search.is_empty() && filter.tenant.is_none() {
             true => admin.job_counts(subscription, queue).await.map_err(Problem::from),
             false => Ok(Vec::new()),

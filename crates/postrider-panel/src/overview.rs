@@ -48,7 +48,8 @@ pub(super) async fn page(
     };
     let ((overview, totals, routes, rates), attention) =
         tokio::try_join!(Box::pin(figures), caller.attention())?;
-    let ((subscriptions, queues, has_endpoints), (recent, rates, throughput)) = (routes, rates);
+    let (subscriptions, queues, has_endpoints) = routes;
+    let (recent, rates, throughput) = rates;
     let frame = Frame::of(&caller).await?;
     let summary = Summary {
         overview: &overview,

@@ -224,7 +224,8 @@ pub(super) fn offset_pager(
     total: usize,
     url: impl Fn(&str) -> String,
 ) -> Markup {
-    let (previous, next) = (offset.saturating_sub(size), offset.saturating_add(size));
+    let previous = offset.saturating_sub(size);
+    let next = offset.saturating_add(size);
     html! { @if offset > 0 || next < total { nav .pager aria-label="Pages" {
         span { @if offset > 0 { a href=(url(&previous.to_string())) { "← Previous" } } }
         @if next < total { a href=(url(&next.to_string())) rel="next" { "Next →" } }

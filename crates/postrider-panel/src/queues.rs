@@ -72,7 +72,8 @@ fn list(frame: &Frame, all: &[QueueStatus], params: &Params) -> Markup {
     let mut table =
         Table::new(&["Queue", "State", "Waiting", "Oldest", "Running", "Workers", "Limit", ""]);
     for status in all.iter().skip(params.offset).take(PAGE_SIZE) {
-        let (queue, name) = (&status.queue, status.queue.name.as_str());
+        let queue = &status.queue;
+        let name = status.queue.name.as_str();
         let (shown, word, text) = match queue.paused_at {
             Some(_) => ("paused", "resume", "Resume"),
             None if status.oldest_age_ms >= Some(LATE_MS) => ("late", "pause", "Pause"),

@@ -33,7 +33,8 @@ pub(super) async fn page(
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Response, Problem> {
     let text = params.q.trim();
-    let (mut found, mut names) = (Matches::default(), Names::default());
+    let mut found = Matches::default();
+    let mut names = Names::default();
     if !text.is_empty() {
         found = caller.search(text).await?;
         names = caller.admin().search_names(text, NAMES_MAX as i64 + 1).await?;
@@ -74,7 +75,8 @@ pub(super) fn form(action: &str, text: &str) -> Markup {
 
 /// Returns the path of a match. Under `/db/NAME`, an id of another database would be refused.
 fn path(frame: &Frame, one: &FleetMatch) -> String {
-    let (object, (_, id)) = (one.object, split_id(&one.id));
+    let object = one.object;
+    let (_, id) = split_id(&one.id);
     match frame.database.as_deref() {
         Some(here) if here != one.database => format!("/db/{}/{object}s/{id}", one.database),
         _ => format!("/{object}s/{id}"),

@@ -36,7 +36,8 @@ pub(super) async fn create(
     Path(kind): Path<String>,
     Form(entered): Form<Entered>,
 ) -> Result<Response, Problem> {
-    let (sink, form) = (find_sink(&caller, &kind)?, form(entered));
+    let sink = find_sink(&caller, &kind)?;
+    let form = form(entered);
     let code = if start(&form).is_some() { "backfilling" } else { "subscribed" };
     match subscribe(&caller, &sink, &form).await {
         Ok(info) => Ok(flash::redirect(&subscriptions::path(&info.declared.name), code)),

@@ -128,7 +128,8 @@ pub(super) async fn confirm_delete(
 ) -> Result<Html<String>, Problem> {
     let source = caller.with_own_path(caller.sources().get(&name).await?);
     let frame = Frame::of(&caller).await?;
-    let (title, action) = ("Delete this source?", path(&name) + "/delete");
+    let title = "Delete this source?";
+    let action = path(&name) + "/delete";
     let body = html! {
         div .top { h1 { (title) } }
         div .paper .pad .ask {

@@ -139,7 +139,8 @@ fn current_rate(rates: &[Throughput], name: &str) -> Markup {
 
 /// Renders a subscription's state with its cause.
 fn status(info: &SubscriptionInfo, attention: &Attention) -> Markup {
-    let (name, word) = (&info.declared.name, attention.state(info));
+    let name = &info.declared.name;
+    let word = attention.state(info);
     let concern = attention.of_subscription(name).next().filter(|_| word != "active");
     let cause = concern.map(|concern| {
         let found = concern.found.strip_prefix(&format!("{name}: "));
@@ -210,7 +211,8 @@ async fn figures(
     info: &SubscriptionInfo,
     span: Span,
 ) -> Result<Markup, Problem> {
-    let (admin, name) = (caller.admin(), &info.declared.name);
+    let admin = caller.admin();
+    let name = &info.declared.name;
     let counts = admin.job_totals(Some(name)).await?;
     let rates = admin.subscription_rates(name, span.times().0).await?;
     let errors = errors::section(caller, name).await?;

@@ -235,7 +235,9 @@ impl<A: Api> Service for Aws<A> {
     }
 
     async fn check(&self, found: &Found<Credential>) -> Result<String, Failure> {
-        let (name, noun, source) = (self.arn.sample(), A::DESTINATION.name, found.source);
+        let name = self.arn.sample();
+        let noun = A::DESTINATION.name;
+        let source = found.source;
         let service = format!("{} at {}", A::TITLE, self.endpoint);
         let accepts = format!("{service} accepts the credentials from {source}");
         let described = self.call(found, &name, A::describe(&self.target(&name))).await;

@@ -36,7 +36,8 @@ impl BrokerUrl {
         if broker_login(text).is_some_and(|login| login.contains(['/', '?', '#'])) {
             return Err(invalid(&format!("has an @ after the host; {ESCAPES}")));
         }
-        let (user, password) = (decode(url.username())?, decode(url.password().unwrap_or(""))?);
+        let user = decode(url.username())?;
+        let password = decode(url.password().unwrap_or(""))?;
         let login = (!user.is_empty() || !password.is_empty()).then_some((user, password));
         // The URL parser skips tabs and line breaks, even within `://`. A login that only it finds
         // would be neither encrypted nor hidden.

@@ -103,7 +103,8 @@ impl Pooler {
     }
 
     async fn wait_ready(&self) {
-        let (port, child) = (self.port, &self.child);
+        let port = self.port;
+        let child = &self.child;
         wait_until("PgBouncer accepts connections", START_TIMEOUT, async || {
             if !child.is_running() {
                 let exit = child.exit().await;

@@ -82,14 +82,20 @@ impl Proxy {
 
     /// Resets all existing and new connections until [`Self::restore`].
     pub fn cut(&self) {
-        self.proxy
-            .change(|link| (link.resets, link.silences, link.cuts) = (true, 0, link.cuts + 1));
+        self.proxy.change(|link| {
+            link.resets = true;
+            link.silences = 0;
+            link.cuts += 1;
+        });
     }
 
     /// Stalls traffic in both directions, without closing connections, until [`Self::restore`]. New
     /// connections are accepted but receive nothing.
     pub fn blackhole(&self) {
-        self.proxy.change(|link| (link.resets, link.silences) = (false, 1));
+        self.proxy.change(|link| {
+            link.resets = false;
+            link.silences = 1;
+        });
     }
 
     /// Triggers [`Self::blackhole`] partway through the first response longer than `bytes`. This
@@ -112,19 +118,26 @@ impl Proxy {
     /// Stalls existing connections and resets new ones until [`Self::restore`]. This simulates a
     /// dead host behind a router that knows it is down.
     pub fn strand(&self) {
-        self.proxy.change(|link| (link.resets, link.silences) = (true, 1));
+        self.proxy.change(|link| {
+            link.resets = true;
+            link.silences = 1;
+        });
     }
 
     /// Resumes forwarding. Connections stalled by [`Self::blackhole`] continue where they stopped.
     pub fn restore(&self) {
         self.response_max.store(usize::MAX, Ordering::Relaxed);
-        self.proxy.change(|link| (link.resets, link.silences) = (false, 0));
+        self.proxy.change(|link| {
+            link.resets = false;
+            link.silences = 0;
+        });
     }
 }
 
 /// Silences the link once a response is longer than `limit`.
 fn stall_in_long_response(link: &watch::Sender<Conditions>, limit: Arc<AtomicUsize>) -> Tap {
-    let (link, mut response) = (link.clone(), 0);
+    let link = link.clone();
+    let mut response = 0;
     Box::new(move |direction, bytes| {
         response = if direction == Direction::Response { response + bytes.len() } else { 0 };
         if response > limit.load(Ordering::Relaxed) {

@@ -42,7 +42,8 @@ pub fn read_certificates(
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, String> {
-    let (mut bytes, limit) = (Vec::new(), FILE_MIB_MAX << 20);
+    let mut bytes = Vec::new();
+    let limit = FILE_MIB_MAX << 20;
     let length = File::open(path)
         .and_then(|file| file.take(limit + 1).read_to_end(&mut bytes))
         .map_err(|error| format!("cannot be read: {error}"))?;

@@ -125,7 +125,8 @@ mod tests {
             let made = rcgen::generate_simple_self_signed(["a".to_owned()]).expect("a certificate");
             (made.cert.pem(), made.signing_key.serialize_pem())
         };
-        let ((certificate, key), (_, other)) = (generate(), generate());
+        let (certificate, key) = generate();
+        let (_, other) = generate();
         let both = format!("{key}{certificate}").replace('\n', "\r\n");
         let encrypted = key.replace("PRIVATE", "ENCRYPTED PRIVATE");
         for (certificate, key, expected) in [

@@ -78,7 +78,8 @@ impl Trust {
     /// Reads the system's authorities anew. Returns `None` if there are none.
     #[must_use]
     pub fn system() -> Option<Self> {
-        let (mut trust, mut has_any) = (Self::default(), false);
+        let mut trust = Self::default();
+        let mut has_any = false;
         for certificate in rustls_native_certs::load_native_certs().certs {
             has_any |= trust.add(certificate).is_ok();
         }

@@ -115,10 +115,14 @@ mod tests {
         let authority = self_signed(params("company", None));
         let key = KeyPair::generate().expect("a key");
         let issued = params("b", Some("a")).signed_by(&key, &authority).expect("signed");
-        let (named, bare) = (self_signed(params("b", Some("a"))), self_signed(params("a", None)));
+        let named = self_signed(params("b", Some("a")));
+        let bare = self_signed(params("a", None));
         let twin = self_signed(params("a", None));
-        let (authority, issued) = (authority.der(), issued.der());
-        let (named, bare, twin) = (named.der(), bare.der(), twin.der());
+        let authority = authority.der();
+        let issued = issued.der();
+        let named = named.der();
+        let bare = bare.der();
+        let twin = twin.der();
         for (presented, trusted, host, year, expected) in [
             (issued, authority, "a", 2025, "Ok"),
             (issued, issued, "a", 2025, "Ok"),

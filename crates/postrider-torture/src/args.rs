@@ -108,7 +108,8 @@ impl Args {
         }
         kinds.retain(|kind| *kind != Kind::Deploy && !self.without.contains(kind));
         let seed = self.seed.unwrap_or_else(|| crate::random::unseeded() % 1_000_000);
-        let (seconds, rate) = (self.seconds, self.rate);
+        let seconds = self.seconds;
+        let rate = self.rate;
         let mut plan = Plan { seed, seconds, rate, loads, brokers, faults: Vec::new() };
         plan.add_faults(&kinds, &self.points);
         if plan.has_fleet() && kinds.iter().any(|kind| kind.rewinds()) {

@@ -108,7 +108,8 @@ async fn shrink(
     smallest: &mut Option<Report>,
 ) -> Result {
     let Some(finding) = first.findings.first() else { return Ok(()) };
-    let (trial, kept) = (directory.join("trial"), directory.join("smallest"));
+    let trial = directory.join("trial");
+    let kept = directory.join("smallest");
     let mut shrinker = Shrinker::new(until(&first.plan, first.seconds));
     for round in 0.. {
         let plan = match smallest {
@@ -144,7 +145,8 @@ fn until(plan: &Plan, seconds: i64) -> Plan {
 /// Creates the output directory. It is always new, because parts of it are deleted later.
 fn create_directory(args: &Args, seed: u64) -> Result<PathBuf> {
     let name = format!("postrider-torture-{seed}");
-    let (mut path, mut number) = (args.output.clone().unwrap_or(name.as_str().into()), 1);
+    let mut path = args.output.clone().unwrap_or(name.as_str().into());
+    let mut number = 1;
     while let Err(error) = fs::create_dir(&path) {
         if args.output.is_some() || error.kind() != ErrorKind::AlreadyExists {
             Err(format!("cannot create {path:?}: {error}; name a new directory with --output"))?;

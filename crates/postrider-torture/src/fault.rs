@@ -80,7 +80,8 @@ fn proxies(world: &World, fault: &Fault) -> Vec<Rc<Proxy>> {
 
 /// Waits until a target is at the fault's point. Removes the point from `fault` if none gets there.
 async fn reach_point(world: &World, fault: &mut Fault) -> Option<Hold> {
-    let (point, (sender, mut holds)) = (fault.point?, mpsc::channel(1));
+    let point = fault.point?;
+    let (sender, mut holds) = mpsc::channel(1);
     proxies(world, fault).iter().for_each(|proxy| proxy.trap(point, sender.clone()));
     let hold = tokio::time::timeout(POINT_TIMEOUT, holds.recv()).await.ok().flatten();
     let group = if hold.is_some() { "points" } else { "points missed" };

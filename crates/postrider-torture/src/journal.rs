@@ -111,7 +111,8 @@ impl Journal {
 
     /// Records the start of a fault, and returns its number for [`Self::end`].
     pub(crate) fn begin(&self, fault: Fault, effect: Effect) -> usize {
-        let (id, name) = (self.spans.borrow().len(), fault.to_string());
+        let id = self.spans.borrow().len();
+        let name = fault.to_string();
         self.say(&name);
         self.count("faults", &fault.kind.to_string(), 1);
         self.spans.borrow_mut().push(Span { fault, began: now(), ended: None });

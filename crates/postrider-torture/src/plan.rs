@@ -95,7 +95,8 @@ impl Plan {
     /// `points` is not empty, faults that can wait for a point always wait for one of these.
     pub(crate) fn add_faults(&mut self, kinds: &[Kind], points: &[Point]) {
         let mut random = Random::new(self.seed, "faults");
-        let (mut at, mut unused) = (3, Vec::new());
+        let mut at = 3;
+        let mut unused = Vec::new();
         while at < self.seconds && !kinds.is_empty() {
             let mut end = at;
             for _ in 0..random.between(1, 2) {

@@ -53,7 +53,8 @@ impl Postgres {
         let server = PrivateServer::start(options).await?;
         let login: Config = server.url().parse()?;
         let password = String::from_utf8_lossy(login.get_password().unwrap_or_default());
-        let (port, data) = (server.port(), server.data_dir());
+        let port = server.port();
+        let data = server.data_dir();
         let mut superuser = Config::new();
         superuser.host_path(sandbox.sockets()).port(port).dbname(MAIN);
         superuser.user(login.get_user().unwrap_or_default()).password(&*password);

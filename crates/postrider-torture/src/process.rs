@@ -74,7 +74,8 @@ pub(crate) async fn supervise(world: Rc<World>, target: Target) -> Result {
     let process = world.process(target);
     for start in 1_u32.. {
         drop(process.turn.lock().await);
-        let (name, began) = (format!("{target}.{start}"), now());
+        let name = format!("{target}.{start}");
+        let began = now();
         let socket = process.pooler.borrow().clone().unwrap_or(world.postgres.socket.clone());
         process.proxy.change(|now| now.upstream = Upstream::Socket(socket));
         let mut command = command(&world, target, start);
@@ -115,8 +116,9 @@ pub(crate) async fn supervise(world: Rc<World>, target: Target) -> Result {
 
 /// Prepares a target's process for the start with this number.
 fn command(world: &World, target: Target, start: u32) -> Command {
-    let (process, name, workers) =
-        (world.process(target), target.to_string(), &world.machine.workers);
+    let process = world.process(target);
+    let name = target.to_string();
+    let workers = &world.machine.workers;
     let program = process.program.get();
     if target.is_worker() && !workers.is_empty() {
         let worker = &workers[(start as usize + target as usize) % workers.len()];

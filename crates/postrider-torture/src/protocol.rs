@@ -33,7 +33,8 @@ impl Conversation {
             return Some((length, None));
         }
         let mut texts = bytes[5..length].split(|byte| *byte == 0);
-        let (first, second) = (texts.next().unwrap_or_default(), texts.next().unwrap_or_default());
+        let first = texts.next().unwrap_or_default();
+        let second = texts.next().unwrap_or_default();
         let (before, after) = match bytes[0] {
             b'P' => {
                 self.prepared.insert(first.to_vec(), classify(second));
@@ -132,7 +133,8 @@ mod tests {
             assert_eq!(conversation.request(&bytes), Some((bytes.len(), point)));
         }
         let points = b"CZDCZCZ".map(|tag| conversation.answer(&message(tag, "")).unwrap().1);
-        let (claim, commit) = (Some(Point::AfterClaim), Some(Point::AfterCommit));
+        let claim = Some(Point::AfterClaim);
+        let commit = Some(Point::AfterCommit);
         assert_eq!(points, [None, None, None, claim, None, commit, None]);
     }
 }

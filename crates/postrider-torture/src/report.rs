@@ -71,8 +71,10 @@ pub(crate) fn located(database: &str, summary: String) -> String {
 
 /// Returns the time of day in UTC, as the logs have it.
 pub(crate) fn time_of(at: Micros) -> String {
-    let (seconds, milliseconds) = (at / 1_000_000, at / 1000 % 1000);
-    let (hour, minute) = (seconds / 3600 % 24, seconds / 60 % 60);
+    let seconds = at / 1_000_000;
+    let milliseconds = at / 1000 % 1000;
+    let hour = seconds / 3600 % 24;
+    let minute = seconds / 60 % 60;
     format!("{hour:02}:{minute:02}:{:02}.{milliseconds:03}", seconds % 60)
 }
 

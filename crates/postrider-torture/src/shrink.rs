@@ -35,7 +35,8 @@ impl Shrinker {
 
 /// Returns the list without each half, then without each quarter, and so on.
 fn without_parts<T: Copy>(list: &[T]) -> Vec<Vec<T>> {
-    let (mut lists, mut size) = (Vec::new(), list.len());
+    let mut lists = Vec::new();
+    let mut size = list.len();
     while size > 0 {
         size = size.div_ceil(2);
         for start in (0..list.len()).step_by(size) {
@@ -72,7 +73,8 @@ fn lighter(plan: &Plan) -> Vec<Plan> {
 
 /// Removes idle time. Faults that overlap keep their distance.
 fn without_gaps(mut plan: Plan) -> Plan {
-    let (mut end, mut removed) = (0, 0);
+    let mut end = 0;
+    let mut removed = 0;
     for fault in &mut plan.faults {
         removed += (fault.at - removed).saturating_sub(end + GAP);
         fault.at -= removed;

@@ -14,7 +14,8 @@ use crate::{Result, witness};
 
 /// Adds the findings to the journal, and returns what could not be checked.
 pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
-    let (journal, client) = (&world.journal, world.postgres.connect().await?);
+    let journal = &world.journal;
+    let client = world.postgres.connect().await?;
     journal.say("checking the history");
     while world.witness.read(world).await? {}
     producers::resolve(world, &client).await?;
@@ -40,7 +41,8 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
         journal.count("checked", checked.rule.name(), checked.cases);
     }
     for finding in report.findings {
-        let (rule, mut findings) = (finding.rule.name(), journal.findings.borrow_mut());
+        let rule = finding.rule.name();
+        let mut findings = journal.findings.borrow_mut();
         if findings.iter().filter(|known| known.rule == rule).count() < FINDINGS_MAX {
             let timeline = finding.timeline.into_iter();
             let timeline =
@@ -87,7 +89,8 @@ async fn record_effects(world: &World, client: &Client) -> Result {
         let Some(newest) = effects.last() else { return Ok(()) };
         last.clone_from(&newest[0]);
         for row in effects {
-            let (recipient, item) = (row[1].clone(), row[2].clone());
+            let recipient = row[1].clone();
+            let item = row[2].clone();
             world.journal.record(Fact::Applied(Delivery {
                 item,
                 recipient,
@@ -101,7 +104,8 @@ async fn record_effects(world: &World, client: &Client) -> Result {
 /// its process died, or seemed dead to the others.
 async fn judge_discards(world: &World, client: &Client) -> Result {
     for row in rows(client, include_str!("sql/discarded.sql")).await? {
-        let (began, ended): (Micros, Micros) = (row[0].parse()?, row[1].parse()?);
+        let began: Micros = row[0].parse()?;
+        let ended: Micros = row[1].parse()?;
         let faults = world.journal.faults_between(began - 5 * SECOND, ended);
         // The row's times are those of the server's clock.
         let nearby = world.journal.faults_between(began - 60 * SECOND, ended + 60 * SECOND);
@@ -142,7 +146,8 @@ mod tests {
     fn only_the_loss_of_its_own_process_explains_a_discarded_job() {
         let fault =
             |kind, target| Fault { at: 0, kind, seconds: 20, target, point: None, variant: 0 };
-        let (outage, deploy) = (fault(Kind::Outage, None), fault(Kind::Deploy, Some(TailA)));
+        let outage = fault(Kind::Outage, None);
+        let deploy = fault(Kind::Deploy, Some(TailA));
         let explains = |faults: &[Fault]| explain(faults, "died with its process (tail-a:7)");
         assert!(explains(&[fault(Kind::Kill, Some(TailA))]) && explains(&[outage, deploy]));
         assert!(!explains(&[outage, fault(Kind::Kill, Some(TailB))]) && !explains(&[deploy]));

@@ -82,7 +82,8 @@ fn canonical(text: &str) -> Result<Zeroizing<String>, InvalidSecret> {
     let text = text.trim();
     let begins = |text: &str, prefix: &str| {
         // Ignore the separator, which may have been mistyped.
-        let (start, word) = (text.as_bytes().get(..prefix.len() - 1), &prefix[..prefix.len() - 1]);
+        let start = text.as_bytes().get(..prefix.len() - 1);
+        let word = &prefix[..prefix.len() - 1];
         start.is_some_and(|start| start.eq_ignore_ascii_case(word.as_bytes()))
     };
     let (prefix, rest) = PREFIXES

@@ -105,7 +105,8 @@ fn standard(secrets: &[&str], header: &Header<'_>, body: &[u8]) -> Result<u64, R
     let part =
         |name| header(&format!("webhook-{name}")).or_else(|| header(&format!("svix-{name}")));
     let secrets = Vec::from_iter(secrets.iter().flat_map(|text| VerifyingSecret::of_sender(text)));
-    let (id, timestamp) = (part("id").unwrap_or_default(), part("timestamp").unwrap_or_default());
+    let id = part("id").unwrap_or_default();
+    let timestamp = part("timestamp").unwrap_or_default();
     verify(&secrets, id, timestamp, signatures(part("signature"))?, body, Now::AnyTime)?;
     seconds(timestamp)
 }
@@ -113,7 +114,8 @@ fn standard(secrets: &[&str], header: &Header<'_>, body: &[u8]) -> Result<u64, R
 fn stripe(secrets: &[&str], header: &str, body: &[u8]) -> Result<u64, Refusal> {
     let items = |prefix| header.split(',').filter_map(move |item| item.trim().strip_prefix(prefix));
     let timestamp = items("t=").next().unwrap_or_default();
-    let (at, given) = (seconds(timestamp)?, Vec::from_iter(items("v1=").flat_map(hex::decode)));
+    let at = seconds(timestamp)?;
+    let given = Vec::from_iter(items("v1=").flat_map(hex::decode));
     Algorithm::Sha256.check(secrets, &[timestamp.as_bytes(), b".", body], &given).map(|()| at)
 }
 
@@ -164,8 +166,8 @@ mod tests {
     #[test]
     fn fuzzed_stripe_headers_verify_only_with_the_signed_time_and_version() {
         let right = hex::encode(sign::<Hmac<sha2::Sha256>>("key", &[b"1000.{}"]).unwrap());
-        let (valid, downgraded) =
-            (format!("t=1000,v1=00,v1={right}"), format!("t=1000,v0={right}"));
+        let valid = format!("t=1000,v1=00,v1={right}");
+        let downgraded = format!("t=1000,v0={right}");
         postrider_fuzz::text(&[&valid, &downgraded], &|text| match stripe(
             &["old", "key"],
             text,

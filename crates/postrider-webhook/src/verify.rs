@@ -118,8 +118,8 @@ mod tests {
         let key = "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
         let secret = crate::SigningSecret::parse(key).unwrap();
         let signature = secret.sign(&Message::new("id", 1000, b"{}").unwrap());
-        let (request, secrets) =
-            (format!("id|1000|v1a,AA== {signature}|{{}}"), [secret.verifying()]);
+        let request = format!("id|1000|v1a,AA== {signature}|{{}}");
+        let secrets = [secret.verifying()];
         let examples = [request.as_str(), key];
         postrider_fuzz::text(&examples, &|text| {
             _ = (crate::SigningSecret::parse(text), VerifyingSecret::parse(text));

@@ -162,7 +162,8 @@ fn an_invalid_secret_is_rejected_and_never_echoed() {
 fn generated_secrets_are_usable_and_unique() {
     let message = Message::new("msg_1", 1, b"{}").unwrap();
     for generate in [SigningSecret::generate_hmac, SigningSecret::generate_ed25519] {
-        let (text, other) = (generate(), generate());
+        let text = generate();
+        let other = generate();
         assert_ne!(text, other);
         let secret = SigningSecret::parse(&text).unwrap();
         let signature = secret.sign(&message);

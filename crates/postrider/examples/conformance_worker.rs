@@ -272,7 +272,8 @@ impl<'a> Run<'a> {
 
     async fn complete(self, output: Option<String>) -> Result<(), HandlerError> {
         let output = output.map(RawValue::from_string).transpose()?;
-        let (transaction, output) = (&mut self.transaction()?, output.as_deref());
+        let transaction = &mut self.transaction()?;
+        let output = output.as_deref();
 
         match self.work {
             Work::Job(job) => job.complete_with(transaction, output).await?,
@@ -285,7 +286,8 @@ impl<'a> Run<'a> {
     async fn enqueue(self, sending: &Sending) -> Result<(), HandlerError> {
         let arguments = Sent { name: &sending.name, value: Datum::of(sending.value.as_deref())? };
         let mut job = NewJob::new("test.job")?.arguments(&arguments)?.delay(span(sending.hours));
-        (job.tenant, job.key) = (sending.tenant.clone(), sending.key.clone());
+        job.tenant = sending.tenant.clone();
+        job.key = sending.key.clone();
 
         let mut request = JobRequest::from(job);
         for (name, value) in &sending.headers {
@@ -299,7 +301,8 @@ impl<'a> Run<'a> {
     async fn record(self, sending: &Sending) -> Result<(), HandlerError> {
         let data = Sent { name: &sending.name, value: Datum::of(sending.value.as_deref())? };
         let mut event = NewEvent::new("test.single", &sending.name)?.data(&data)?;
-        (event.tenant, event.key) = (sending.tenant.clone(), sending.key.clone());
+        event.tenant = sending.tenant.clone();
+        event.key = sending.key.clone();
         event.headers.clone_from(&sending.headers);
 
         Recorder::default().record(&mut self.transaction()?, &event).await?;
@@ -340,7 +343,9 @@ async fn handle_job(job: Job<Script>) -> Performed {
     });
     report(name, "runs", fields);
 
-    let (attempt, steps, work) = (job.attempt, job.steps(), Work::Job(&job));
+    let attempt = job.attempt;
+    let steps = job.steps();
+    let work = Work::Job(&job);
     Run { name, attempt, steps, work, transaction: None }.perform_all(does).await
 }
 

@@ -22,7 +22,8 @@ async fn fulfil(database: Database, order: Delivery) -> Result<(), HandlerError>
 
 /// A step that commits with its row. A real service would use a pooled connection.
 async fn effect(database: &Database, order: &Delivery, name: &str) -> Result<(), HandlerError> {
-    let (mut client, row) = (database.connect().await?, format!("{name} {}", order.event.subject));
+    let mut client = database.connect().await?;
+    let row = format!("{name} {}", order.event.subject);
     let mut transaction = client.transaction().await?;
     let step = order.steps().run_in(name, &mut transaction, |tx| {
         Box::pin(
@@ -38,7 +39,8 @@ pub async fn worker(database: Database) -> Result<EngineBuilder, Box<dyn Error +
     let table = "create table if not exists order_effect (effect text)";
     database.connect().await?.batch_execute(table).await?;
     let orders = Subscription::new("order.fulfil", ["order.placed"])?.discard_event("order.failed");
-    let (for_orders, for_refunds) = (database.clone(), database.clone());
+    let for_orders = database.clone();
+    let for_refunds = database.clone();
     Ok(Engine::builder(database)
         .declare(EventType::new("order.placed")?)
         .declare(EventType::new("order.failed")?)

@@ -49,7 +49,8 @@ pub async fn run(url: &str, texts: &[&str]) -> Result<usize, Box<dyn Error + Sen
     // A short delay lets several saves share one refresh.
     let job = Refresh { document: 7 }.job()?.delay(Duration::from_millis(100));
     let job = job.unique(Unique::by(["document"]));
-    let (mut refreshes, mut last) = (0, None);
+    let mut refreshes = 0;
+    let mut last = None;
     for text in texts {
         let mut transaction = client.transaction().await?;
         transaction.execute(SAVE, &[&7_i64, text]).await?;

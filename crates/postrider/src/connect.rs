@@ -306,7 +306,8 @@ impl From<postrider_connect::Error> for Error {
             Cause::Configuration => ErrorKind::Configuration,
             Cause::Unreachable => ErrorKind::Unreachable,
             Cause::Refused(sqlstate) => {
-                let (sqlstate, column) = (Some(sqlstate), field);
+                let sqlstate = Some(sqlstate);
+                let column = field;
                 return Self::from_report(Report {
                     refused: true,
                     sqlstate,

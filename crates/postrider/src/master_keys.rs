@@ -201,7 +201,8 @@ mod tests {
 
     #[test]
     fn an_old_key_decrypts_and_the_first_encrypts() {
-        let (old, new) = (MasterKeys::generate(), MasterKeys::generate());
+        let old = MasterKeys::generate();
+        let new = MasterKeys::generate();
         let before = MasterKeys::parse(&old).expect("a key");
         let sealed = before.seal("x", b"secret");
         let both = MasterKeys::parse(&format!("{},\n{}", *new, *old)).expect("two keys");

@@ -331,7 +331,8 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
             .with_hint("connect as an `engine` or `operator` role; see: postrider roles --help"),
         _ => error,
     })?;
-    let (found, revision): (i32, i32) = (row.try_get("version")?, row.try_get("revision")?);
+    let found: i32 = row.try_get("version")?;
+    let revision: i32 = row.try_get("revision")?;
     Ok(match found.cmp(&version()) {
         std::cmp::Ordering::Less => Status::Behind { version: found },
         std::cmp::Ordering::Greater => Status::Ahead { version: found },

@@ -250,7 +250,8 @@ impl Recorder {
         lease: JobLease,
         output: Option<&RawValue>,
     ) -> Result<(), Error> {
-        let (job_id, token) = (lease.job_id.to_string(), lease.token.to_string());
+        let job_id = lease.job_id.to_string();
+        let token = lease.token.to_string();
         let params = [Some(job_id.as_str()), Some(token.as_str()), output.map(RawValue::get)];
         transaction.call(&self.complete, &params).await?;
         Ok(())
@@ -267,7 +268,8 @@ impl Recorder {
         token: i64,
     ) -> Result<(), Error> {
         let ids: Vec<String> = job_ids.iter().map(i64::to_string).collect();
-        let (ids, token) = (format!("{{{}}}", ids.join(",")), token.to_string());
+        let ids = format!("{{{}}}", ids.join(","));
+        let token = token.to_string();
         transaction.call(&self.complete_many, &[Some(&ids), Some(&token)]).await?;
         Ok(())
     }
@@ -282,7 +284,8 @@ impl Recorder {
         result: &RawValue,
         took: std::time::Duration,
     ) -> Result<(), Error> {
-        let (job_id, token) = (lease.job_id.to_string(), lease.token.to_string());
+        let job_id = lease.job_id.to_string();
+        let token = lease.token.to_string();
         let took = enqueue::interval(took);
         let params = [&job_id, &token, name, result.get(), &took].map(Some);
         transaction.call(&self.save_step, &params).await?;

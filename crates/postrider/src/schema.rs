@@ -167,7 +167,8 @@ mod tests {
 
     #[test]
     fn keys_differ_by_schema_and_purpose() {
-        let (a, b) = (Schema::default(), Schema::new("other").expect("valid"));
+        let a = Schema::default();
+        let b = Schema::new("other").expect("valid");
         assert_ne!(a.key("bell"), a.key("duty"));
         assert_ne!(a.key("bell"), b.key("bell"));
         assert_ne!(a.channel(), b.channel());

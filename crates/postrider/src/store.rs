@@ -271,7 +271,8 @@ impl Store {
     }
 
     async fn check_out(&self) -> Result<PooledConnection, Error> {
-        let (source, mut queue) = (&self.source, self.source.database.queue());
+        let source = &self.source;
+        let mut queue = self.source.database.queue();
         let permit = OptionFuture::from(source.limit.as_ref().map(PoolLimit::acquire)).await;
         let permit = permit.transpose().map_err(|error| self.checkout_error(error))?;
         let object = loop {

@@ -84,7 +84,9 @@ impl Webhooks {
     #[must_use]
     pub fn new(keys: Option<MasterKeys>, client: Client) -> Self {
         let envelopes = message::Envelopes::new("/postrider").expect("a valid URI reference");
-        let (deadline, consent_origin, listener) = (TIMEOUT_DEFAULT, None, None);
+        let deadline = TIMEOUT_DEFAULT;
+        let consent_origin = None;
+        let listener = None;
         let logins = login::Logins::default();
         Self { keys, client, logins, envelopes, deadline, consent_origin, listener }
     }

@@ -195,8 +195,8 @@ async fn the_http_api_and_metrics_of_a_release_are_preserved() {
             server.running.stop().await;
             (Document::read(&document), metrics(&text))
         };
-        let ((api_then, metrics_then), (api_now, metrics_now)) =
-            (fetch(released).await, fetch(restored.program()).await);
+        let (api_then, metrics_then) = fetch(released).await;
+        let (api_now, metrics_now) = fetch(restored.program()).await;
         api_then.assert_kept_by(&api_now, "POST /v1/events application/json .subject");
         metrics_then.assert_kept_by(&metrics_now, "postrider_alerts");
     }

@@ -25,8 +25,8 @@ struct Batched {
 impl Batched {
     async fn create() -> Option<Self> {
         let db = TestDatabase::create().await;
-        let (current, released) =
-            (Program::current(&db.url()), Program::released(PREVIOUS, &db.url())?);
+        let current = Program::current(&db.url());
+        let released = Program::released(PREVIOUS, &db.url())?;
         for line in [
             "migrate",
             "types declare a",

@@ -57,7 +57,8 @@ async fn wait_for_text(client: &Client, sql: &str, expected: &str) {
 
 /// Routes, records, fans out and handles one internal and one external event with `program` alone.
 async fn work_without_the_sink(program: &Program, number: usize) {
-    let (internal, external) = (format!("order.note{number}"), format!("order.placed{number}"));
+    let internal = format!("order.note{number}");
+    let external = format!("order.placed{number}");
     program.ok(&["types", "declare", &internal]).await;
     program.ok(&["types", "declare", &external, "--external"]).await;
     let serve = program.serve().await;
@@ -81,7 +82,8 @@ async fn only_the_program_with_a_custom_sink_delivers_its_jobs() {
     std::fs::create_dir_all(&directory).unwrap();
     let Some(example) = compile_example(&directory).await else { return };
     let db = TestDatabase::create().await;
-    let (client, current) = (db.client().await, Program::current(&db.url()));
+    let client = db.client().await;
+    let current = Program::current(&db.url());
     current.ok(&["migrate"]).await;
     let file = directory.join("orders.ndjson");
     start_example(&example, &file, &current).await.stop().await;

@@ -123,7 +123,8 @@ async fn webhooks_keep_their_encrypted_secrets_and_headers() {
     for release in RELEASES {
         let restored = Restored::migrated(release).await;
         let program = restored.program();
-        let (good, failing) = (Receiver::start().await, Receiver::start().await);
+        let good = Receiver::start().await;
+        let failing = Receiver::start().await;
         program.ok(&["endpoints", "update", "1", "--url", &good.url]).await;
         program.ok(&["endpoints", "update", "2", "--url", &failing.url]).await;
         program.ok(&["endpoints", "update", "3", "--url", &good.url]).await;

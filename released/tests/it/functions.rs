@@ -73,7 +73,8 @@ async fn sql_contract(restored: &Restored) -> Contract {
 #[tokio::test]
 async fn sql_functions_keep_their_signatures() {
     for release in RELEASES {
-        let (then, now) = (Restored::untouched(release).await, Restored::migrated(release).await);
+        let then = Restored::untouched(release).await;
+        let now = Restored::migrated(release).await;
         sql_contract(&then).await.assert_kept_by(&sql_contract(&now).await, "record(text, text)");
     }
 }

@@ -33,16 +33,21 @@ async fn commands(program: &Program) -> Contract {
 async fn takes(program: &Program, item: &str) -> bool {
     let words: Vec<&str> = item.split(' ').skip(1).chain(["--help"]).collect();
     let outcome = program.run(&words).await;
-    let (no_flag, no_command) = ("unexpected argument", "unrecognized subcommand");
+    let no_flag = "unexpected argument";
+    let no_command = "unrecognized subcommand";
     !outcome.err.contains(no_flag) && !outcome.err.contains(no_command)
 }
 
 /// Adds one help page to the contract and returns its subcommands.
 fn read(help: &str, command: &str, contract: &mut Contract) -> Vec<String> {
     contract.provides(command, "exists");
-    let (mut heading, mut item, mut commands, mut position) = ("", String::new(), Vec::new(), 0);
+    let mut heading = "";
+    let mut item = String::new();
+    let mut commands = Vec::new();
+    let mut position = 0;
     // clap prints its own notes on an item as a separate paragraph.
-    let (mut after_gap, mut is_clap_note) = (false, false);
+    let mut after_gap = false;
+    let mut is_clap_note = false;
     let lines = unwrapped(help);
     for line in &lines {
         let text = line.trim_start();
@@ -148,7 +153,8 @@ async fn every_released_command_still_accepts_its_arguments() {
     for release in RELEASES {
         let Some(released) = Program::released(release, "") else { return };
         let current = Program::current("");
-        let (then, mut now) = (commands(&released).await, commands(&current).await);
+        let then = commands(&released).await;
+        let mut now = commands(&current).await;
         for item in then.gone_from(&now) {
             if takes(&current, &item).await {
                 now.adopt(&then, &item);

@@ -29,7 +29,8 @@ impl Server {
         token: &str,
         body: Option<Value>,
     ) -> (u16, String) {
-        let (address, body) = (&self.address, body.map(|body| body.to_string()));
+        let address = &self.address;
+        let body = body.map(|body| body.to_string());
         let method = if body.is_some() { "POST" } else { "GET" };
         let body = body.unwrap_or_default();
         let request = format!(

@@ -110,7 +110,8 @@ impl Items {
             return self.add(library, member, &format!("{path}::{}", name(member)), is_repeated);
         };
         assert_eq!(export["is_glob"], false, "{path} must re-export items by name");
-        let (path, id) = (format!("{path}::{}", name(export)), &export["id"]);
+        let path = format!("{path}::{}", name(export));
+        let id = &export["id"];
         match library.item(id).map(|item| (library, item)).or_else(|| library.find(id)) {
             Some((owner, item)) => self.add(owner, item, &path, is_repeated),
             None => self.note(&path, [format!("is {}", Notation(library.json).name(id))]),
@@ -149,7 +150,8 @@ fn members<'a>(library: Library<'a>, inner: &'a Value) -> impl Iterator<Item = &
 
 /// Describes an item, apart from its implementations.
 fn facts(library: Library<'_>, item: &Value) -> Vec<String> {
-    let (notation, (kind, inner)) = (Notation(library.json), variant(&item["inner"]));
+    let notation = Notation(library.json);
+    let (kind, inner) = variant(&item["inner"]);
     let mut facts = vec![match kind {
         "function" if inner["header"]["is_async"] == true => {
             format!("async fn{}", notation.signature(&inner["sig"]))

@@ -110,7 +110,8 @@ async fn every_public_item_of_a_release_can_be_used_as_before() {
     }
     let items = Items::of(&crates);
     let now = contract(lines(&items, |_| true));
-    let (mut released, mut broken) = (BTreeSet::new(), BTreeSet::new());
+    let mut released = BTreeSet::new();
+    let mut broken = BTreeSet::new();
     for release in RELEASES {
         let file = release.file("items.txt");
         if !file.exists() {

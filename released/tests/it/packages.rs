@@ -55,7 +55,8 @@ impl Project {
         let name = format!("node-{name}-{}", std::process::id());
         let project = Self(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
         let modules = project.0.join("node_modules");
-        let (source, package) = (clients.join("node"), modules.join("postrider-client"));
+        let source = clients.join("node");
+        let package = modules.join("postrider-client");
         std::fs::create_dir_all(&package).unwrap();
         std::fs::copy(source.join("package.json"), package.join("package.json")).unwrap();
         for tool in ["@types", "pg", "typescript"] {

@@ -217,7 +217,8 @@ impl Running {
     async fn wait_until(&self, what: &str, condition: impl Fn(&[String], &[String]) -> bool) {
         wait_until(what, TIMEOUT, async || {
             let has_ended = self.out.collector.is_finished() && self.err.collector.is_finished();
-            let (out, err) = (self.out.so_far(), self.err.so_far());
+            let out = self.out.so_far();
+            let err = self.err.so_far();
             let found = condition(&out, &err);
             assert!(found || !has_ended, "exited before {what}; out: {out:?}, err: {err:?}");
             found.then_some(()).ok_or_else(|| format!("out: {out:?}, err: {err:?}"))

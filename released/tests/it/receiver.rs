@@ -59,9 +59,11 @@ impl Request {
     #[track_caller]
     pub(crate) fn verify(&self, secret: &str) {
         let header = |name: &str| self.headers[name].as_str();
-        let (id, timestamp) = (header("webhook-id"), header("webhook-timestamp"));
+        let id = header("webhook-id");
+        let timestamp = header("webhook-timestamp");
         let now = OffsetDateTime::now_utc().unix_timestamp().try_into().unwrap();
-        let (secrets, now) = ([VerifyingSecret::parse(secret).unwrap()], Now::At(now));
+        let secrets = [VerifyingSecret::parse(secret).unwrap()];
+        let now = Now::At(now);
         let signatures = header("webhook-signature");
         let verified = verify(&secrets, id, timestamp, signatures, &self.body, now);
         verified.unwrap_or_else(|refusal| panic!("{refusal}: {self:?}"));
@@ -72,7 +74,8 @@ impl Request {
 async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Request>>>) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     loop {
-        let (mut headers, mut line) = (HashMap::new(), String::new());
+        let mut headers = HashMap::new();
+        let mut line = String::new();
         if stream.read_line(&mut line).await? == 0 {
             return Ok(());
         }

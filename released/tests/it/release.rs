@@ -219,7 +219,8 @@ fn shifted(sql: &str, days: i64) -> String {
 /// Shifts the date in `word`, or returns `None` if it contains none.
 fn shifted_word(word: &str, days: i64) -> Option<String> {
     if word.len() == 36 && word.as_bytes()[14] == b'7' {
-        let (time, rest) = (word[..13].replace('-', ""), &word[13..]);
+        let time = word[..13].replace('-', "");
+        let rest = &word[13..];
         let time = i64::from_str_radix(&time, 16).ok()? + days * 86_400_000;
         let time = format!("{time:012x}");
         return Some(format!("{}-{}{rest}", &time[..8], &time[8..]));

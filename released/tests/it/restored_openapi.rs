@@ -43,7 +43,8 @@ fn known_as<'a>(schemas: &'a Value, name: &'a str) -> impl Iterator<Item = &'a s
 
 /// Collects the names that a generator takes from a document.
 fn names(document: &Value) -> Contract {
-    let (schemas, mut names) = (&document["components"]["schemas"], Contract::default());
+    let schemas = &document["components"]["schemas"];
+    let mut names = Contract::default();
     for (name, schema) in members(schemas) {
         names.provides(name, "exists");
         let values = &referenced(schema).map_or(schema, |target| &schemas[target])["enum"];

@@ -38,7 +38,8 @@ impl Portal {
 
     /// Submits the endpoint form with one text, which must be form-encoded already.
     async fn submit(&self, page: &str, input: &str, text: &str) {
-        let (address, path) = (&self.server.address, &self.path);
+        let address = &self.server.address;
+        let path = &self.path;
         let body = format!("url={URL}&types=order.placed&{input}={text}");
         let request = format!(
             "POST {path}{page} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n\

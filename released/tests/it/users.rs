@@ -97,7 +97,8 @@ async fn sql_of_a_release_still_works() {
 async fn a_rust_service_of_a_release_compiles_and_still_works() {
     for release in RELEASES {
         // The service migrates the empty database itself.
-        let (db, partner) = (TestDatabase::create().await, Receiver::start().await);
+        let db = TestDatabase::create().await;
+        let partner = Receiver::start().await;
         let program = Program::current(&db.url());
         let service = program.sibling(&format!("released-service-{}", release.schema));
         let mut command = Command::new(service);

@@ -18,7 +18,8 @@ const WORK: &str = r#"set search_path = postrider;
 async fn waits_groups_and_discard_events_follow_the_work_of_the_previous_release() {
     let db = TestDatabase::create().await;
     let Some(released) = Program::released(PREVIOUS, &db.url()) else { return };
-    let (current, client) = (Program::current(&db.url()), db.client().await);
+    let current = Program::current(&db.url());
+    let client = db.client().await;
     let wait_for = async |condition: &str| {
         wait_until(condition, TIMEOUT, async || {
             let rows = client.query(&format!("select from {condition}"), &[]).await.unwrap();

@@ -14,7 +14,8 @@ pub(super) fn write(program: &Path, edits: &[Edit], copy: &Path) -> anyhow::Resu
     // A process of the previous mutant may still be running from this file.
     let _ = std::fs::remove_file(copy);
     std::fs::copy(program, copy)?;
-    let (bytes, file) = (std::fs::read(copy)?, std::fs::File::options().write(true).open(copy)?);
+    let bytes = std::fs::read(copy)?;
+    let file = std::fs::File::options().write(true).open(copy)?;
     for (old, new) in replacements(edits)? {
         let offsets: Vec<usize> = memchr::memmem::find_iter(&bytes, &old).collect();
         ensure!(!offsets.is_empty(), "{} does not contain:\n{old}", program.display());

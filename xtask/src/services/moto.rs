@@ -43,6 +43,7 @@ pub(super) async fn start() -> anyhow::Result<Service> {
     let listening = tokio::time::timeout(STARTS_WITHIN, listening).await;
     listening.with_context(|| format!("{PROGRAM} did not start in time"))??;
     let url = format!("http://{address}");
-    let (version, process) = (format!("at {url}"), Process::Moto(Box::new(child)));
+    let version = format!("at {url}");
+    let process = Process::Moto(Box::new(child));
     Ok(service(State::Started { version, variable: (VARIABLE, url), process }))
 }

@@ -95,8 +95,10 @@ fn instructions(names: &[&str], has_apt: bool, has_brew: bool, has_sudo: bool) -
 ///
 /// The error of the first command that fails.
 pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
-    let (mut from_pypi, mut programs) = (Vec::new(), Vec::new());
-    let (mut from_npm, mut projects) = (Vec::new(), Vec::new());
+    let mut from_pypi = Vec::new();
+    let mut programs = Vec::new();
+    let mut from_npm = Vec::new();
+    let mut projects = Vec::new();
     for need in missing {
         match need.source {
             Source::PyPi { package, programs: inside } => {

@@ -44,7 +44,8 @@ fn check_crate(files: &[File], root: &str, top: &str) -> Vec<Problem> {
     }
     let in_circles = edges.iter().filter(|((from, to), _)| reaches(to, from, &edges));
     let problem = |((from, to), (file, line)): (&(Path, Path), &(&File, usize))| {
-        let (from, to) = (from.join("::"), to.join("::"));
+        let from = from.join("::");
+        let to = to.join("::");
         file.problem(*line, format!("`{from}` uses `{to}`, which leads back to it"))
     };
     in_circles.map(problem).collect()
@@ -70,7 +71,8 @@ fn origin(path: &Path, mentions: &BTreeMap<&Path, Vec<Mention>>) -> Path {
 }
 
 fn reaches<T>(from: &Path, goal: &Path, edges: &BTreeMap<(Path, Path), T>) -> bool {
-    let (mut open, mut seen) = (vec![from], BTreeSet::new());
+    let mut open = vec![from];
+    let mut seen = BTreeSet::new();
     while let Some(module) = open.pop() {
         let next = edges.keys().filter(|(from, _)| from == module).map(|(_, to)| to);
         open.extend(next.filter(|to| seen.insert(*to)));
@@ -88,7 +90,8 @@ fn mentions(own: &Path, file: &File, files: &BTreeMap<Path, &File>) -> Vec<Menti
         if code[..at].ends_with(is_in_name) {
             continue;
         }
-        let (mut rest, mut paths) = (&code[at..], Vec::new());
+        let mut rest = &code[at..];
+        let mut paths = Vec::new();
         read_tree(&mut rest, Vec::new(), &mut paths);
         for mut path in paths.into_iter().filter(|path| path.len() > 1) {
             if !code[..at].ends_with("use ") {

@@ -69,7 +69,8 @@ fn exports(root: &str) -> HashMap<&str, &str> {
 fn names_from_root(code: &str) -> Vec<(usize, &str)> {
     let mut names = Vec::new();
     for (at, prefix) in code.match_indices("crate::") {
-        let (before, rest) = (&code[..at], &code[at + prefix.len()..]);
+        let before = &code[..at];
+        let rest = &code[at + prefix.len()..];
         if before.ends_with("pub use ") {
             continue;
         }

@@ -106,11 +106,18 @@ fn line_comment(text: &[char]) -> usize {
 
 /// Returns the length of a block comment, which may contain others.
 fn block_comment(text: &[char]) -> usize {
-    let (mut at, mut depth) = (0, 0);
+    let mut at = 0;
+    let mut depth = 0;
     while at < text.len() {
         match text[at..] {
-            ['/', '*', ..] => (at, depth) = (at + 2, depth + 1),
-            ['*', '/', ..] => (at, depth) = (at + 2, depth - 1),
+            ['/', '*', ..] => {
+                at += 2;
+                depth += 1;
+            }
+            ['*', '/', ..] => {
+                at += 2;
+                depth -= 1;
+            }
             _ => at += 1,
         }
         if depth == 0 {

@@ -19,7 +19,8 @@ struct Pgmq {
 }
 
 async fn consume(client: PGMQueueExt, queue: String) -> Result<()> {
-    let (size, archives) = (FETCH.into(), has_argument("archive"));
+    let size = FETCH.into();
+    let archives = has_argument("archive");
     loop {
         let read =
             client.read_batch_with_poll::<Order>(&queue, LEASE_SECONDS, size, None, Some(POLL));

@@ -24,7 +24,9 @@ impl<'de> Visitor<'de> for EntryVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Entry, A::Error> {
-        let (mut at, mut by, mut fact) = (None, None, None);
+        let mut at = None;
+        let mut by = None;
+        let mut fact = None;
         while let Some(key) = map.next_key::<String>()? {
             match key.as_str() {
                 "at" => at = Some(map.next_value()?),

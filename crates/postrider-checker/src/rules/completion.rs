@@ -14,7 +14,10 @@ impl Judge<'_> {
     pub(super) fn check_completion(&mut self) {
         let evidence = self.evidence;
         let latest = self.latest_coalesced();
-        let (mut ambiguous, mut undone, mut unaddressed, mut under_way) = (0, 0, 0, 0);
+        let mut ambiguous = 0;
+        let mut undone = 0;
+        let mut unaddressed = 0;
+        let mut under_way = 0;
         for item in &evidence.produced {
             match item.fate {
                 Fate::Committed if self.check_stored(item) => {

@@ -51,7 +51,8 @@ impl Judge<'_> {
             running.push(run);
             running.retain(|other| other.end - self.skew > run.start);
             if running.len() > most as usize {
-                let (who, count) = (limit.recipients.join(", "), running.len());
+                let who = limit.recipients.join(", ");
+                let count = running.len();
                 let summary =
                     format!("{who} ran {count} deliveries at once, with a limit of {most}");
                 let items: Vec<Id> =

@@ -42,7 +42,8 @@ impl Judge<'_> {
         let mut furthest = &steps[0];
         for step in &steps[1..] {
             self.case(Rule::Order);
-            let (before, run) = (furthest.run, step.run);
+            let before = furthest.run;
+            let run = step.run;
             let skew = if before.process == run.process { 0 } else { self.skew };
             let items = [run.item, before.item];
             if step.position >= furthest.position {

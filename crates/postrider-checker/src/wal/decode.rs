@@ -25,7 +25,8 @@ impl Decoder {
         rows: &[&str],
         item_field: Option<&str>,
     ) -> Result<Vec<Change>, Error> {
-        let (mut changes, mut keys) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut keys = Vec::new();
         for text in rows {
             let row = Row::parse(text)
                 .ok_or_else(|| Error::Answer("a WAL row has no table".to_owned()))?;
@@ -41,7 +42,8 @@ impl Decoder {
             })?;
         }
         self.batches.commit(&mut changes);
-        let (mut owed, mut taken) = (HashSet::new(), HashSet::new());
+        let mut owed = HashSet::new();
+        let mut taken = HashSet::new();
         for change in &changes {
             match *change {
                 Change::Owed(seq) => _ = owed.insert(seq),
@@ -79,7 +81,9 @@ impl Decoder {
         item_field: Option<&str>,
         changes: &mut Vec<Change>,
     ) -> Option<()> {
-        let (id, seq, session) = (row.number("id"), row.number("seq"), row.text("session_id"));
+        let id = row.number("id");
+        let seq = row.number("seq");
+        let session = row.text("session_id");
         let change = match (parent(row.table), row.operation) {
             ("event", "INSERT") => Change::Event {
                 seq: seq?,
@@ -149,7 +153,8 @@ fn members(row: &Row<'_>) -> Members {
 }
 
 fn job(row: &Row<'_>, item_field: Option<&str>) -> Option<JobRow> {
-    let (id, event) = (row.number("id")?, row.number("event_seq"));
+    let id = row.number("id")?;
+    let event = row.number("event_seq");
     let name = || label(row, "arguments", item_field).unwrap_or_else(|| format!("job:{id}"));
     Some(JobRow {
         id,
@@ -232,7 +237,8 @@ mod tests {
 
     #[test]
     fn fuzzed_batches_do_not_panic() {
-        let (insert, delete) = (row("INSERT", "1,2,3"), row("DELETE", "1"));
+        let insert = row("INSERT", "1,2,3");
+        let delete = row("DELETE", "1");
         postrider_fuzz::text(&[&insert, &row("UPDATE", "1,..")], &|text| {
             _ = Decoder::default().transaction(&[&insert, text, &delete], None);
         });

@@ -46,12 +46,15 @@ fn one_loss_is_found_in_a_long_history_of_several_files() {
     let events = std::env::var("POSTRIDER_IT_HISTORY_EVENTS").map_or(500, |n| n.parse().unwrap());
     let directory = Directory::new();
     let open = |name| Writer::open(&directory.0.join(format!("{name}.jsonl")), name).unwrap();
-    let (producer, workers) = (open("producer"), [open("a"), open("z")]);
+    let producer = open("producer");
+    let workers = [open("a"), open("z")];
     let recipient = Recipient { name: "r".into(), ordered: true, ..Recipient::default() };
     producer.write(Fact::Recipient(recipient)).unwrap();
     for number in 0..events {
-        let (item, at) = (format!("event-{number}"), number * 10);
-        let (key, position) = ((number % 99).to_string(), u64::try_from(number).ok());
+        let item = format!("event-{number}");
+        let at = number * 10;
+        let key = (number % 99).to_string();
+        let position = u64::try_from(number).ok();
         let to = vec!["r".into()];
         let items = vec![Item { item: item.clone(), key, position, to, ..Item::default() }];
         let transaction = item.clone();

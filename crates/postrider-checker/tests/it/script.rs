@@ -47,7 +47,8 @@ pub(crate) fn judge_with(script: &str, options: &Options) -> Report {
 }
 
 pub(crate) fn lines(script: &str) -> Vec<String> {
-    let (mut lines, mut second) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+    let mut second = 0;
     for step in script.split(';').map(str::trim) {
         second += if step == "wait" { 60 } else { 1 };
         for mut fact in facts(step, second) {
@@ -67,7 +68,8 @@ fn facts(step: &str, second: i64) -> Vec<Value> {
     let parsed = || serde_json::from_str::<Value>(&step.replace('\'', "\"")).expect(step);
     let number = |name| option(step, name).map(|text| text.parse::<i64>().unwrap());
     let mut words = step.split(' ');
-    let (verb, item) = (words.next().unwrap(), words.next());
+    let verb = words.next().unwrap();
+    let item = words.next();
     let to = option(step, "to").unwrap_or("r");
     let delivery = json!({"item": item, "recipient": to, "job": number("job"),
         "attempt": number("attempt"), "replay": option(step, "replay")});

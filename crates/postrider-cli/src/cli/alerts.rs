@@ -92,7 +92,8 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 
 async fn list(args: &ListArgs, context: &Context) -> Result<(), Failure> {
     let admin = context.admin().await?;
-    let (alerts, attention) = (admin.alerts(args.all).await?, admin.attention().await?);
+    let alerts = admin.alerts(args.all).await?;
+    let attention = admin.attention().await?;
     let others = attention
         .items
         .iter()

@@ -68,7 +68,8 @@ impl Target {
 }
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
-    let (admin, output) = (context.admin().await?, context.output);
+    let admin = context.admin().await?;
+    let output = context.output;
     match command {
         Command::List => {
             let limits = admin.backlog_limits().await?;

@@ -31,7 +31,8 @@ pub(super) enum Command {
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let Command::Install { table } = command;
-    let (database, schema) = (context.database()?, &context.schema);
+    let database = context.database()?;
+    let schema = &context.schema;
     let progress = |line: &str| eprintln!("{}", safe(line));
     let nodes = admin::install_on_citus(&database, schema, table.as_deref(), progress).await?;
     context.output.print(&json!({"nodes": nodes}), |_| {

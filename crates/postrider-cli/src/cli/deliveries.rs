@@ -224,7 +224,8 @@ async fn redeliver(
     };
     let progress =
         |events| tracing::info!(target: "postrider::cli::deliveries", events, "redelivering");
-    let (per_second, dry_run) = (args.rate, args.dry_run);
+    let per_second = args.rate;
+    let dry_run = args.dry_run;
     let recovery = Recovery { per_second, dry_run, ..Recovery::new(which, since) };
     let resent = endpoints.resend(endpoint, &recovery, progress).await?;
     let result =

@@ -183,7 +183,8 @@ fn render(report: &Report, output: Output) -> String {
     let mut text: String =
         report.findings.iter().map(|finding| line(finding, width, output)).collect();
     let count = |level| report.findings.iter().filter(|found| found.level == level).count();
-    let (warnings, problems) = (count(Level::Warning), count(Level::Problem));
+    let warnings = count(Level::Warning);
+    let problems = count(Level::Problem);
     let plural = |count: usize| if count == 1 { "" } else { "s" };
     text.push_str(&match (problems, warnings) {
         (0, 0) => "\nall checks passed\n".to_owned(),
@@ -203,7 +204,8 @@ fn line(finding: &Finding, width: usize, output: Output) -> String {
     let word = word(finding.level);
     // Colour codes have no width, so the padding is computed separately.
     let gap = " ".repeat(LEVEL_WIDTH - word.len());
-    let (check, found) = (finding.check, safe(&finding.found));
+    let check = finding.check;
+    let found = safe(&finding.found);
     let mut text = format!("{}{gap}  {check:<width$}  {found}\n", output.word(word));
     if let Some(advice) = &finding.advice {
         let indent = " ".repeat(LEVEL_WIDTH);

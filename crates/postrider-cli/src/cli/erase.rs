@@ -107,7 +107,8 @@ async fn erase(
     let erased = work(args, context, &bar).await;
     bar.finish_and_clear();
     let erased = erased?;
-    let (mut lines, is_negative) = (summary(args, &erased), args.check && !erased.is_clean());
+    let mut lines = summary(args, &erased);
+    let is_negative = args.check && !erased.is_clean();
     let mut text = lines.join("\n");
     if let Some(receipt) = erased.receipt {
         text.push_str(&format!("\nreceipt: entry {receipt} of the audit log"));
@@ -124,8 +125,10 @@ async fn work(args: &Args, context: &Context, bar: &ProgressBar) -> Result<Erase
     erasure.reference.clone_from(&args.reference);
     let payload = args.payload.as_deref().map(Erasure::parse_payload);
     erasure.payload = payload.transpose().map_err(Failure::usage)?;
-    (erasure.delete, erasure.all_tenants) = (args.delete, args.all_tenants);
-    let (admin, mut advanced_at) = (context.admin().await?, Instant::now());
+    erasure.delete = args.delete;
+    erasure.all_tenants = args.all_tenants;
+    let admin = context.admin().await?;
+    let mut advanced_at = Instant::now();
     loop {
         let erased = match args.dry_run || args.check {
             true => admin.preview_erasure(&erasure, PROGRESS_EVERY).await?,

@@ -221,7 +221,8 @@ mod tests {
         let built = postrider_sinks::all().into_iter().map(|sink| sink.kind);
         for kind in built.chain(postrider_sinks::omitted()).filter(|kind| *kind != SinkKind::Sql) {
             let failure = Failure::from(Error::missing_sink(kind));
-            let (name, hints) = (kind.as_str(), failure.hints.join("\n"));
+            let name = kind.as_str();
+            let hints = failure.hints.join("\n");
             assert!(hints.contains("`postrider-server` for pip or npm"), "{name}: {hints}");
             assert!(hints.ends_with(&format!("`--features {name}`")), "{name}: {hints}");
             assert_eq!(failure.code, USAGE);

@@ -149,7 +149,8 @@ impl Status {
             1 => "1 process".to_owned(),
             count => format!("{count} processes"),
         };
-        let (total, broken) = (counted(total, "listed database"), self.broken());
+        let total = counted(total, "listed database");
+        let broken = self.broken();
         text.push_str(&format!("\n{total}, {broken} failing or unserved; {processes}\n"));
         for problem in &self.list_problems {
             text.push_str(&format!("{}: {}\n", output.word("problem"), safe(problem)));

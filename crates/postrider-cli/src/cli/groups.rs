@@ -88,11 +88,14 @@ pub(super) struct CloseArgs {
 }
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
-    let (admin, output) = (context.admin().await?, context.output);
+    let admin = context.admin().await?;
+    let output = context.output;
     match command {
         Command::List(ListArgs { tenant, unfinished, before, limit }) => {
             let mut filter = GroupFilter::of(tenant);
-            (filter.unfinished, filter.before, filter.limit) = (unfinished, before, limit);
+            filter.unfinished = unfinished;
+            filter.before = before;
+            filter.limit = limit;
             output.print(&admin.groups(&filter).await?, |page| table(page, output))?;
         }
         Command::Show(group) => {
@@ -121,7 +124,8 @@ fn count(group: &GroupSummary, jobs: i64) -> String {
 }
 
 fn closed(group: &GroupSummary, event: &str) -> String {
-    let (name, jobs) = (safe(&group.name), counted(count(group, group.status.total), "job"));
+    let name = safe(&group.name);
+    let jobs = counted(count(group, group.status.total), "job");
     match group.status.state {
         GroupState::Finished => format!("{name} has finished with {jobs}"),
         _ => format!("closed {name} with {jobs}; {event} follows once none is unfinished"),
@@ -159,7 +163,8 @@ fn table(page: &Page<GroupSummary>, output: Output) -> String {
 }
 
 fn render(detail: &GroupDetail, output: Output) -> String {
-    let (group, status) = (&detail.summary, &detail.summary.status);
+    let group = &detail.summary;
+    let status = &detail.summary.status;
     let ids = |ids: &[i64]| Vec::from_iter(ids.iter().map(ToString::to_string)).join(",");
     output.fields(&[
         ("group", safe(&group.name)),

@@ -158,7 +158,8 @@ impl Receiver {
                     (Some(true), _) => "verified".to_owned(),
                     (_, reason) => format!("REJECTED: {}", reason.as_deref().unwrap_or_default()),
                 };
-                let (id, body) = (safe(entry.id), safe(&short(entry.body, 2000)));
+                let id = safe(entry.id);
+                let body = safe(&short(entry.body, 2000));
                 format!("{id}  {verdict}  responded {}\n{body}\n", entry.answered)
             }
         };

@@ -43,7 +43,8 @@ pub(super) struct Args {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let (keys, webhooks) = (args.webhooks.keys()?, args.webhooks.webhooks()?);
+    let keys = args.webhooks.keys()?;
+    let webhooks = args.webhooks.webhooks()?;
     let admin = Admin::connect(&context.database()?, &context.schema).await?;
     let fleet = databases(context, keys.clone()).await?;
     let admin = admin.with_sinks(postrider_sinks::all()).with_master_keys(keys);

@@ -142,7 +142,9 @@ async fn apply(wait: Duration, context: &Context) -> Result<Vec<String>, Failure
 }
 
 fn describe_plan(plan: &Plan, context: &Context) -> String {
-    let (name, from, to) = (context.schema.name(), plan.from_version, plan.to_version);
+    let name = context.schema.name();
+    let from = plan.from_version;
+    let to = plan.to_version;
     if plan.steps.is_empty() {
         return format!("`{name}` is up to date (version {to})");
     }

@@ -131,12 +131,16 @@ impl Progress {
     }
 
     fn summary<I: Item>(&self) -> String {
-        let (done, name, Self { done: count, batches, .. }) = (I::DONE, I::NAME, self);
+        let done = I::DONE;
+        let name = I::NAME;
+        let Self { done: count, batches, .. } = self;
         format!("{done} {} in {}", counted(count, name), counted(batches, "transaction"))
     }
 
     fn resume_hint<I: Item>(&self) -> String {
-        let (done, name, Self { done: count, through_line, .. }) = (I::DONE, I::NAME, self);
+        let done = I::DONE;
+        let name = I::NAME;
+        let Self { done: count, through_line, .. } = self;
         let objects = self.objects;
         if objects == 0 {
             return format!("nothing was {done}");
@@ -197,8 +201,10 @@ impl Import<'_> {
     ) -> Result<(), Failure> {
         let stop = Signals::new().first();
         tokio::pin!(stop);
-        let (mut records, mut batch) = (JsonRecords::default(), Batch::new());
-        let (mut chunk, mut is_at_end) = (vec![0; CHUNK_BYTES], false);
+        let mut records = JsonRecords::default();
+        let mut batch = Batch::new();
+        let mut chunk = vec![0; CHUNK_BYTES];
+        let mut is_at_end = false;
         loop {
             let next = tokio::select! {
                 biased;

@@ -63,7 +63,8 @@ pub(super) struct Args {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let (parent, mut is_stuck) = (getppid(), false);
+    let parent = getppid();
+    let mut is_stuck = false;
     let Err(failure) = serve(&args, context, parent, &mut is_stuck).await else {
         return Ok(ExitCode::SUCCESS);
     };

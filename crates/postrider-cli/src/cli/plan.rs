@@ -121,7 +121,8 @@ struct Report {
 }
 
 pub(super) async fn plan(args: PlanArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let (file, is_for_fleet) = (File::read(&args.file)?, context.fleet().is_some());
+    let file = File::read(&args.file)?;
+    let is_for_fleet = context.fleet().is_some();
     let plan = async |context: &Context| {
         let instance = Instance::load(&file.name, context, &args.webhooks).await?;
         let changes = changes(&file, &instance, is_for_fleet).await?;
@@ -145,7 +146,8 @@ async fn changes(
 }
 
 pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let (file, is_for_fleet) = (File::read(&args.file)?, context.fleet().is_some());
+    let file = File::read(&args.file)?;
+    let is_for_fleet = context.fleet().is_some();
     let joining = Joining::default();
     let apply = async |context: &Context| {
         // The file may rely on declarations that the main database has from elsewhere.

@@ -81,7 +81,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     }
     new.rate = args.rate;
     new.backlog_max = args.backlog_max.unwrap_or(new.backlog_max);
-    let (admin, name) = (context.admin().await?, &new.subscription);
+    let admin = context.admin().await?;
+    let name = &new.subscription;
     if args.dry_run {
         let preview = admin.preview_replay(&new, Duration::MAX).await?;
         context.output.print(&preview, |preview| {

@@ -93,7 +93,9 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 
 async fn list(admin: &Admin, args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
     let mut filter = ReplayFilter::of(args.subscription);
-    (filter.unfinished, filter.before, filter.limit) = (args.unfinished, args.before, args.limit);
+    filter.unfinished = args.unfinished;
+    filter.before = args.before;
+    filter.limit = args.limit;
     let page = admin.replays(&filter).await?;
     context.output.print(&page, |page| {
         let head = ["ID", "SUBSCRIPTION", "STATE", "DONE", "EVENTS", "LEFT", "STARTED", "NOTE"];
@@ -149,7 +151,8 @@ pub(super) async fn wait(admin: &Admin, id: i64, context: &Context) -> Result<Ex
     if let Ok(style) = ProgressStyle::with_template("{bar:32} {percent:>3} %  {wide_msg}") {
         bar.set_style(style);
     }
-    let (mut replay, mut reported) = (admin.replay(id).await?, None);
+    let mut replay = admin.replay(id).await?;
+    let mut reported = None;
     while !replay.state.is_final() {
         bar.set_length(replay.events.max(1).unsigned_abs());
         bar.set_position(replay.done.unsigned_abs());
@@ -168,7 +171,9 @@ pub(super) async fn wait(admin: &Admin, id: i64, context: &Context) -> Result<Ex
 
 /// Describes a replay in one line.
 pub(super) fn summary(replay: &Replay) -> String {
-    let (id, name, state) = (replay.id, &replay.subscription, replay.state);
+    let id = replay.id;
+    let name = &replay.subscription;
+    let state = replay.state;
     let note = note(replay).map(|note| format!("; {}", safe(&note))).unwrap_or_default();
     format!("replay {id} to {name} is {state}: {}{note}", progress(replay))
 }

@@ -76,7 +76,8 @@ struct Outcome {
 }
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
-    let (admin, output) = (context.admin().await?, context.output);
+    let admin = context.admin().await?;
+    let output = context.output;
     match command {
         Command::List => output.print(&admin.retention().await?, |all| render(all, output))?,
         Command::Set { glob, retention: time, dry_run } => {

@@ -81,8 +81,10 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 }
 
 async fn grant(args: &Args, context: &Context) -> Result<Outcome<Grants>, Failure> {
-    let (role, made) = (args.name.clone(), args.make);
-    let (database, schema) = (context.database()?, &context.schema);
+    let role = args.name.clone();
+    let made = args.make;
+    let database = context.database()?;
+    let schema = &context.schema;
     let attempt = || admin::database_role(&database, schema, args.kind.into(), &role, made);
     let statements = match attempt().await {
         // Roles belong to the server, so the run in another of its databases may have created it.

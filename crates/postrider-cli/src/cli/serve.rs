@@ -319,7 +319,8 @@ async fn warn_of_omitted_sinks(database: Database, schema: Schema) {
     let declared = subscriptions.into_iter().map(|info| info.declared);
     for declared in declared.filter(|declared| omitted.contains(&declared.sink)) {
         let error = Error::missing_sink(declared.sink);
-        let (subscription, hint) = (declared.name, error.hint());
+        let subscription = declared.name;
+        let hint = error.hint();
         tracing::warn!(target: LOG, subscription, hint, "{error}; jobs wait for another process");
     }
 }
@@ -342,7 +343,8 @@ pub(super) async fn start(
     let webhooks = web.with_alert_webhook(webhooks.webhooks()?)?;
     let for_sources = bind_incoming(web, &webhooks).await?;
     let engine = start_engine(args, &webhooks, migrate, context).await?;
-    let (others, database) = (Vec::new(), context.database()?.pool_size(HTTP_POOL_SIZE));
+    let others = Vec::new();
+    let database = context.database()?.pool_size(HTTP_POOL_SIZE);
     let connect = || Admin::connect(&database, &context.schema);
     let incoming = match for_sources {
         Some(listener) => {
@@ -356,7 +358,8 @@ pub(super) async fn start(
     };
     let fleet = databases(context, keys.clone()).await?;
     let admin = connect().await?.with_sinks(postrider_sinks::all()).with_master_keys(keys);
-    let (observer, settings) = (engine.observer(), web.settings(listener.local_addr()?));
+    let observer = engine.observer();
+    let settings = web.settings(listener.local_addr()?);
     #[cfg(feature = "mcp")]
     let routes = postrider_mcp::router();
     #[cfg(not(feature = "mcp"))]

@@ -60,7 +60,8 @@ pub(super) enum Command {
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let webhooks = Webhooks::new(keys_from_config(&context.config)?, Client::new(Guard::default()));
-    let (sources, output) = (context.admin().await?.sources(&webhooks), context.output);
+    let sources = context.admin().await?.sources(&webhooks);
+    let output = context.output;
     let show = |source: WebhookSource| output.print(&source, |source| render(source, output));
     match command {
         Command::Create(flags) => show(sources.create(&flags.values()?, None).await?)?,

@@ -197,8 +197,8 @@ async fn show(name: &str, context: &Context) -> Result<(), Failure> {
 
 async fn list(context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
-    let (subscriptions, attention) =
-        (admin.subscriptions().await?, admin.subscription_attention(None).await?);
+    let subscriptions = admin.subscriptions().await?;
+    let attention = admin.subscription_attention(None).await?;
     let mut filter = ReplayFilter::of(None);
     filter.unfinished = true;
     let replays = admin.replays(&filter).await?.items;

@@ -147,7 +147,8 @@ fn handle_events(
     main: Option<&'static str>,
 ) -> EngineBuilder {
     builder.subscribe(subscription, move |delivery| {
-        let (script, printer) = (script.clone(), Arc::clone(&printer));
+        let script = script.clone();
+        let printer = Arc::clone(&printer);
         async move {
             let listed = delivery.database();
             let database = listed.as_ref().map(FleetDatabase::name).or(main);
@@ -176,7 +177,8 @@ fn handle_jobs(
     let kind = Kind::named(name).map_err(Failure::usage)?;
     let kind = declared.discard_event_type().into_iter().fold(kind, Kind::discard_event);
     Ok(builder.handle(kind.policy(declared.policy).version(declared.version), move |job| {
-        let (script, printer) = (script.clone(), Arc::clone(&printer));
+        let script = script.clone();
+        let printer = Arc::clone(&printer);
         async move {
             let listed = job.database();
             let database = listed.as_ref().map(FleetDatabase::name).or(main);

@@ -72,8 +72,11 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Failure::usage("cannot move a tenant: no fleet is configured")
             .hint("list the databases with --fleet or --fleet-query")
     })?;
-    let (main, list) = (context.admin().await?, fleet.list(&context.database()?).await?);
-    let (tenant, from, to) = (args.tenant.as_str(), args.from.as_deref(), args.to.as_str());
+    let main = context.admin().await?;
+    let list = fleet.list(&context.database()?).await?;
+    let tenant = args.tenant.as_str();
+    let from = args.from.as_deref();
+    let to = args.to.as_str();
     let progress = |line: &str| eprintln!("{}", safe(line));
     let request = MoveRequest { tenant, from, to, patience: args.wait, progress };
     let mut moving = TenantMove::open(&main, &list.databases, request).await?;
@@ -93,7 +96,8 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 
 /// Takes a move as far as the arguments allow. Returns its state, and the words for that.
 async fn advance(moving: &TenantMove<'_>, args: &Args) -> Result<(&'static str, String), Failure> {
-    let (from, to) = (moving.source(), &args.to);
+    let from = moving.source();
+    let to = &args.to;
     if args.cancel {
         moving.cancel().await?;
         return Ok(("cancelled", format!("stays in {from}")));

@@ -61,7 +61,8 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 }
 
 async fn lend_database(context: &Context) -> Result<(), Failure> {
-    let (mut signals, server) = (Signals::new(), context.database()?);
+    let mut signals = Signals::new();
+    let server = context.database()?;
     let name = format!("postrider_test_{}", Uuid::new_v4().simple());
     let execute = async |sql: String| {
         Ok::<_, postrider::Error>(server.connect().await?.batch_execute(&sql).await?)

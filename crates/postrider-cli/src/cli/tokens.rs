@@ -91,7 +91,8 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     let admin = context.admin().await?;
     match command {
         Command::Create(CreateArgs { name, role, days, handles }) => {
-            let (keys, token) = (Keys::new(admin.access_key().await?), new_token());
+            let keys = Keys::new(admin.access_key().await?);
+            let token = new_token();
             let hash = keys.hash(Purpose::Token, &token);
             let lifetime = Duration::from_secs(u64::from(days) * 86_400);
             let info = admin

@@ -246,7 +246,8 @@ async fn attempt_batch(
         Call::start(line)
     };
     let (mut calls, decisions): (Vec<_>, Vec<_>) = deliveries.iter().map(start).unzip();
-    let (mut outcomes, mut done) = (Vec::new(), Vec::new());
+    let mut outcomes = Vec::new();
+    let mut done = Vec::new();
     for (index, decision) in decisions.into_iter().enumerate() {
         let outcome = decision.await.unwrap_or_default();
         match outcome.as_str() {

@@ -159,7 +159,8 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
     match outdated.first() {
         None => Ok(ExitCode::SUCCESS),
         Some(first) => {
-            let (name, stored) = (&first.info.name, first.info.version);
+            let name = &first.info.name;
+            let stored = first.info.version;
             Err(Failure::operation(format!("`{name}` is at version {stored}, not {version}"))
                 .hint(format!("to change it, pass --version {stored} or higher")))
         }

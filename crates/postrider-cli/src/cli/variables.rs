@@ -22,7 +22,8 @@ pub(super) fn value_of(arg: &Arg) -> Option<String> {
 /// argument, and its cleaned value becomes the default.
 pub(super) fn apply(arg: Arg, from_file: Option<&str>) -> Arg {
     let Some(name) = arg.get_env() else { return arg };
-    let (raw, value) = (std::env::var_os(name), value_of(&arg));
+    let raw = std::env::var_os(name);
+    let value = value_of(&arg);
     let is_clean = raw.is_some_and(|raw| value.as_deref() == Some(&*raw.to_string_lossy()));
     let is_switch = matches!(arg.get_action(), ArgAction::SetTrue);
     // Left attached, a switch that is off would conflict with other arguments as if it were on.

@@ -108,7 +108,8 @@ pub(super) async fn databases(
     keys: Option<MasterKeys>,
 ) -> Result<Option<Databases>, Failure> {
     let Some(fleet) = context.fleet() else { return Ok(None) };
-    let (main, schema) = (context.database()?, context.schema.clone());
+    let main = context.database()?;
+    let schema = context.schema.clone();
     Ok(Some(Databases::follow(fleet, main, schema, postrider_sinks::all(), keys).await?))
 }
 

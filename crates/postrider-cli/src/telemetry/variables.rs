@@ -97,7 +97,8 @@ mod tests {
     #[test]
     fn the_flag_precedes_the_endpoint_for_traces_which_precedes_the_general_one() {
         let traces = "EXPORTER_OTLP_TRACES_ENDPOINT=http://t/x";
-        let (base, general) = (Some("http://g/\n"), Some("http://g/v1/traces"));
+        let base = Some("http://g/\n");
+        let general = Some("http://g/v1/traces");
         for (set, base, is_flag, expected) in [
             ("", None, false, None),
             ("EXPORTER_OTLP_TRACES_ENDPOINT=", base, false, general),

@@ -53,7 +53,8 @@ pub(super) fn trust(parameters: &Parameters) -> Result<Option<Trust>, Error> {
             })?
         }
         (_, Some(path)) if parameters.requires_tls() => {
-            let (file, mut trust) = (File("sslrootcert", &path), Trust::default());
+            let file = File("sslrootcert", &path);
+            let mut trust = Trust::default();
             for certificate in file.read_pem("certificate")? {
                 trust.add(certificate).map_err(|error| file.error(error))?;
             }

@@ -28,8 +28,10 @@ struct Container {
 
 /// Checks valid JSON that starts at `start` in its file.
 pub(super) fn check(json: &str, start: Position) -> Result<(), InputError> {
-    let (mut open, mut members) = (Vec::<Container>::new(), Vec::<Member<'_>>::new());
-    let (mut at, mut last_string) = (0, "");
+    let mut open = Vec::<Container>::new();
+    let mut members = Vec::<Member<'_>>::new();
+    let mut at = 0;
+    let mut last_string = "";
     while let Some(&byte) = json.as_bytes().get(at) {
         match byte {
             b'"' => {

@@ -42,7 +42,8 @@ pub fn decode(bytes: &[u8]) -> Result<String, InputError> {
 /// The reader's error, [`io::ErrorKind::FileTooLarge`], or [`io::ErrorKind::InvalidData`] with the
 /// error of [`decode`].
 pub fn read(from: impl Read) -> io::Result<String> {
-    let (mut from, mut bytes) = (from.take(BYTES_MAX + 1), Vec::new());
+    let mut from = from.take(BYTES_MAX + 1);
+    let mut bytes = Vec::new();
     from.read_to_end(&mut bytes)?;
     if from.limit() == 0 {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, "it is larger than 64 MiB"));
@@ -197,7 +198,8 @@ mod tests {
             for bytes in encodings(&format!("{mark}{}", text.replace('\n', end))) {
                 assert_eq!(decode(&bytes).unwrap(), text);
                 for size in 1..8 {
-                    let (mut decoder, mut out) = (Decoder::default(), String::new());
+                    let mut decoder = Decoder::default();
+                    let mut out = String::new();
                     bytes.chunks(size).for_each(|c| decoder.push(c, false, &mut out).unwrap());
                     decoder.push(&[], true, &mut out).unwrap();
                     assert_eq!(out, text, "{bytes:?} in chunks of {size}");

@@ -52,7 +52,8 @@ pub(super) fn parse<T: DeserializeOwned>(text: &str, start: Position) -> Result<
 const OBJECT: &str = "an object";
 
 fn deserialize<T: DeserializeOwned>(text: &str) -> Result<T, InputError> {
-    let (mut json, mut track) = (serde_json::Deserializer::from_str(text), Track::new());
+    let mut json = serde_json::Deserializer::from_str(text);
+    let mut track = Track::new();
     T::deserialize(serde_path_to_error::Deserializer::new(&mut json, &mut track))
         .and_then(|value| json.end().map(|()| value))
         .map_err(|error| field_error(&track.path().to_string(), &error))

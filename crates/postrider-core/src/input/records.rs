@@ -70,7 +70,8 @@ impl JsonRecords {
             return;
         }
         self.text.drain(..self.start);
-        (self.start, self.end) = (0, self.end - self.start);
+        self.end -= self.start;
+        self.start = 0;
         let known = self.text.len();
         self.error = self.decoder.push(chunk, chunk.is_empty(), &mut self.text).err();
         self.is_finished = chunk.is_empty() && self.error.is_none();
@@ -116,7 +117,8 @@ impl JsonRecords {
         let after = rest[length..].trim_start_matches([' ', '\t']);
         let ends_line = after.is_empty() || after.starts_with('\n');
         let consumed = rest.len() - after.strip_prefix('\n').unwrap_or(after).len();
-        let (range, start) = (self.start..self.start + length, self.position);
+        let range = self.start..self.start + length;
+        let start = self.position;
         self.consume(consumed);
         self.object = ObjectScan::default();
         self.items = self.items.map(|count| count + 1);
@@ -200,7 +202,8 @@ mod tests {
 
     /// The objects with their lines, then the number of lines or the first error.
     fn split(input: &[u8], size: usize) -> (Vec<(usize, Value)>, Result<usize, InputError>) {
-        let (mut records, mut found) = (JsonRecords::default(), Vec::new());
+        let mut records = JsonRecords::default();
+        let mut found = Vec::new();
         let end = input.chunks(size).chain([&[][..]]).try_for_each(|chunk| {
             records.push(chunk);
             while let Some(record) = records.next_record()? {
@@ -213,7 +216,8 @@ mod tests {
 
     #[test]
     fn every_layout_gives_the_same_objects() {
-        let (a, b) = (json!({"a": "}\"é\\"}), json!({"b": [{}, {}]}));
+        let a = json!({"a": "}\"é\\"});
+        let b = json!({"b": [{}, {}]});
         for (input, first, second, lines) in [
             (format!("{a}\n\n{b}\n\n"), 1, 3, 4),
             (format!("\u{FEFF}{a}\r{b}"), 1, 2, 2),

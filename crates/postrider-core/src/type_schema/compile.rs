@@ -140,7 +140,8 @@ impl Compiler<'_> {
     }
 
     fn rule(&mut self, loc: &Location, must: impl Into<String>, path: String) {
-        let (at, must) = (loc.pointer.clone(), must.into());
+        let at = loc.pointer.clone();
+        let must = must.into();
         self.push(Rule { at, must, path, length: None, of: Measured::Text });
     }
 

@@ -66,7 +66,8 @@ fn ipv4() -> String {
 
 /// Eight groups, or fewer around one `::`; an IPv4 address may stand for the last two.
 fn ipv6() -> String {
-    let (group, last) = ("[0-9A-Fa-f]{1,4}", ipv4());
+    let group = "[0-9A-Fa-f]{1,4}";
+    let last = ipv4();
     let mut forms = vec![format!("({group}:){{7}}{group}"), format!("({group}:){{6}}{last}")];
     for left in 0..=7_usize {
         let left_groups = if left == 0 { ":".to_owned() } else { format!("({group}:){{{left}}}") };

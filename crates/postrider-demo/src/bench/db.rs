@@ -47,7 +47,8 @@ impl BenchDb {
         };
         let run = format!("postrider-bench-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
         let database = database.pool_size(16).with_application_name(&run);
-        let (control, client) = (database.connect().await?, database.connect().await?);
+        let control = database.connect().await?;
+        let client = database.connect().await?;
         check_ownership(&control).await?;
         control.batch_execute(DROP_DAYS).await?;
         control.batch_execute(DROP).await?;
@@ -140,7 +141,8 @@ async fn check_ownership(control: &Client) -> Result<(), BenchError> {
     }
     let names: &[&str] = &[SCHEMA, "ceiling"];
     for row in control.query(include_str!("../sql/schemas.sql"), &[&names, &MARK]).await? {
-        let (name, is_ours): (&str, bool) = (row.try_get("name")?, row.try_get("ours")?);
+        let name: &str = row.try_get("name")?;
+        let is_ours: bool = row.try_get("ours")?;
         if !is_ours {
             return Err(BenchError::new(format!(
                 "the schema `{name}` exists in this database and is not marked as a benchmark's; \

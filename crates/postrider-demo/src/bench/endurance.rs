@@ -93,7 +93,8 @@ async fn held_once(db: &BenchDb, settings: &Settings) -> Result<Round, BenchErro
     until_over(&fanned_out, newest - half).await?;
     // Simulate a kill by skipping the shutdown.
     drop(relay);
-    let (reached, began) = (fanned_out().await?, Instant::now());
+    let reached = fanned_out().await?;
+    let began = Instant::now();
     let relay = db.engine()?.start().await?;
     until_over(&fanned_out, reached + RESTARTED).await?;
     let relay_s = began.elapsed().as_secs_f64();
@@ -114,7 +115,8 @@ async fn held_once(db: &BenchDb, settings: &Settings) -> Result<Round, BenchErro
     let worker = start().await?;
     until_over(&handled, half).await?;
     worker.shutdown().await;
-    let (reached, began) = (handled().await?, Instant::now());
+    let reached = handled().await?;
+    let began = Instant::now();
     let worker = start().await?;
     until_over(&handled, reached + RESTARTED).await?;
     let restart_s = began.elapsed().as_secs_f64().max(relay_s);

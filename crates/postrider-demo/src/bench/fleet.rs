@@ -60,7 +60,8 @@ pub(super) async fn fleet(databases: usize, settings: &Settings) -> Result<Repor
     let memory_mb = (stage.memory_mb()? - without_mb) / databases as f64;
     let connections = idle_connections(&stage, settings).await? / databases as f64;
     let mut rounds = vec![json!({"wake_one_s": wake_s, "wake_all_s": wake_all_s})];
-    let (jobs, mut ratios) = (settings.events.unwrap_or(400_000), Vec::new());
+    let jobs = settings.events.unwrap_or(400_000);
+    let mut ratios = Vec::new();
     for _ in 0..settings.rounds {
         let in_one = drain(std::slice::from_ref(&stage.main), jobs).await?;
         let in_many = drain(&all[..BUSY.min(databases)], jobs).await?;
@@ -102,7 +103,8 @@ async fn deliver(databases: &[Database]) -> Result<f64, BenchError> {
 
 /// Waits for all jobs. Returns the times of the first start and the last end.
 async fn finished(databases: &[Database]) -> Result<(f64, f64), BenchError> {
-    let (mut first, mut last) = (f64::MAX, 0.0_f64);
+    let mut first = f64::MAX;
+    let mut last = 0.0_f64;
     for database in databases {
         let client = database.connect().await?;
         until(async || Ok(number(&client, LEFT).await? == 0.0)).await?;
@@ -114,7 +116,8 @@ async fn finished(databases: &[Database]) -> Result<(f64, f64), BenchError> {
 
 /// Divides the jobs among the databases, and returns how many are done in a second.
 async fn drain(databases: &[Database], jobs: i64) -> Result<f64, BenchError> {
-    let (each, mut clients) = (jobs / databases.len() as i64, Vec::new());
+    let each = jobs / databases.len() as i64;
+    let mut clients = Vec::new();
     // The engines go on reading the tables, which a truncation would have to lock.
     let fill = Vec::from_iter(FILL.lines().filter(|line| !line.starts_with("truncate"))).join("\n");
     let clear = "delete from postrider.job_history; delete from postrider.event; vacuum";

@@ -31,18 +31,21 @@ pub(crate) async fn incoming(db: &BenchDb, settings: &Settings) -> Result<Report
     let engine = db.engine()?.start().await?;
     let server = panel::serve(db, settings.program.pages, &engine).await?;
     let sender = Sender::set_up(server.address).await?;
-    let (mut rounds, mut sent) = (Vec::new(), 0.0);
+    let mut rounds = Vec::new();
+    let mut sent = 0.0;
     for side in SIDES {
         sent += sender.load(side, Duration::from_secs(1)).await?;
     }
     for round in 0..settings.rounds {
         let mut rates = json!({});
         for side in order(round, SIDES.len()) {
-            let (name, started) = (SIDES[side], Instant::now());
+            let name = SIDES[side];
+            let started = Instant::now();
             let requests = sender.load(name, Duration::from_secs(settings.seconds)).await?;
             let rate = requests / started.elapsed().as_secs_f64();
             eprintln!("round {}: {name} {rate:.0} requests/s", round + 1);
-            (rates[name], sent) = (json!(rate), sent + requests);
+            rates[name] = json!(rate);
+            sent += requests;
         }
         rounds.push(rates);
     }
@@ -78,7 +81,8 @@ impl Sender {
 
     /// Sends for `time`, and returns the number of requests.
     async fn load(&self, side: &'static str, time: Duration) -> Result<f64, BenchError> {
-        let (end, mut senders) = (Instant::now() + time, JoinSet::new());
+        let end = Instant::now() + time;
+        let mut senders = JoinSet::new();
         for sender in vec![self.clone(); SENDERS] {
             senders.spawn(async move {
                 let mut sent = 0.0;
@@ -101,7 +105,8 @@ impl Sender {
         }
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let message = Message::new(&id, now, body.as_bytes()).map_err(BenchError::from_display)?;
-        let (signature, now) = (self.secret.sign(&message), now.to_string());
+        let signature = self.secret.sign(&message);
+        let now = now.to_string();
         let headers =
             [("webhook-id", &*id), ("webhook-timestamp", &now), ("webhook-signature", &signature)];
         self.post("/incoming/shop", &headers, body).await
@@ -114,7 +119,8 @@ impl Sender {
         body: String,
     ) -> Result<Vec<u8>, BenchError> {
         let target = Target::parse(&format!("http://{}{path}", self.address), self.client.guard());
-        let (target, mut headers) = (target.map_err(BenchError::from_display)?, HeaderMap::new());
+        let target = target.map_err(BenchError::from_display)?;
+        let mut headers = HeaderMap::new();
         for (name, value) in pairs {
             headers.insert(*name, value.parse().map_err(BenchError::from_display)?);
         }

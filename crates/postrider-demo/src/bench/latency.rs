@@ -193,7 +193,8 @@ async fn write_for(
     let mut writers = Vec::new();
     for writer in 0..WRITERS {
         let mut client = db.database.connect().await?;
-        let (recorder, committed) = (Recorder::new(&db.schema), Arc::clone(&committed));
+        let recorder = Recorder::new(&db.schema);
+        let committed = Arc::clone(&committed);
         writers.push(tokio::spawn(async move {
             let mut number = 0;
             while started.elapsed() < time {

@@ -153,7 +153,8 @@ pub(crate) async fn relay(
     script: &Script,
     stop: Arc<AtomicBool>,
 ) -> Result<tokio::task::JoinHandle<Result<(), BenchError>>, BenchError> {
-    let (client, script) = (database.connect().await?, script.clone());
+    let client = database.connect().await?;
+    let script = script.clone();
     Ok(tokio::spawn(async move {
         let statement = client.prepare(&script.statements.join(";")).await?;
         while !stop.load(Ordering::Relaxed) {
@@ -175,7 +176,8 @@ pub(crate) async fn rate_of(
     let mut tasks = JoinSet::new();
     let started = Instant::now();
     for _ in 0..connections {
-        let (client, script) = (database.connect().await?, script.clone());
+        let client = database.connect().await?;
+        let script = script.clone();
         tasks.spawn(async move {
             // The script's temporary table must exist before the script can be prepared.
             if let Some(first) = script.statements.iter().find(|one| one.starts_with("create temp"))

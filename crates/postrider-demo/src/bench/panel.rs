@@ -70,22 +70,27 @@ pub(crate) async fn panel(db: &BenchDb, settings: &Settings) -> Result<Report, B
     db.script(FILL_PANEL, &[("n", jobs)]).run_once(&db.client).await?;
     let engine = db.engine()?.start().await?;
     let server = serve(db, settings.program.pages, &engine).await?;
-    let (mut slowest, mut slowest_list, mut largest) = (0.0_f64, 0.0_f64, 0.0_f64);
+    let mut slowest = 0.0_f64;
+    let mut slowest_list = 0.0_f64;
+    let mut largest = 0.0_f64;
     let mut rounds = Vec::new();
     for path in PAGES.iter().chain(&LISTS).copied() {
-        let (mut times, mut size) = (Vec::new(), 0);
+        let mut times = Vec::new();
+        let mut size = 0;
         for _ in 0..settings.rounds.max(3) {
             let started = Instant::now();
             size = fetch(server.address, path).await?;
             times.push(started.elapsed().as_secs_f64() * 1e3);
         }
-        let (ms, kb) = (median(times), size as f64 / 1e3);
+        let ms = median(times);
+        let kb = size as f64 / 1e3;
         eprintln!("{path}: {ms:.1} ms, {kb:.1} kB");
         rounds.push(json!({"page": path, "ms": ms, "kb": kb}));
         if LISTS.contains(&path) {
             slowest_list = slowest_list.max(ms);
         } else {
-            (slowest, largest) = (slowest.max(ms), largest.max(kb));
+            slowest = slowest.max(ms);
+            largest = largest.max(kb);
         }
     }
     server.close().await;

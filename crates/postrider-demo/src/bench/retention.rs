@@ -45,7 +45,8 @@ pub(crate) async fn retention(db: &BenchDb, settings: &Settings) -> Result<Repor
         tokio::try_join!(of_events.run_once(&db.client), of_fanouts.run_once(&other))?;
     }
     worker(db, settings).await?.shutdown().await;
-    let (mut rounds, mut ratios) = (Vec::new(), Vec::new());
+    let mut rounds = Vec::new();
+    let mut ratios = Vec::new();
     for round in 0..settings.rounds {
         let mut sides = [[0.0; 3]; 2];
         for side in order(round, 2) {
@@ -199,7 +200,8 @@ async fn search(db: &BenchDb, admin: &Admin) -> Result<(f64, f64), BenchError> {
         let admin = admin.clone();
         searches.spawn(async move { admin.events(&EventFilter::default()).await.is_ok() });
     }
-    let (mut failed, mut peak) = (0.0, 0.0_f64);
+    let mut failed = 0.0;
+    let mut peak = 0.0_f64;
     while !searches.is_empty() {
         peak = peak.max(db.number(LOCK_TABLE).await?);
         while let Some(outcome) = searches.try_join_next() {

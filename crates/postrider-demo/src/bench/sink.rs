@@ -114,7 +114,8 @@ fn key(number: i64) -> String {
 /// Measures the client without engine or database, awaiting the acknowledgements of each batch
 /// before sending the next.
 async fn bare(sink: &dyn Sink, batch_size: usize, time: Duration) -> Result<f64, BenchError> {
-    let (started, mut sent) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut sent = 0;
     while started.elapsed() < time {
         let next = sent..sent + i64::try_from(batch_size).unwrap_or(1);
         let batch = next.map(outgoing).collect::<Result<Vec<_>, _>>()?;

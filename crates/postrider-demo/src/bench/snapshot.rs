@@ -19,7 +19,9 @@ pub(crate) async fn snapshot(db: &BenchDb, settings: &Settings) -> Result<Report
     let engine = db.engine()?.start().await?;
     db.script(TABLE, &[("n", rows)]).run_once(&db.client).await?;
     let admin = Admin::connect(&db.database, &db.schema).await?;
-    let (started, mut delays, mut early_mb) = (Instant::now(), Vec::new(), None);
+    let started = Instant::now();
+    let mut delays = Vec::new();
+    let mut early_mb = None;
     let snapshot = admin.snapshot("ceiling.item", "order.placed", |now| {
         if now.rows >= rows / 10 && early_mb.is_none() {
             early_mb = Some(rss_mb());
@@ -38,7 +40,8 @@ pub(crate) async fn snapshot(db: &BenchDb, settings: &Settings) -> Result<Report
         snapshot = snapshot => snapshot?.rows,
         error = write => return Err(error),
     };
-    let (seconds, peak_mb) = (started.elapsed().as_secs_f64(), rss_mb());
+    let seconds = started.elapsed().as_secs_f64();
+    let peak_mb = rss_mb();
     engine.shutdown().await;
     let rounds = vec![json!({
         "rows": recorded, "seconds": seconds, "writes": delays.len(), "peak_rss_mb": peak_mb,

@@ -32,7 +32,8 @@ const WARM_UP: Duration = Duration::from_millis(700);
 pub(crate) async fn steps(db: &mut BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(100_000);
     let events = jobs / SUBSCRIPTIONS.len() as i64;
-    let (plain, crowded) = (Box::pin(db.install_as_baseline()).await?, db.schema.clone());
+    let plain = Box::pin(db.install_as_baseline()).await?;
+    let crowded = db.schema.clone();
     for schema in [&plain, &crowded] {
         db.schema = schema.clone();
         worker(db, settings, &Arc::new(Semaphore::new(0)))?.start().await?.shutdown().await;
@@ -98,8 +99,8 @@ fn worker(
     };
     let mut builder = db.engine()?.declare(EventType::new("group.finished")?);
     for name in SUBSCRIPTIONS {
-        let (subscription, count) =
-            (Subscription::new(name, ["order.*", "corpus.**"])?, count.clone());
+        let subscription = Subscription::new(name, ["order.*", "corpus.**"])?;
+        let count = count.clone();
         builder = builder.subscribe(subscription, move |_: Delivery| count());
     }
     let builder = builder.queue("default", settings.concurrency);

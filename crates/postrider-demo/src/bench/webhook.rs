@@ -94,7 +94,8 @@ fn tenant(number: usize) -> String {
 async fn fill(endpoints: &Endpoints, receiver: &Receiver) -> Result<(), BenchError> {
     let mut tasks = tokio::task::JoinSet::new();
     for part in 0..CREATE_CONCURRENCY {
-        let (endpoints, url) = (endpoints.clone(), receiver.url());
+        let endpoints = endpoints.clone();
+        let url = receiver.url();
         tasks.spawn(async move {
             for number in (part..ENDPOINTS).step_by(CREATE_CONCURRENCY) {
                 let settings = EndpointSettings::new(format!("{url}{number}"), ["**"])?;
@@ -124,7 +125,9 @@ async fn bare(
     let started = Instant::now();
     let mut tasks = tokio::task::JoinSet::new();
     for _ in 0..loops {
-        let (client, target, body) = (client.clone(), target.clone(), body.clone());
+        let client = client.clone();
+        let target = target.clone();
+        let body = body.clone();
         tasks.spawn(async move {
             for _ in 0..requests / loops {
                 let limit = Duration::from_secs(10);
@@ -162,8 +165,8 @@ async fn ours(
     );
     db.until_false(&expanded, LIMIT).await?;
     db.analyze().await?;
-    let (started, received) =
-        (Instant::now(), receiver.received.load(Ordering::Relaxed) + deliveries);
+    let started = Instant::now();
+    let received = receiver.received.load(Ordering::Relaxed) + deliveries;
     admin.resume_subscription(DELIVERY).await?;
     // Polling the database throughout would distort the measurement.
     while receiver.received.load(Ordering::Relaxed) < received && started.elapsed() < LIMIT {
@@ -280,7 +283,8 @@ impl Receiver {
 
     async fn serve(self, stream: TcpStream) -> std::io::Result<()> {
         let _ = stream.set_nodelay(true);
-        let (mut stream, mut line) = (BufReader::new(stream), String::new());
+        let mut stream = BufReader::new(stream);
+        let mut line = String::new();
         loop {
             let mut length = 0;
             loop {

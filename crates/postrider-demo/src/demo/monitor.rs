@@ -70,10 +70,11 @@ impl Monitor {
 
     /// Updates the statistics and returns how many events await fan-out, including failed ones.
     async fn take(&mut self, row: &Row) -> Result<i64, Failure> {
-        let (owed, failed): (i64, i64) = (row.try_get("owed")?, row.try_get("failed_fanouts")?);
+        let owed: i64 = row.try_get("owed")?;
+        let failed: i64 = row.try_get("failed_fanouts")?;
         let jobs: i64 = row.try_get("jobs")?;
-        let (names, running): (Vec<String>, Vec<i64>) =
-            (row.try_get("sessions")?, row.try_get("running")?);
+        let names: Vec<String> = row.try_get("sessions")?;
+        let running: Vec<i64> = row.try_get("running")?;
         let roster = match self.supervisor.try_lock() {
             Ok(supervisor) => supervisor.roster(),
             // A worker is being replaced.

@@ -133,7 +133,8 @@ mod tests {
 
     #[test]
     fn a_plan_has_each_order_once_and_a_rollback_restores_them() {
-        let (mut rng, mut next) = (Rng::new(3, 0), 0);
+        let mut rng = Rng::new(3, 0);
+        let mut next = 0;
         let mut open = Vec::new();
         for _ in 0..50 {
             let new_id = || {

@@ -91,7 +91,9 @@ impl Partners {
         }
         let client = db.database("partners").connect().await?;
         let insert = client.prepare(include_str!("sql/webhook_insert.sql")).await?;
-        let (tally, view, refused) = (Arc::clone(tally), view.clone(), Mutex::default());
+        let tally = Arc::clone(tally);
+        let view = view.clone();
+        let refused = Mutex::default();
         let has_recovered = AtomicBool::new(false);
         let receiver = Receiver { client, insert, secrets, refused, has_recovered, tally, view };
         Ok(Self(tokio::spawn(serve(listener, Arc::new(receiver)))))

@@ -39,8 +39,8 @@ pub(super) async fn subscribe(
     // The given URL may contain a password.
     let admin = admin.with_master_keys(Some(MasterKeys::parse(db.master_key())?));
     admin.with_sinks([broker.sink.clone()]).create_subscription(&new).await?;
-    let (name, where_from) =
-        (broker.sink.kind.as_str(), if args.sink_url.is_some() { "your" } else { "a private" });
+    let name = broker.sink.kind.as_str();
+    let where_from = if args.sink_url.is_some() { "your" } else { "a private" };
     view.print(&format!("Every event is also sent to {where_from} {name} broker."));
     Ok(())
 }

@@ -92,7 +92,9 @@ impl Stats {
         let workers: Vec<String> = self.workers.iter().map(worker).collect();
         lines.push(("workers", workers.join(" · ")));
         if self.kills > 0 {
-            let (kills, running, rescued) = (self.kills, self.running_at_kill, self.rescued);
+            let kills = self.kills;
+            let running = self.running_at_kill;
+            let rescued = self.rescued;
             lines.push((
                 "kills",
                 format!("{kills}, with {running} jobs running; {rescued} rescued"),

@@ -113,7 +113,8 @@ impl Supervisor {
 
     /// Starts a new process to replace a worker that has exited.
     pub(super) async fn replace(&mut self, index: usize) -> Result<(), Failure> {
-        let (number, generation) = (self.workers[index].number, self.workers[index].generation + 1);
+        let number = self.workers[index].number;
+        let generation = self.workers[index].generation + 1;
         let worker = self.spawn(number, generation).await?;
         self.view.print(&format!("Worker {number} is back (pid {}).", worker.pid()));
         self.workers[index] = worker;
@@ -127,7 +128,9 @@ impl Supervisor {
             if worker.process.is_running() {
                 continue;
             }
-            let (number, pid, exit) = (worker.number, worker.pid(), worker.process.exit().await);
+            let number = worker.number;
+            let pid = worker.pid();
+            let exit = worker.process.exit().await;
             let tail = exit.last_lines;
             let report = format!(
                 "Worker {number} (pid {pid}) ended unexpectedly ({}). Last output:\n{}",

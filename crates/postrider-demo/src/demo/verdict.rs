@@ -100,7 +100,8 @@ impl Verdict {
         check(processes != 0, format!("{processes} processes took the wrong steps"));
         let webhooks = self.webhook_mismatch;
         check(webhooks != 0, format!("{webhooks} webhooks are missing, misrouted or badly signed"));
-        let (fanned, recorded) = (self.fanned_out, self.recorded);
+        let fanned = self.fanned_out;
+        let recorded = self.recorded;
         check(fanned != recorded, format!("{fanned} of {recorded} events were fanned out"));
         if chaos {
             check(

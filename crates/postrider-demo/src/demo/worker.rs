@@ -158,7 +158,9 @@ async fn wait_for_stop(shop: &Shop) -> bool {
 
 /// Adds the three subscribers with their queues.
 fn subscribe(builder: EngineBuilder, shop: &Arc<Shop>) -> Result<EngineBuilder, postrider::Error> {
-    let (for_search, for_billing, for_audit) = (shop.clone(), shop.clone(), shop.clone());
+    let for_search = shop.clone();
+    let for_billing = shop.clone();
+    let for_audit = shop.clone();
     // Audits fail often. Retry quickly, because the user is watching.
     let waits = [100, 300, 1000].map(Duration::from_millis);
     let patient = Policy { backoff: Backoff::list(waits)?, ..policy("audit") };

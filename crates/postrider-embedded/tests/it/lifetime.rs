@@ -14,7 +14,8 @@ async fn a_server_answers_and_leaves_nothing_behind_when_stopped() {
     assert_eq!(row.get::<_, &str>(0), "on");
     assert!(row.get::<_, &str>(1).starts_with(&server.version().to_string()));
 
-    let (url, directory) = (server.url(), server.data_dir().parent().unwrap().to_path_buf());
+    let url = server.url();
+    let directory = server.data_dir().parent().unwrap().to_path_buf();
     assert!(directory.exists());
     server.stop().await.unwrap();
     assert!(connect(&url).await.is_err());
@@ -24,7 +25,8 @@ async fn a_server_answers_and_leaves_nothing_behind_when_stopped() {
 #[tokio::test]
 async fn dropping_a_server_stops_it_and_removes_its_data() {
     let server = fast_server().await;
-    let (url, directory) = (server.url(), server.data_dir().parent().unwrap().to_path_buf());
+    let url = server.url();
+    let directory = server.data_dir().parent().unwrap().to_path_buf();
     drop(server);
     assert!(connect(&url).await.is_err());
     assert!(!directory.exists());

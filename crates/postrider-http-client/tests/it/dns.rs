@@ -42,7 +42,8 @@ fn zone(answers: &[&[&'static str]]) -> Arc<Zone> {
 
 async fn call(client: &Client, port: u16) -> Result<Answer, Failure> {
     let target = Target::parse(&format!("http://hooks.example:{port}/"), client.guard()).unwrap();
-    let (headers, body) = (HeaderMap::new(), Bytes::from_static(b"{}"));
+    let headers = HeaderMap::new();
+    let body = Bytes::from_static(b"{}");
     client.send(&target, Method::POST, headers, body, Duration::from_secs(20)).await
 }
 
@@ -90,7 +91,8 @@ async fn localhost_is_loopback_without_a_lookup() {
         let url = format!("http://{name}:{}/", receiver.port);
         assert!(Target::parse(&url, &Guard::default()).is_err(), "{name}");
         let target = Target::parse(&url, client.guard()).unwrap();
-        let (headers, body) = (HeaderMap::new(), Bytes::new());
+        let headers = HeaderMap::new();
+        let body = Bytes::new();
         let result =
             client.send(&target, Method::POST, headers, body, Duration::from_secs(20)).await;
         assert_eq!(result.unwrap().status, 200, "{name}");

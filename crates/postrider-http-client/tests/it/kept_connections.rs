@@ -19,7 +19,8 @@ async fn second_of(responses: &'static [&str]) -> (Result<u16, FailureKind>, usi
     let count = Arc::clone(&requests);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            let (mut stream, count) = (BufReader::new(stream), Arc::clone(&count));
+            let mut stream = BufReader::new(stream);
+            let count = Arc::clone(&count);
             tokio::spawn(async move {
                 while stream.read_until(b'}', &mut Vec::new()).await.is_ok_and(|bytes| bytes > 0) {
                     let response = responses[count.fetch_add(1, Ordering::Relaxed)];
@@ -34,7 +35,8 @@ async fn second_of(responses: &'static [&str]) -> (Result<u16, FailureKind>, usi
     let client = Client::new(Guard::default().allow("127.0.0.1").unwrap());
     let target = Target::parse(&url, client.guard()).unwrap();
     let send = async || {
-        let (body, deadline) = (Bytes::from_static(b"{}"), Duration::from_secs(20));
+        let body = Bytes::from_static(b"{}");
+        let deadline = Duration::from_secs(20);
         let sent = client.send(&target, Method::POST, HeaderMap::new(), body, deadline).await;
         sent.map(|answer| answer.status).map_err(|failure| failure.kind())
     };

@@ -56,7 +56,8 @@ impl Receiver {
         tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
                 count.fetch_add(1, Ordering::Relaxed);
-                let (response, then) = (response.clone(), then.clone());
+                let response = response.clone();
+                let then = then.clone();
                 tokio::spawn(async move {
                     let mut head = [0; 4096];
                     let _ = stream.read(&mut head).await;

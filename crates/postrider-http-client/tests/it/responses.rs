@@ -126,7 +126,8 @@ async fn a_silent_receiver_times_out() {
     let port = silent.local_addr().unwrap().port();
     let client = Client::new(Guard::default().allow("127.0.0.1").unwrap());
     let target = Target::parse(&format!("http://127.0.0.1:{port}/"), client.guard()).unwrap();
-    let (headers, body) = (HeaderMap::new(), Bytes::new());
+    let headers = HeaderMap::new();
+    let body = Bytes::new();
     let result = client.send(&target, Method::POST, headers, body, Duration::from_millis(30)).await;
     let failure = result.unwrap_err();
     assert_eq!(failure.kind(), FailureKind::TimedOut);
@@ -139,7 +140,8 @@ async fn a_stalled_handshake_counts_as_unreachable() {
     let port = silent.local_addr().unwrap().port();
     let client = Client::new(Guard::default().allow("127.0.0.1").unwrap());
     let target = Target::parse(&format!("https://127.0.0.1:{port}/"), client.guard()).unwrap();
-    let (headers, body) = (HeaderMap::new(), Bytes::new());
+    let headers = HeaderMap::new();
+    let body = Bytes::new();
     let result = client.send(&target, Method::POST, headers, body, Duration::from_millis(50)).await;
     let failure = result.unwrap_err();
     assert_eq!(failure.kind(), FailureKind::Unreachable);
@@ -153,7 +155,8 @@ async fn a_closed_port_is_unreachable() {
     drop(listener);
     let client = Client::new(Guard::default().allow("127.0.0.1").unwrap());
     let target = Target::parse(&format!("http://127.0.0.1:{port}/"), client.guard()).unwrap();
-    let (headers, body) = (HeaderMap::new(), Bytes::new());
+    let headers = HeaderMap::new();
+    let body = Bytes::new();
     let result = client.send(&target, Method::POST, headers, body, Duration::from_secs(20)).await;
     assert_eq!(result.unwrap_err().kind(), FailureKind::Unreachable);
 }

@@ -53,7 +53,8 @@ async fn call(name: &str, port: u16, trusted: &[Vec<u8>]) -> Result<Answer, Fail
     let guard = Guard::default().allow("127.0.0.1").unwrap();
     let client = Client::with(guard, Arc::new(LoopbackResolver), trusted);
     let target = Target::parse(&format!("https://{name}:{port}/"), client.guard()).unwrap();
-    let (headers, body) = (HeaderMap::new(), Bytes::new());
+    let headers = HeaderMap::new();
+    let body = Bytes::new();
     client.send(&target, Method::POST, headers, body, Duration::from_secs(20)).await
 }
 

@@ -49,7 +49,8 @@ async fn list(
     Query(params): Query<ListParams>,
 ) -> Result<Json<Page<GroupSummary>>, Problem> {
     let mut filter = GroupFilter::of(params.tenant);
-    (filter.name, filter.before) = (params.name, params.before);
+    filter.name = params.name;
+    filter.before = params.before;
     filter.unfinished = params.unfinished.unwrap_or_default();
     filter.limit = params.limit.unwrap_or(filter.limit);
     Ok(Json(caller.admin().groups(&filter).await?))

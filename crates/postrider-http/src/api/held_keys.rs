@@ -43,7 +43,8 @@ async fn list(
     caller: As<Viewer>,
     Query(ListParams { subscription, after, limit }): Query<ListParams>,
 ) -> Result<Json<PageAfter<HeldKey>>, Problem> {
-    let (subscription, after) = (subscription.as_deref(), after.as_deref());
+    let subscription = subscription.as_deref();
+    let after = after.as_deref();
     Ok(Json(caller.admin().held_key_page(subscription, after, limit.unwrap_or(50)).await?))
 }
 

@@ -232,7 +232,8 @@ async fn long_poll<T, F: Future<Output = Result<Vec<T>, postrider::Error>>>(
         return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "busy", detail)
             .hint("try again in a moment"));
     }
-    let (events_max, lease) = (body.events_max, lease(body.lease_ms)?);
+    let events_max = body.events_max;
+    let lease = lease(body.lease_ms)?;
     let until = Instant::now() + Duration::from_millis(body.wait_ms);
     loop {
         // In a listed database the wait is between the fetches, where it needs no connection.

@@ -41,7 +41,8 @@ fn describe(page: &mut Page, operation: &Value, role: &str) {
     page.add(format!("{} Role: `{role}`.", sentence(text(&operation["summary"]))));
     page.add(schema::description(operation));
     let parameters = items(&operation["parameters"]).map(|parameter| {
-        let (value, place) = (&parameter["schema"], text(&parameter["in"]));
+        let value = &parameter["schema"];
+        let place = text(&parameter["in"]);
         let is_required = parameter["required"] == true && place != "path";
         let required = if is_required { "Required. " } else { "" };
         let meaning = format!("{required}{}{}", schema::meaning(parameter), schema::rules(value));

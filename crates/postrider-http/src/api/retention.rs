@@ -65,7 +65,8 @@ async fn set(
     Path(glob): Path<String>,
     Body(new): Body<NewRetention>,
 ) -> Result<Json<RetentionOutcome>, Problem> {
-    let (glob, time) = (Glob::parse(glob)?, Duration::from_millis(new.retention_ms));
+    let glob = Glob::parse(glob)?;
+    let time = Duration::from_millis(new.retention_ms);
     let admin = caller.admin();
     let retention = admin.estimate_retention(&[(glob.clone(), time)]).await?;
     let result = if new.dry_run { None } else { Some(admin.set_retention(&glob, time).await?) };

@@ -99,8 +99,9 @@ async fn open(
     Body(body): Body<OpenWorker>,
 ) -> Result<(StatusCode, Json<OpenedWorker>), Problem> {
     let mut new = NewPullWorker::new(body.name, body.client);
-    (new.subscriptions, new.kinds, new.lease) =
-        (body.subscriptions, body.kinds, lease(body.lease_ms)?);
+    new.subscriptions = body.subscriptions;
+    new.kinds = body.kinds;
+    new.lease = lease(body.lease_ms)?;
     let id = caller.admin().open_worker(&new, caller.may_handle().await?).await?;
     Ok((StatusCode::CREATED, Json(OpenedWorker { id })))
 }

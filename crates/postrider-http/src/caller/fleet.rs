@@ -47,7 +47,8 @@ impl<R: RequiredRole> As<R> {
         }
         let settings = self.web.settings();
         let address = settings.portal.address.as_str();
-        let (keys, main) = (self.web.keys(), self.web.admin());
+        let keys = self.web.keys();
+        let main = self.web.admin();
         let Some(fleet) = self.web.fleet() else {
             return PortalLink::new(&self.admin, keys, address, tenant, lifetime).await;
         };
@@ -67,7 +68,8 @@ impl<R: RequiredRole> As<R> {
         timeout: Duration,
         check: impl Fn() -> F,
     ) -> Option<T> {
-        let (scope, until) = (self.listed()?, Instant::now() + timeout);
+        let scope = self.listed()?;
+        let until = Instant::now() + timeout;
         let polling = async move {
             while scope.pause(until).await.ok()? {
                 if let Some(found) = check().await.ok()? {

@@ -51,14 +51,16 @@ impl FleetPage {
     /// # Errors
     /// 400 for an unknown state or a limit out of range, or any database error.
     pub async fn read(main: &RedactedAdmin, filter: &FleetFilter) -> Result<Self, Problem> {
-        let (limit, names) = (limit(filter.limit)?, Self::STATES.map(DatabaseState::as_str));
+        let limit = limit(filter.limit)?;
+        let names = Self::STATES.map(DatabaseState::as_str);
         let state = given(&filter.state);
         if state.is_some_and(|state| !names.contains(&state)) {
             let detail = format!("state: must be one of {}", names.join(", "));
             return Err(Problem::invalid("state", detail));
         }
         let overview = main.fleet_overview().await?;
-        let (mut all, part) = (overview.databases, given(&filter.name).unwrap_or_default());
+        let mut all = overview.databases;
+        let part = given(&filter.name).unwrap_or_default();
         all.retain(|one| one.name.contains(part) || one.place.contains(part));
         let count = |name| all.iter().map(|one| i64::from(one.state.as_str() == name)).sum();
         let states = names.map(|name| (name.to_owned(), count(name))).into();

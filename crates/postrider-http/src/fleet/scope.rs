@@ -39,7 +39,8 @@ pub(crate) struct Scope {
 
 impl Scope {
     pub(crate) fn new(databases: &Databases, name: &str) -> Self {
-        let (databases, name) = (databases.clone(), name.to_owned());
+        let databases = databases.clone();
+        let name = name.to_owned();
         Self { databases, name, other: None, turn: Arc::default() }
     }
 

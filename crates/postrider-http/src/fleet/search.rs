@@ -107,7 +107,8 @@ impl Databases {
         main: &RedactedAdmin,
         search: &FleetSearch,
     ) -> Result<FleetMatches, Problem> {
-        let ((only, id), limit) = (search.check()?, limit(search.limit)?);
+        let (only, id) = search.check()?;
+        let limit = limit(search.limit)?;
         let mut names = only.map_or_else(|| self.names(), |name| vec![name.to_owned()]);
         names.retain(|name| name.starts_with(given(&search.prefix).unwrap_or_default()));
         let search = Arc::new(search.clone());
@@ -189,7 +190,8 @@ impl Databases {
             return Ok(tenant.to_owned());
         }
         let answers = self.ask(main, self.names(), has_endpoints);
-        let (mut found, mut silent) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut silent = Vec::new();
         for (name, answer) in answers.join_all().await {
             match answer {
                 Ok(has_endpoints) => found.extend(has_endpoints.then_some(name)),
@@ -220,9 +222,12 @@ impl Databases {
     ) -> JoinSet<(String, Result<T, Problem>)> {
         let mut answers = JoinSet::new();
         for name in names {
-            let (databases, main, question) = (self.clone(), main.clone(), question.clone());
+            let databases = self.clone();
+            let main = main.clone();
+            let question = question.clone();
             answers.spawn(async move {
-                let (scope, member) = (Scope::new(&databases, &name), databases.member(&name));
+                let scope = Scope::new(&databases, &name);
+                let member = databases.member(&name);
                 let answer = async {
                     let admin = scope.enter(&main).await?.read_only();
                     Box::pin(question(name.clone(), admin)).await
@@ -282,10 +287,12 @@ impl FleetSearch {
     }
 
     async fn by_fields(&self, database: &str, admin: &RedactedAdmin, limit: i64) -> Answer {
-        let ([subject, key, tenant], look_max) = (self.fields(), Some(SCAN_MAX));
+        let [subject, key, tenant] = self.fields();
+        let look_max = Some(SCAN_MAX);
         let of_jobs = JobFilter { tenant: tenant.clone(), limit, look_max, ..JobFilter::default() };
         let by_text = JobSearch::default().subject(subject.clone().or(key.clone()));
-        let (has_subject, has_key) = (subject.is_some(), key.is_some());
+        let has_subject = subject.is_some();
+        let has_key = key.is_some();
         let filter = EventFilter { subject, tenant, limit, look_max, ..EventFilter::default() };
         let events = admin.search_events(&filter, &EventSearch::default().key(key)).await?;
         // Most databases lack the subject, and so its deliveries, which cost more to look for.

@@ -87,7 +87,8 @@ impl Drop for Turn {
     fn drop(&mut self) {
         let mut open = lock(&self.member.server.open);
         if let Some(pool) = open.iter_mut().find(|pool| pool.is_of(&self.member)) {
-            (pool.turns, pool.used_at) = (pool.turns - 1, Instant::now());
+            pool.turns -= 1;
+            pool.used_at = Instant::now();
         }
     }
 }

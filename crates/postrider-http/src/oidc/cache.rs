@@ -82,7 +82,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_failure_is_repeated_briefly_and_does_not_replace_a_valid_document() {
-        let (cache, down) = (Cache::new(), Failure::Unreachable("down".to_owned()));
+        let cache = Cache::new();
+        let down = Failure::Unreachable("down".to_owned());
         assert!(cache.get(None, ready(Err(down.clone()))).await.is_err());
         assert_eq!(cache.get(None, ready(Ok(0))).await, Err(down.clone()));
         advance(FAILURE_PAUSE).await;

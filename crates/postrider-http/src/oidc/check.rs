@@ -49,7 +49,8 @@ impl Oidc {
             let found = "the provider does not offer PKCE with S256".to_owned();
             return Ok(finding(Level::Warning, found, Some("enable it for the client")));
         }
-        let (issuer, redirect_uri) = (self.settings().issuer.as_str(), self.redirect_uri());
+        let issuer = self.settings().issuer.as_str();
+        let redirect_uri = self.redirect_uri();
         let found = format!("{issuer} responds; its client must allow {redirect_uri}");
         let mut passed = finding(Level::Ok, found, None);
         passed.numbers.insert("keys", keys.into());
@@ -58,6 +59,7 @@ impl Oidc {
 }
 
 fn finding(level: Level, found: String, advice: Option<&str>) -> Finding {
-    let (advice, numbers) = (advice.map(str::to_owned), BTreeMap::new());
+    let advice = advice.map(str::to_owned);
+    let numbers = BTreeMap::new();
     Finding { check: "sign-in", level, found, advice, numbers }
 }

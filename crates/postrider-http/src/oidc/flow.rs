@@ -84,7 +84,8 @@ impl Provider {
         code: String,
         verifier: String,
     ) -> Result<Tokens, Failure> {
-        let (client, url) = (client(&self.settings, metadata)?, &metadata.token_endpoint);
+        let client = client(&self.settings, metadata)?;
+        let url = &metadata.token_endpoint;
         let exchange = client
             .exchange_code(AuthorizationCode::new(code))
             .set_pkce_verifier(PkceCodeVerifier::new(verifier));
@@ -103,7 +104,8 @@ impl Provider {
         if self.settings.client_secret.is_none() {
             return Ok(());
         }
-        let (client, url) = (client(&self.settings, metadata)?, &metadata.token_endpoint);
+        let client = client(&self.settings, metadata)?;
+        let url = &metadata.token_endpoint;
         let scope = oauth2::Scope::new(format!("{}/.default", self.settings.client_id));
         let exchange = client.exchange_client_credentials().add_scope(scope);
         let endpoint = TokenEndpoint { provider: self, url };

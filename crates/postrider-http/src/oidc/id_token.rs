@@ -30,7 +30,8 @@ impl Key {
         let jwk: Jwk = serde_json::from_value(key).ok()?;
         let key = DecodingKey::from_jwk(&jwk).ok()?;
         let signs = matches!(jwk.common.public_key_use, None | Some(PublicKeyUse::Signature));
-        let (id, algorithm) = (jwk.common.key_id, jwk.common.key_algorithm);
+        let id = jwk.common.key_id;
+        let algorithm = jwk.common.key_algorithm;
         (signs && key.family() != AlgorithmFamily::Hmac).then_some(Self { id, algorithm, key })
     }
 
@@ -71,7 +72,8 @@ impl KeySet {
             return Err(Failure::Invalid(check));
         };
         let mut validation = Validation::new(header.alg);
-        (validation.leeway, validation.validate_nbf) = (LEEWAY_S, true);
+        validation.leeway = LEEWAY_S;
+        validation.validate_nbf = true;
         validation.set_required_spec_claims(&["iss", "sub", "aud", "exp"]);
         validation.set_issuer(&[expected.issuer]);
         validation.set_audience(&[expected.client_id]);

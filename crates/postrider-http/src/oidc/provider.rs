@@ -91,7 +91,8 @@ impl Provider {
         let issuer = &self.settings.issuer;
         let mut metadata: Metadata = self.get(&issuer.discovery_url(), None).await?;
         if metadata.issuer.trim_end_matches('/') != issuer.as_str() {
-            let (found, expected) = (quote(&metadata.issuer), issuer.as_str());
+            let found = quote(&metadata.issuer);
+            let expected = issuer.as_str();
             let cause = format!("the provider calls itself {found}, but oidc_issuer is {expected}");
             return Err(Failure::Misconfigured(cause));
         }
@@ -177,8 +178,10 @@ impl Provider {
 
     /// Sends the method, the headers and the body of `request` to `url`.
     pub(super) async fn send(&self, url: &str, request: HttpRequest) -> Result<Answer, Failure> {
-        let (target, (head, body)) = (self.target(url)?, request.into_parts());
-        let (method, mut headers) = (head.method, head.headers);
+        let target = self.target(url)?;
+        let (head, body) = request.into_parts();
+        let method = head.method;
+        let mut headers = head.headers;
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
         headers.insert(USER_AGENT, HeaderValue::from_static("Postrider"));
         // The semaphore is never closed.

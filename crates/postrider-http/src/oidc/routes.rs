@@ -38,7 +38,8 @@ async fn start(
     Query(Destination { next }): Query<Destination>,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let (oidc, next) = (configured(&web)?, local_path(&next));
+    let oidc = configured(&web)?;
+    let next = local_path(&next);
     let now = get_current_timestamp();
     let attempt = Attempt::new(&next, now);
     let url = oidc.0.authorization_url(&attempt, web.keys()).await;
@@ -83,7 +84,8 @@ async fn callback(
     let response = match Box::pin(finish).await {
         Ok(session) => {
             let settings = oidc.settings();
-            let (origin, lifetime) = (settings.panel_address.origin(), settings.session_lifetime);
+            let origin = settings.panel_address.origin();
+            let lifetime = settings.session_lifetime;
             let cookies = Cookie::Session.set(&request, origin, &session, lifetime);
             redirect(&session::with_next(COOKIE_CHECK, &attempt.next()), &cookies)
         }
@@ -116,7 +118,8 @@ async fn authenticate(
 
 /// Opens a session with the person's role, and returns its secret.
 async fn admit(web: &Web, oidc: &Oidc, issuer: &str, claims: &Claims) -> Result<String, Problem> {
-    let (settings, subject) = (oidc.settings(), claims.subject());
+    let settings = oidc.settings();
+    let subject = claims.subject();
     // An issuer cannot contain a newline, so the separator is unambiguous.
     let hash = web.keys().oidc_hash("person", &format!("{issuer}\n{subject}"));
     let name = format!("{PERSON_PREFIX}{}", claims.name());

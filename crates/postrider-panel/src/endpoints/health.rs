@@ -46,7 +46,8 @@ fn failing(
     health: &EndpointHealth,
 ) -> Markup {
     let error = endpoint.last_error.as_deref().unwrap_or("no error was recorded");
-    let (now, ends) = (ctx.now(), since + time::Duration::days(DISABLE_AFTER_DAYS));
+    let now = ctx.now();
+    let ends = since + time::Duration::days(DISABLE_AFTER_DAYS);
     let waiting = match health.waiting.at_least {
         0 => "No delivery is waiting".to_owned(),
         1 => "1 delivery is waiting".to_owned(),

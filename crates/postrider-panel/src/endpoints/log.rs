@@ -67,7 +67,8 @@ pub(super) async fn read(ctx: &EndpointContext, id: i64, params: &Params) -> Res
 
 pub(super) fn view(ctx: &EndpointContext, id: i64, params: &Params, log: &Log) -> Markup {
     let at = |state: &str, before: &str| {
-        let (event, subject) = (params.event.as_str(), params.subject.as_str());
+        let event = params.event.as_str();
+        let subject = params.subject.as_str();
         let query = [("state", state), ("event", event), ("subject", subject), ("before", before)];
         address(&ctx.at(id, ""), &query)
     };

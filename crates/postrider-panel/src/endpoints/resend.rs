@@ -90,7 +90,8 @@ fn many(counted: Resent) -> String {
 }
 
 fn confirm(ctx: &EndpointContext, id: i64, request: &ResendRequest, counted: Resent) -> Markup {
-    let (many, at) = (many(counted), ctx.at(id, "/again"));
+    let many = many(counted);
+    let at = ctx.at(id, "/again");
     html! {
         div .top { (ctx.crumb(Some(id), "send again")) h1 { "Send " (many) " again" } }
         div .paper .pad .ask {

@@ -96,7 +96,8 @@ fn job_path(one: &Recipient, job: i64) -> String {
 /// Renders the button that tries a failed or waiting job again.
 fn action(frame: &Frame, one: &Recipient) -> Markup {
     let Some(job) = &one.job else { return html! {} };
-    let (path, reason) = (job_path(one, job.id), job.waiting.as_ref().map(|wait| wait.reason));
+    let path = job_path(one, job.id);
+    let reason = job.waiting.as_ref().map(|wait| wait.reason);
     let (path, text) = match (one.endpoint_id, job.state, reason) {
         (Some(id), _, Some(WaitReason::FailingEndpoint)) => {
             (format!("/endpoints/{id}/retry"), "Try now")

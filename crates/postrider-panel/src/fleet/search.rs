@@ -27,8 +27,8 @@ pub(crate) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let (Params { q, id, subject, key, tenant, prefix }, mut search) =
-        (&params, FleetSearch::default());
+    let Params { q, id, subject, key, tenant, prefix } = &params;
+    let mut search = FleetSearch::default();
     [search.id, search.subject, search.key, search.tenant, search.prefix] =
         [id, subject, key, tenant, prefix].map(|text| Some(text.trim().to_owned()));
     let found = match (q.trim(), search.is_empty()) {

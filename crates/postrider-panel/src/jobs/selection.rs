@@ -81,7 +81,8 @@ fn confirm_delete(frame: &Frame, params: &Params, ids: &[i64]) -> Html<String> {
 }
 
 fn parse(fields: &[(String, String)]) -> Result<(Action, Vec<i64>), Problem> {
-    let (mut action, mut ids) = (None, Vec::new());
+    let mut action = None;
+    let mut ids = Vec::new();
     for (name, value) in fields {
         match name.as_str() {
             "action" => action = Action::ALL.into_iter().find(|known| known.labels().0 == value),

@@ -72,7 +72,8 @@ pub(super) fn flows<'a>(
     let paused: HashSet<_> = paused.map(|queue| &queue.name).collect();
     let fanout = all.iter().find(|info| info.declared.name == FANOUT);
     let flow = |info: &'a SubscriptionInfo| {
-        let (name, queue) = (&info.declared.name, &info.declared.policy.queue);
+        let name = &info.declared.name;
+        let queue = &info.declared.policy.queue;
         let completed_per_s = rates.get(name).map_or(0.0, |rate| rate.completed_per_s);
         let has_failed = rates.get(name).is_some_and(|rate| rate.failed_per_s > 0.0);
         let has_undone = info.lag.waiting.at_least > 0 || attention.discarded(name).is_some();

@@ -191,7 +191,8 @@ fn destination(flow: &Flow<'_>, attention: &Attention) -> Node {
 }
 
 fn endpoints(attention: &Attention) -> Node {
-    let (mut tone, mut notes) = (Tone::Idle, Vec::new());
+    let mut tone = Tone::Idle;
+    let mut notes = Vec::new();
     for same in attention::by_cause(&attention.items) {
         let word = match same[0].kind {
             ConcernKind::DisabledEndpoint => "disabled",
@@ -219,7 +220,8 @@ fn rest(hidden: &[Flow<'_>]) -> Option<Node> {
 impl Row<'_> {
     fn render(&self) -> Markup {
         let Flow { info, trouble, tone, completed_per_s, .. } = self.flow;
-        let (name, waiting) = (&info.declared.name, display::count(info.lag.waiting));
+        let name = &info.declared.name;
+        let waiting = display::count(info.lag.waiting);
         let note = match (trouble.as_str(), waiting.as_str()) {
             ("", "0") => "caught up".to_owned(),
             ("", _) => format!("{waiting} waiting"),

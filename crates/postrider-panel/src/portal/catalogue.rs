@@ -29,7 +29,8 @@ pub(super) async fn list(
     session: PortalSession,
     Query(params): Query<Params>,
 ) -> Result<Html<String>, Problem> {
-    let (search, after) = (params.search.trim(), params.after.as_deref());
+    let search = params.search.trim();
+    let after = params.after.as_deref();
     let found = session.endpoints().event_types(search, after, PAGE_SIZE).await?;
     let frame = Frame::of(&session);
     let path = frame.catalogue();

@@ -24,8 +24,8 @@ async fn operations(served: &Served) -> Vec<(Method, String, bool)> {
 #[tokio::test]
 async fn a_viewer_can_change_nothing_and_a_producer_sees_nothing() {
     let served = Served::start().await;
-    let (viewer, producer) =
-        (served.token("eve", "viewer").await, served.token("shop", "producer").await);
+    let viewer = served.token("eve", "viewer").await;
+    let producer = served.token("shop", "producer").await;
     let call = async |method: &Method, path: &str, has_body: bool, token: &str| {
         let path = path.replace("{id}", "1").replace("{event}", "1").replace("{name}", "eve");
         let request = served.client.request(method.clone(), format!("{}{path}", served.url));
@@ -107,7 +107,8 @@ async fn lists_are_paginated_and_bulk_cancels_are_counted_first() {
         let job = json!({ "kind": "report", "arguments": { "number": number } });
         assert_eq!(served.post("/v1/jobs", "", &job).await.status(), StatusCode::CREATED);
     }
-    let (mut seen, mut next) = (Vec::new(), Value::Null);
+    let mut seen = Vec::new();
+    let mut next = Value::Null;
     loop {
         let before = next.as_i64().map(|next| format!("&before={next}")).unwrap_or_default();
         let (_, page) = read_json(served.get(&format!("/v1/jobs?limit=2{before}"), "").await).await;
@@ -156,7 +157,8 @@ async fn an_idempotency_key_deduplicates_a_repeat_and_rejects_a_different_reques
         ("/v1/endpoints", "endpoint", endpoint, ("description", json!("x"))),
     ] {
         let count = format!("select count(*) from postrider.{table}");
-        let (first, before) = (call(path, "k", &body).await, served.program.count(&count).await);
+        let first = call(path, "k", &body).await;
+        let before = served.program.count(&count).await;
         let again = call(path, "k", &body).await;
         assert!(first.0.is_success() && again.0.is_success(), "{path}: {first:?} {again:?}");
         assert_eq!(served.program.count(&count).await, before, "{path}");

@@ -82,7 +82,8 @@ async fn input_that_cannot_be_stored_or_computed_is_a_client_error() {
         let (status, problem) = read_json(served.get(path, "").await).await;
         assert_eq!(status, StatusCode::BAD_REQUEST, "{path}: {problem}");
     }
-    let (late, long) = ("9999-12-31T23:59:59-23:59", "x".repeat(300));
+    let late = "9999-12-31T23:59:59-23:59";
+    let long = "x".repeat(300);
     let endpoint = json!({ "url": "https://example.com/", "types": ["**"], "tenant": long });
     for (path, body) in [
         ("/v1/types", json!([{ "name": "a.b", "version": 0 }])),

@@ -26,7 +26,8 @@ impl Proxy<'_> {
 
     /// Follows every link from `start`, and returns the paths of all links and forms.
     async fn crawl(&self, start: &str) -> BTreeSet<String> {
-        let (mut pending, mut seen) = (vec![start.to_owned()], BTreeSet::new());
+        let mut pending = vec![start.to_owned()];
+        let mut seen = BTreeSet::new();
         while let Some(path) = pending.pop() {
             let response = self.request(Method::GET, &path).send().await.unwrap();
             assert_eq!(response.status(), StatusCode::OK, "{path}");

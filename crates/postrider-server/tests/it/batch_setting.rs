@@ -125,7 +125,8 @@ async fn the_first_line_of_a_pipe_declares_the_batch() {
 #[tokio::test]
 async fn a_held_key_is_shown_with_its_lane_and_keeps_batching_from_being_switched() {
     let served = Served::serve(with_type().await, &[]).await;
-    let (program, lane) = (&served.program, "all other keys of its lane");
+    let program = &served.program;
+    let lane = "all other keys of its lane";
     create(program, "--batch 50 --in-order park").await.code(0);
     let limit = program.run(&["keys", "limit", "index", "o:7", "--rate", "2/1h"]).await;
     assert_ne!(limit.complains("`index` is batched").code, 0);

@@ -80,8 +80,8 @@ impl Browser {
     async fn ask(&self, command: &str, body: Value) -> Result<Value, Value> {
         let request = self.client.post(format!("{}{command}", self.session)).json(&body);
         let answer = request.send().await.unwrap();
-        let (is_done, mut told) =
-            (answer.status().is_success(), answer.json::<Value>().await.unwrap());
+        let is_done = answer.status().is_success();
+        let mut told = answer.json::<Value>().await.unwrap();
         let value = told["value"].take();
         if is_done { Ok(value) } else { Err(value) }
     }

@@ -39,8 +39,10 @@ async fn the_installation_refuses_a_database_without_citus() {
 #[ignore = "full tier: needs Citus"]
 async fn the_page_on_citus_works_as_written() {
     let Some(mut cluster) = Cluster::start(2).await else { return };
-    let ([tables, write, find], [plan]) = (blocks("sql"), blocks("toml"));
-    let ([set_up, grow], directory) = (blocks("sh"), cluster.0[0].data_dir());
+    let [tables, write, find] = blocks("sql");
+    let [plan] = blocks("toml");
+    let [set_up, grow] = blocks("sh");
+    let directory = cluster.0[0].data_dir();
     std::fs::write(directory.join("postrider.toml"), plan).unwrap();
     let [export, ref steps @ .., serve] = Vec::from_iter(set_up.lines())[..] else { panic!() };
     let command = |cluster: &Cluster, line: &str| {
@@ -56,7 +58,8 @@ async fn the_page_on_citus_works_as_written() {
     let _served = Running::spawn(command(&cluster, serve));
     cluster.sql(0, "grant insert on orders to shop").await;
     cluster.sql(0, &format!("set role shop; {write}")).await;
-    let (node, jobs) = (cluster.node_of("acme").await, "select count(*) from postrider.job");
+    let node = cluster.node_of("acme").await;
+    let jobs = "select count(*) from postrider.job";
     wait_for(&cluster, node, jobs, "1").await;
     let together = format!("{EVENTS} where xmin::text = '{}'", {
         cluster.sql(0, "select xmin from orders where tenant = 'acme'").await

@@ -52,7 +52,8 @@ impl Fixture {
     /// Restarts the server with a certificate and further settings.
     async fn serve(&mut self, name: &str, settings: &str) {
         let data = self.server.data_dir();
-        let (certificate, key) = (format!("{name}.crt"), format!("{name}.key"));
+        let certificate = format!("{name}.crt");
+        let key = format!("{name}.key");
         for (from, to) in [(&*certificate, "server.crt"), (&key, "server.key"), ("root.crt", "ca")]
         {
             fs::copy(self.home.join(from), data.join(to)).unwrap();
@@ -138,7 +139,8 @@ async fn variables_password_files_and_services_work_as_in_psql() {
 #[tokio::test]
 #[ignore = "full tier: needs OpenSSL"]
 async fn server_certificates_are_judged_as_psql_judges_them() {
-    let (mut fixture, mut served) = (Fixture::with_certificates().await, "");
+    let mut fixture = Fixture::with_certificates().await;
+    let mut served = "";
     for (certificate, text, error) in [
         ("self", "sslrootcert=self.crt channel_binding=require", CONNECTS),
         ("self", "sslrootcert=other-self.crt", UNTRUSTED),

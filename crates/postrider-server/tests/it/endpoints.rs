@@ -44,7 +44,8 @@ async fn an_endpoint_is_created_updated_tested_and_deleted_and_its_secrets_are_s
     let (status, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     assert_eq!(status, StatusCode::CREATED, "{made}");
     let first = made["secret"].as_str().unwrap().to_owned();
-    let (id, at) = (&made["id"], format!("/v1/endpoints/{}", made["id"]));
+    let id = &made["id"];
+    let at = format!("/v1/endpoints/{}", made["id"]);
     let call = async |method: Method, rest: &str, body: Value| {
         read_json(served.send(method, &format!("{at}{rest}"), "", &body).await).await
     };

@@ -143,9 +143,16 @@ impl World {
 #[ignore = "full tier: waits for real leases"]
 async fn torture_loses_repeats_and_reorders_nothing() {
     let servers = [TestServer::own().await, TestServer::own().await];
-    let (main, file) = (shop(&servers[0]).await, servers[0].log_file().with_file_name("fleet"));
-    let (processes, producers, databases) = Default::default();
-    let mut world = World { processes, producers, databases, servers, main, file };
+    let main = shop(&servers[0]).await;
+    let file = servers[0].log_file().with_file_name("fleet");
+    let mut world = World {
+        processes: Default::default(),
+        producers: Default::default(),
+        databases: Default::default(),
+        servers,
+        main,
+        file,
+    };
     world.write_list();
     let ledger = "subscriptions create ledger --type order.* --in-order block --sink sql \
         --set function=public.book";

@@ -32,7 +32,9 @@ struct Fleet {
 impl Fleet {
     async fn new() -> Self {
         let one = async || Program::migrated().await.with_owner();
-        let (main, acme, bolt) = (one().await, one().await, one().await);
+        let main = one().await;
+        let acme = one().await;
+        let bolt = one().await;
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(main.db.name());
         std::fs::create_dir_all(&directory).unwrap();
         let fleet = Self { main, acme, bolt, directory, keys: MasterKeys::generate().to_string() };
@@ -46,7 +48,8 @@ impl Fleet {
     }
 
     fn list_also(&self, lines: &str) {
-        let (acme, bolt) = (self.acme.db.url(), self.bolt.db.url());
+        let acme = self.acme.db.url();
+        let bolt = self.bolt.db.url();
         self.write("fleet.txt", &format!("acme {acme}\nbolt {bolt}\n{lines}"));
     }
 
@@ -122,7 +125,8 @@ async fn a_run_that_is_killed_or_interrupted_at_a_locked_database_is_resumed_by_
 
 #[tokio::test]
 async fn a_new_database_joins_once_it_has_the_plans_endpoints_and_watches() {
-    let (fleet, new) = (Fleet::new().await, Program::empty().await);
+    let fleet = Fleet::new().await;
+    let new = Program::empty().await;
     for one in [&fleet.main, &fleet.acme, &fleet.bolt, &new] {
         one.client.batch_execute(ORDERS).await.unwrap();
     }

@@ -54,7 +54,8 @@ struct Stage {
 impl Stage {
     async fn new(flags: &[&str]) -> Self {
         let main = Program::migrated().await;
-        let (acme, bolt) = (Program::migrated().await, Program::migrated().await);
+        let acme = Program::migrated().await;
+        let bolt = Program::migrated().await;
         main.ok(&["types", "declare", "order.placed", "--external"]).await;
         main.ok(&["subscriptions", "create", "out", "--type", "order.*", "--sink", "pull"]).await;
         main.ok(&["jobs", "declare", "mail", "--sink", "pull"]).await;

@@ -29,7 +29,8 @@ async fn one_pipe_keeps_jobs_with_the_same_id_apart() {
         program.client.batch_execute("select postrider.enqueue('k')").await.unwrap();
     }
     let mut child = main.command(&declare[..3]).stdin(Stdio::piped()).spawn().unwrap();
-    let (mut input, mut engine) = (child.stdin.take().unwrap(), Running::spawned(child));
+    let mut input = child.stdin.take().unwrap();
+    let mut engine = Running::spawned(child);
     let mut send = async |line: Value| input.write_all(format!("{line}\n").as_bytes()).await;
     send(start).await.unwrap();
     assert_eq!(line(&engine, "job", "main:1").await["database"], json!({ "name": "main" }));
@@ -59,7 +60,8 @@ async fn one_pipe_keeps_jobs_with_the_same_id_apart() {
 
 #[tokio::test]
 async fn a_worker_that_does_not_ask_for_the_fleet_never_reaches_it() {
-    let (main, start) = (Program::migrated().await, "{\"type\": \"start\", \"protocol\": 1}\n");
+    let main = Program::migrated().await;
+    let start = "{\"type\": \"start\", \"protocol\": 1}\n";
     let declare = ["pipe", "--fleet-query", "select 1 / 0", "--declare-only"];
     main.feed(&declare[..3], start).await.says("does not say that it serves one");
     main.feed(&declare, start).await.code(0);

@@ -67,7 +67,8 @@ async fn printed_events_are_recorded_again_by_the_command_line_and_the_api() {
     let shown = source.ok(&["events", "show", "1", "--json"]).await;
     let mut event = shown.json()["event"].take();
     assert_eq!(target.post("/v1/events", "", &event).await.status(), StatusCode::CREATED);
-    let (target, both) = (&target.program, format!("{event}\n{}", shown.out));
+    let target = &target.program;
+    let both = format!("{event}\n{}", shown.out);
     target.feed(&["record", "--ndjson"], &both).await.code(0);
     assert_eq!(target.count("select count(*) from postrider.event").await, 1);
     let copy = target.ok(&["events", "show", "1", "--json"]).await.json()["event"].take();
@@ -110,7 +111,9 @@ async fn the_api_decodes_bodies_and_names_the_refused_field() {
 #[tokio::test]
 async fn declaring_a_schedule_shows_how_it_was_understood() {
     let served = Served::start().await;
-    let (program, cron, zone) = (&served.program, "0 0 12 ? * 7 2090", "Asia/Tokyo");
+    let program = &served.program;
+    let cron = "0 0 12 ? * 7 2090";
+    let zone = "Asia/Tokyo";
     program.ok(&["jobs", "declare", "k"]).await;
     let ended = program.ok(&["periodic", "declare", "p", "k", cron, "--time-zone", zone]).await;
     ended.says("Sunday 2090-01-15 12:00:00 +09:00").complains("in Quartz");

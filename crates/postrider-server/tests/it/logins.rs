@@ -131,10 +131,13 @@ async fn a_receiver_that_asks_for_the_certificate_by_renegotiation_is_told_the_r
 
 #[tokio::test]
 async fn a_login_is_checked_and_stays_with_its_urls() {
-    let (served, files) = (Served::start().await, Certificates::new());
+    let served = Served::start().await;
+    let files = Certificates::new();
     served.post("/v1/endpoints", "", &files.settings("https://a.example")).await;
-    let (before, other) = (patch(&served, &json!({})).await, "https://b.example/");
-    let (certificate, expired) = (files.text("ann.pem"), files.text("expired.pem"));
+    let before = patch(&served, &json!({})).await;
+    let other = "https://b.example/";
+    let certificate = files.text("ann.pem");
+    let expired = files.text("expired.pem");
     for (change, expected) in [
         (json!({ "oauth_token_url": "http://10.0.0.1/" }), "oauth_token_url: the URL points to"),
         (json!({ "url": other }), "oauth_client_secret: the URL has changed"),
@@ -161,8 +164,10 @@ async fn a_login_is_checked_and_stays_with_its_urls() {
 
 #[tokio::test]
 async fn a_tenant_sets_a_login_whose_secrets_nothing_shows() {
-    let (served, files) = (Served::start().await, Certificates::new());
-    let (base, settings) = (link(&served, "acme").await, files.settings("https://a.example"));
+    let served = Served::start().await;
+    let files = Certificates::new();
+    let base = link(&served, "acme").await;
+    let settings = files.settings("https://a.example");
     let texts = settings.as_object().unwrap().iter();
     let entered = texts.map(|(key, value)| (key.clone(), value.as_str().unwrap_or("**")));
     submit(&served, &format!("{base}/new"), entered.collect()).await;
@@ -176,7 +181,8 @@ async fn a_tenant_sets_a_login_whose_secrets_nothing_shows() {
         assert!(text.contains("a.example/token"), "{text}");
         assert!(!text.contains("hidden+") && !text.contains("PRIVATE"), "{text}");
     }
-    let (certificate, key) = (files.path("bob.pem"), files.path("bob.key"));
+    let certificate = files.path("bob.pem");
+    let key = files.path("bob.key");
     let renew = ["--client-certificate", &certificate, "--client-key", &key];
     run(&served, &[&["endpoints", "update", "1"], &renew[..]].concat()).await;
     served.program.run(&["doctor"]).await.says("that of endpoint 1 expires in");
@@ -186,7 +192,8 @@ async fn a_tenant_sets_a_login_whose_secrets_nothing_shows() {
 
 #[tokio::test]
 async fn a_plan_shows_no_client_secret_and_keeps_a_login_that_it_does_not_name() {
-    let (served, files) = (Served::start().await, Certificates::new());
+    let served = Served::start().await;
+    let files = Certificates::new();
     let plan = "[endpoints.a]\nurl = 'https://a.example/'\ntypes = ['**']\noauth_client_id = 'a'
         oauth_token_url = 'https://a.example/token'\noauth_client_secret = { env = 'SECRET' }";
     let path = files.path("plan.toml");

@@ -12,7 +12,8 @@ async fn a_server_that_cannot_decrypt_a_secret_is_reported_at_creation_and_at_st
     let keyless = program.start(&["serve"]);
     keyless.wait_for("ready").await;
     let receiver = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let (address, key) = (receiver.local_addr().unwrap(), MasterKeys::generate());
+    let address = receiver.local_addr().unwrap();
+    let key = MasterKeys::generate();
     let line = format!(
         "endpoints create http://{address}/ --type ** --webhook-allow 127.0.0.1 --master-key {}",
         *key

@@ -46,7 +46,8 @@ async fn catalog(client: &Client, schema: &str) -> BTreeSet<String> {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn printed_sql_gives_the_same_catalog_as_running_it() {
-    let (printed, applied) = (Program::empty().await, Program::empty().await);
+    let printed = Program::empty().await;
+    let applied = Program::empty().await;
     let text = end(command(&["migrate", "--print"])).await.code(0).out;
     let comments = text.lines().filter(|line| line.trim_start().starts_with("--"));
     for comment in comments {
@@ -56,8 +57,8 @@ async fn printed_sql_gives_the_same_catalog_as_running_it() {
     let version = postrider::migrate::version();
     let line = format!("migrated `postrider` to version {version} in {} steps\n", version + 1);
     assert_eq!(applied.ok(&["migrate"]).await.out, line);
-    let (one, other) =
-        (catalog(&printed.client, "postrider").await, catalog(&applied.client, "postrider").await);
+    let one = catalog(&printed.client, "postrider").await;
+    let other = catalog(&applied.client, "postrider").await;
     let differences: Vec<&String> = one.symmetric_difference(&other).collect();
     assert!(differences.is_empty(), "{differences:#?}");
     printed.ok(&["migrate"]).await.says("up to date");

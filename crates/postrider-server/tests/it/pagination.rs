@@ -57,7 +57,8 @@ async fn a_paginated_list_is_complete_and_in_order() {
     let served = Served::start().await;
     fill(&served).await;
     for (path, on, field, all) in LISTS {
-        let (mut seen, mut rest) = (Vec::new(), String::new());
+        let mut seen = Vec::new();
+        let mut rest = String::new();
         loop {
             let (_, page) = read_json(served.get(&format!("{path}?limit=2{rest}"), "").await).await;
             let items = page["items"].as_array().unwrap_or_else(|| panic!("{path}: {page}"));

@@ -13,7 +13,8 @@ async fn listed_arguments_are_shortened_redacted_and_erased() {
         jsonb_build_object('a', repeat('ü', 3000), 'b', '<i>": \'),
         jsonb_build_object('huge', repeat('x', 200000))]) a"#;
     served.program.client.batch_execute(jobs).await.unwrap();
-    let (admin, viewer) = (served.token("a", "admin").await, served.token("v", "viewer").await);
+    let admin = served.token("a", "admin").await;
+    let viewer = served.token("v", "viewer").await;
     let list = async |token: &str| {
         served.get("/jobs", token).await.text().await.unwrap().replace("&quot;", "\"")
     };

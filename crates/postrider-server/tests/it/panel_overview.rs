@@ -51,7 +51,8 @@ async fn everything_is_arriving_only_while_nothing_is_paused_or_failing() {
         assert!(page.contains(&format!("<h2>{answer}</h2>")), "{answer}: {page}");
         assert!(page.contains(detail), "{detail}: {page}");
     };
-    let (program, client) = (&served.program, &served.program.client);
+    let program = &served.program;
+    let client = &served.program.client;
     says("Nothing to deliver yet", "Record your first event").await;
     client.batch_execute(SUBSCRIPTIONS).await.unwrap();
     says("Everything is arriving", "<b>order.placed</b>").await;

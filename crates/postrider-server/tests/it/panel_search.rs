@@ -36,7 +36,8 @@ async fn search(served: &Served, token: &str, text: &str) -> String {
 #[tokio::test]
 async fn one_text_finds_ids_subjects_keys_and_names_and_says_what_was_left_out() {
     let served = shop().await;
-    let (app, viewer) = (served.token("app", "producer").await, served.token("v", "viewer").await);
+    let app = served.token("app", "producer").await;
+    let viewer = served.token("v", "viewer").await;
     let event = json!({ "type": "order.placed", "subject": "s" });
     for (path, body) in [("events", event), ("jobs", json!({ "kind": "order.mail" }))] {
         let request = served.client.post(format!("{}/v1/{path}", served.url)).bearer_auth(&app);

@@ -49,7 +49,8 @@ async fn the_operators_notes_and_internal_errors_stay_in_the_panel() {
     served.post("/v1/endpoints", "", &new).await;
     served.post("/v1/events", "", &json!({ "type": "order.placed", "subject": "o:1" })).await;
     let job = &deliveries(&served, &json!(1), "discarded", 1).await[0]["id"];
-    let (base, delivery) = (link(&served, "").await, format!("/1/deliveries/{job}"));
+    let base = link(&served, "").await;
+    let delivery = format!("/1/deliveries/{job}");
     let check = async |expected: &str, in_portal: bool| {
         for path in ["", "/1", &delivery] {
             let panel = text(&served, &format!("/endpoints{path}")).await;

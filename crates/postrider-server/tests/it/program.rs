@@ -93,7 +93,8 @@ impl Program {
     /// On a database with a current schema.
     pub(crate) async fn migrated() -> Self {
         let db = TestDatabase::create_from_template(&TEMPLATE, async |url: String| {
-            let (database, schema) = (Database::new(&url).unwrap(), Schema::default());
+            let database = Database::new(&url).unwrap();
+            let schema = Schema::default();
             let mut client = database.connect().await.unwrap();
             migrate::apply(&mut client, &schema).await.unwrap();
             let kind = DatabaseRole::Operator;
@@ -126,7 +127,8 @@ impl Program {
 
     /// The binary with `arguments`, pointed at the database.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
-        let (mut command, url) = (command(arguments), self.db.url());
+        let mut command = command(arguments);
+        let url = self.db.url();
         match self.has_operator && !needs_owner(arguments) {
             true => command.env("DATABASE_URL", url_as(&url, OPERATOR, OPERATOR)),
             false => command.env("DATABASE_URL", url),
@@ -243,7 +245,8 @@ impl Running {
     /// Waits for a line on standard output or standard error that holds `words`.
     pub(crate) async fn wait_for(&self, words: &str) -> String {
         wait_until(&format!("a line holds {words:?}"), PATIENCE, async || {
-            let (out, err) = (self.out(), self.err());
+            let out = self.out();
+            let err = self.err();
             let found = out.iter().chain(&err).find(|line| line.contains(words)).cloned();
             found.ok_or(format!("out: {out:?}, err: {err:?}"))
         })

@@ -80,7 +80,8 @@ async fn a_consumer_whose_token_is_revoked_while_it_waits_gets_no_event() {
     served.program.ok(&out).await;
     let [token, other] =
         [served.token("client", "consumer").await, served.token("other", "consumer").await];
-    let (path, wanted) = ("/v1/subscriptions/out/pull", json!({ "wait_ms": 30_000 }));
+    let path = "/v1/subscriptions/out/pull";
+    let wanted = json!({ "wait_ms": 30_000 });
     let after = async {
         revoke_once_used(&served, "client").await;
         served.program.ok(&["record", "order.placed", "order:1"]).await;

@@ -18,7 +18,8 @@ async fn a_queue_is_limited_paused_and_drained_by_those_who_may_and_each_change_
         let slow = all["queues"].as_array().unwrap().iter().find(|queue| queue["name"] == "slow");
         (slow.unwrap()["running_max"].as_i64(), slow.unwrap()["paused_at"].is_string())
     };
-    let (limit, none) = (json!({"running_max": 4}), Value::Null);
+    let limit = json!({"running_max": 4});
+    let none = Value::Null;
     for (method, action, token, body, status, after) in [
         (Method::PUT, "limit", &operator, &limit, 403, (None, false)),
         (Method::PUT, "limit", &admin, &json!({"running_max": 0}), 400, (None, false)),

@@ -48,7 +48,8 @@ async fn redaction_cannot_be_bypassed() {
     assert_eq!(served.post("/v1/periodic", "", &nightly).await.status(), StatusCode::OK);
     let admin = served.token("root", "admin").await;
     let operator = served.token("bob", "operator").await;
-    let (endpoint, job) = (&made["id"], &sent[0]["id"]);
+    let endpoint = &made["id"];
+    let job = &sent[0]["id"];
     for path in [
         format!("/v1/jobs/{job}"),
         format!("/jobs/{job}"),
@@ -57,8 +58,10 @@ async fn redaction_cannot_be_bypassed() {
         "/v1/periodic".to_owned(),
         "/v1/periodic/nightly".to_owned(),
     ] {
-        let (all, some) = (served.get(&path, &admin).await, served.get(&path, &operator).await);
-        let (all, some) = (all.text().await.unwrap(), some.text().await.unwrap());
+        let all = served.get(&path, &admin).await;
+        let some = served.get(&path, &operator).await;
+        let all = all.text().await.unwrap();
+        let some = some.text().await.unwrap();
         assert!(all.contains("a@b.example"), "{path}: {all}");
         assert!(!some.contains("a@b.example") && some.contains("•••"), "{path}: {some}");
     }
@@ -88,7 +91,8 @@ async fn only_admins_see_redacted_values_and_sighup_reloads_the_rules() {
     let operator = served.token("bob", "operator").await;
     let seen = async |path: &str, token: &str| served.get(path, token).await.text().await.unwrap();
     for path in ["/v1/events/1", "/events/1", "/v1/jobs/1", "/jobs/1"] {
-        let (all, some) = (seen(path, &admin).await, seen(path, &operator).await);
+        let all = seen(path, &admin).await;
+        let some = seen(path, &operator).await;
         assert!(all.contains("a@b.example") && all.contains("555-1"), "{path}: {all}");
         assert!(!some.contains("a@b.example") && some.contains("555-1"), "{path}: {some}");
         assert!(some.contains("•••"), "{path}: {some}");
@@ -126,8 +130,10 @@ async fn bytes_are_also_masked_in_the_receivers_response() {
         format!("/v1/deliveries/{}", sent[0]["id"]),
         format!("/endpoints/{}/deliveries/{}", made["id"], sent[0]["id"]),
     ] {
-        let (all, some) = (served.get(&path, &admin).await, served.get(&path, &viewer).await);
-        let (all, some) = (all.text().await.unwrap(), some.text().await.unwrap());
+        let all = served.get(&path, &admin).await;
+        let some = served.get(&path, &viewer).await;
+        let all = all.text().await.unwrap();
+        let some = some.text().await.unwrap();
         assert!(all.contains(bytes), "{path}: {all}");
         assert!(!some.contains(bytes) && some.contains("•••"), "{path}: {some}");
     }
@@ -146,7 +152,8 @@ async fn endpoint_filter_errors_are_shown_only_to_admins() {
     let failed = deliveries(&served, &made["id"], "discarded", 1).await;
     let admin = served.token("root", "admin").await;
     let viewer = served.token("eve", "viewer").await;
-    let (endpoint, job) = (&made["id"], &failed[0]["id"]);
+    let endpoint = &made["id"];
+    let job = &failed[0]["id"];
     for path in [
         format!("/v1/deliveries?endpoint={endpoint}"),
         format!("/endpoints/{endpoint}"),
@@ -157,8 +164,10 @@ async fn endpoint_filter_errors_are_shown_only_to_admins() {
         format!("/v1/jobs/{job}"),
         format!("/jobs/{job}"),
     ] {
-        let (all, some) = (served.get(&path, &admin).await, served.get(&path, &viewer).await);
-        let (all, some) = (all.text().await.unwrap(), some.text().await.unwrap());
+        let all = served.get(&path, &admin).await;
+        let some = served.get(&path, &viewer).await;
+        let all = all.text().await.unwrap();
+        let some = some.text().await.unwrap();
         assert!(all.contains("ann@b.example"), "{path}: {all}");
         assert!(!some.contains("ann@") && some.contains("•••"), "{path}: {some}");
     }

@@ -36,7 +36,8 @@ async fn commands_and_plan_files_set_rules_and_the_doctor_reports_their_storage(
 #[tokio::test]
 async fn the_api_and_the_panel_preview_set_and_delete_rules_with_an_audit_entry() {
     let served = Served::start().await;
-    let (proof, token) = (served.form_proof().await, served.token("root", "admin").await);
+    let proof = served.form_proof().await;
+    let token = served.token("root", "admin").await;
     let path = "/v1/retention/order.**";
     for (dry_run, result) in [(true, json!(null)), (false, json!("created"))] {
         let body = json!({ "retention_ms": 86_400_000, "dry_run": dry_run });

@@ -83,7 +83,8 @@ async fn seeded() -> Program {
 
 /// Returns every command with its required arguments.
 async fn commands() -> Vec<Vec<String>> {
-    let (mut open, mut found) = (vec![Vec::<String>::new()], Vec::new());
+    let mut open = vec![Vec::<String>::new()];
+    let mut found = Vec::new();
     while let Some(path) = open.pop() {
         let help = run("", &[&path[..], &words("-h")].concat()).await.code(0).out;
         let lists = help.split("\n\n").filter_map(|paragraph| paragraph.split_once(":\n"));
@@ -145,7 +146,8 @@ fn is_denied(ended: &Ended) -> bool {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn each_database_role_can_run_its_commands_and_no_others() {
-    let (program, mut commands) = (seeded().await, commands().await);
+    let program = seeded().await;
+    let mut commands = commands().await;
     // What removes something comes last, so that the others find it.
     let removes =
         |word: &String| ["delete", "remove", "revoke", "cancel", "erase"].contains(&&**word);
@@ -174,7 +176,8 @@ async fn each_database_role_can_run_its_commands_and_no_others() {
     }
     engine.forget().await;
 
-    let (operator, mut refused) = (TestRole::new(&program, "operator").await, BTreeSet::new());
+    let operator = TestRole::new(&program, "operator").await;
+    let mut refused = BTreeSet::new();
     for words in &commands {
         let ended = run(&operator.url, words).await;
         if !needs_owner(&words.iter().map(String::as_str).collect::<Vec<_>>()) {

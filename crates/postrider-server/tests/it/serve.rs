@@ -47,7 +47,8 @@ async fn a_pool_that_is_too_small_is_refused_with_the_arithmetic() {
 
 #[tokio::test]
 async fn one_process_works_on_several_databases() {
-    let (first, second) = (Program::migrated().await, Program::migrated().await);
+    let first = Program::migrated().await;
+    let second = Program::migrated().await;
     let mut serve = first.start(&["serve", "--also-database-url", &second.db.url()]);
     serve.wait_for("ready: ").await;
     for program in [&first, &second] {

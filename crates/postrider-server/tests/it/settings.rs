@@ -125,7 +125,8 @@ impl Object {
     }
 
     async fn create_by_form(&self, served: &Served, name: &str) {
-        let (form, mut entered) = (page(served, self.form).await, Vec::new());
+        let form = page(served, self.form).await;
+        let mut entered = Vec::new();
         for (field, text) in self.examples(name) {
             let (input, text) = match (field.kind, text.split_once('=')) {
                 (FieldKind::Sink, _) => continue,
@@ -141,8 +142,8 @@ impl Object {
     /// Asserts that the command line, the panel and the API show every example.
     async fn assert_shown(&self, served: &Served, id: &str) {
         let path = format!("/{}/{id}", self.shown_in);
-        let (lines, html) =
-            (run(served, &[self.shown_in, "show", id]).await, page(served, &path).await);
+        let lines = run(served, &[self.shown_in, "show", id]).await;
+        let html = page(served, &path).await;
         let body = read_json(served.get(&format!("/v1{path}"), "").await).await.1;
         let all = format!("{lines}{html}{body}");
         assert!(!all.contains("Bearer abc") && !all.contains(SECRET));
@@ -301,7 +302,8 @@ async fn editing_a_periodic_job_neither_shows_nor_overwrites_redacted_arguments(
     run(&served, &["jobs", "declare", "a"]).await;
     let arguments = r#"{"card": "hidden-number"}"#;
     run(&served, &["periodic", "declare", "b", "a", "@yearly", "--arguments", arguments]).await;
-    let (token, edit) = (served.token("bob", "operator").await, "/declare/periodic?name=b");
+    let token = served.token("bob", "operator").await;
+    let edit = "/declare/periodic?name=b";
     for path in ["/periodic/b", edit] {
         let html = served.get(path, &token).await.text().await.unwrap();
         assert!(html.contains("@yearly") && !html.contains("hidden-number"), "{html}");

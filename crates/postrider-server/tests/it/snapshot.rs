@@ -19,9 +19,11 @@ async fn program() -> Program {
 async fn the_events_of_a_snapshot_under_writes_and_kills_add_up_to_the_table() {
     let program = program().await;
     program.ok(&["watch", "public.item", "a", "item:{id}", "--include", "new"]).await;
-    let (stop, mut writers) = (tokio::sync::watch::Sender::new(false), tokio::task::JoinSet::new());
+    let stop = tokio::sync::watch::Sender::new(false);
+    let mut writers = tokio::task::JoinSet::new();
     for _ in 0..4 {
-        let (client, stop) = (program.db.client().await, stop.subscribe());
+        let client = program.db.client().await;
+        let stop = stop.subscribe();
         writers.spawn(async move {
             while !*stop.borrow() {
                 _ = client.batch_execute("select public.write()").await;

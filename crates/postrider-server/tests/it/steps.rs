@@ -27,7 +27,8 @@ impl Worker {
         let mut child = served.program.command(&["pipe"]).stdin(Stdio::piped()).spawn().unwrap();
         let input = child.stdin.take().unwrap();
         let mut worker = Self { engine: Running::spawned(child), input, calls: 0 };
-        let (kinds, types) = (json!([{ "name": "fulfil" }]), json!([{ "name": "parcel.packed" }]));
+        let kinds = json!([{ "name": "fulfil" }]);
+        let types = json!([{ "name": "parcel.packed" }]);
         let start = json!({ "type": "start", "protocol": 1, "kinds": kinds, "types": types });
         worker.send(start).await;
         worker.line("ready", 1).await;
@@ -53,7 +54,8 @@ impl Worker {
 
     async fn ask(&mut self, mut request: Value, expected: &str) {
         self.calls += 1;
-        (request["id"], request["call"]) = (json!(1), json!(self.calls));
+        request["id"] = json!(1);
+        request["call"] = json!(self.calls);
         self.send(request).await;
         let reply = self.line("reply", self.calls).await;
         assert_eq!(reply["result"], expected, "{reply}");
@@ -159,7 +161,8 @@ async fn a_retry_from_a_step_repeats_it_and_the_later_ones_or_changes_nothing() 
 #[tokio::test]
 async fn an_awaited_event_results_and_progress_are_masked_and_withhold_what_could_quote_them() {
     let (served, mut worker) = Worker::start(json!({})).await;
-    let (viewer, admin) = (served.token("eve", "viewer").await, served.token("al", "admin").await);
+    let viewer = served.token("eve", "viewer").await;
+    let admin = served.token("al", "admin").await;
     let data = json!({ "email": EMAIL, "note": "harmless" });
     worker.ask(json!({ "type": "progress", "output": data }), "finished").await;
     let seen = text(&served, "/v1/jobs/1/steps", &viewer).await;
@@ -176,7 +179,8 @@ async fn an_awaited_event_results_and_progress_are_masked_and_withhold_what_coul
     let failed = json!({ "type": "failed", "id": 1, "error": EMAIL, "permanent": true });
     worker.end(&served.program, failed).await;
     for path in ["/v1/jobs/1/steps", "/v1/jobs/1", "/v1/jobs", "/v1/attention", "/jobs/1"] {
-        let (all, some) = (text(&served, path, &admin).await, text(&served, path, &viewer).await);
+        let all = text(&served, path, &admin).await;
+        let some = text(&served, path, &viewer).await;
         assert!(all.contains(EMAIL), "{path}: {all}");
         assert!(!some.contains(EMAIL) && !some.contains("Retry from"), "{path}: {some}");
     }
@@ -205,7 +209,8 @@ async fn a_masked_result_withholds_the_errors_that_may_quote_it() {
     worker.step("find", json!({ "email": EMAIL })).await;
     let failed = json!({ "type": "failed", "id": 1, "error": EMAIL, "permanent": true });
     worker.end(&served.program, failed).await;
-    let (viewer, admin) = (served.token("eve", "viewer").await, served.token("al", "admin").await);
+    let viewer = served.token("eve", "viewer").await;
+    let admin = served.token("al", "admin").await;
     for path in ["/v1/jobs/1", "/v1/jobs"] {
         assert!(text(&served, path, &admin).await.contains(EMAIL), "{path}");
         assert!(!text(&served, path, &viewer).await.contains(EMAIL), "{path}");

@@ -92,7 +92,9 @@ async fn a_trace_runs_from_the_caller_through_delivery_and_attempt_to_the_recipi
     let spans = arrived(&spans, 3).await;
     assert!(spans.iter().all(|span| hex(&span.trace_id) == trace), "{spans:?}");
     let of = |name: &str| spans.iter().find(|span| span.name == name).unwrap();
-    let (deliver, fanout, attempt) = (of("deliver"), of("fanout"), of("attempt"));
+    let deliver = of("deliver");
+    let fanout = of("fanout");
+    let attempt = of("attempt");
     assert_eq!(hex(&deliver.parent_span_id), caller);
     assert_eq!(fanout.parent_span_id, deliver.span_id);
     assert_eq!(attempt.parent_span_id, deliver.span_id);

@@ -31,7 +31,8 @@ struct Pair {
 
 impl Pair {
     async fn new() -> Self {
-        let (main, new) = (Program::migrated().await.with_owner(), Program::migrated().await);
+        let main = Program::migrated().await.with_owner();
+        let new = Program::migrated().await;
         let file = std::env::temp_dir().join(format!("fleet-{}", uuid::Uuid::new_v4()));
         std::fs::write(&file, format!("new {}", new.db.url())).unwrap();
         let pair = Self { main, new, file };
@@ -156,7 +157,8 @@ async fn a_killed_move_is_reported_and_continues_without_doubling_anything() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_endpoint_moves_with_its_secrets_and_its_failed_delivery() {
-    let (pair, (sender, mut requests)) = (Pair::new().await, tokio::sync::mpsc::channel(100));
+    let pair = Pair::new().await;
+    let (sender, mut requests) = tokio::sync::mpsc::channel(100);
     let receive = async move |headers: HeaderMap| {
         sender.send(headers).await.unwrap();
         axum::http::StatusCode::INTERNAL_SERVER_ERROR

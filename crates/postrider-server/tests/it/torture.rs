@@ -120,7 +120,8 @@ async fn with_workers(mut command: Command, files: &[&str]) -> Command {
     for file in files {
         command.arg("--worker").arg(root.join("crates/postrider-torture/workers").join(file));
     }
-    let (tools, path) = (root.join("target/ci-tools/bin"), std::env::var("PATH").unwrap());
+    let tools = root.join("target/ci-tools/bin");
+    let path = std::env::var("PATH").unwrap();
     command.env("PATH", format!("{}:{path}", tools.display()));
     command
 }

@@ -86,7 +86,8 @@ impl Drop for Server {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_receiver_is_trusted_through_the_setting_or_the_variables_of_openssl() {
-    let (program, receiver) = (Program::migrated().await, Server::start().await);
+    let program = Program::migrated().await;
+    let receiver = Server::start().await;
     program.ok(&["types", "declare", "order.placed", "--external"]).await;
     let command = |arguments: &[&str]| {
         let mut command = program.command(arguments);
@@ -109,7 +110,8 @@ async fn a_receiver_is_trusted_through_the_setting_or_the_variables_of_openssl()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn spans_reach_a_private_collector_from_a_system_without_certificates() {
-    let (program, mut collector) = (Program::migrated().await, Server::start().await);
+    let program = Program::migrated().await;
+    let mut collector = Server::start().await;
     program.ok(&["types", "declare", "order.placed"]).await;
     let mut command = program.command(&["tail", "--subscription", "mail", "--type", "order.*"]);
     command
@@ -132,7 +134,8 @@ async fn spans_reach_a_private_collector_from_a_system_without_certificates() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unusable_traces_endpoint_and_an_unneeded_certificate_are_ignored() {
-    let (program, collector) = (Program::migrated().await, Server::start().await);
+    let program = Program::migrated().await;
+    let collector = Server::start().await;
     program.ok(&["types", "declare", "order.placed"]).await;
     for general in [String::new(), collector.url.replace("https", "http")] {
         // The unknown type ends the command after telemetry has started.
@@ -148,7 +151,8 @@ async fn an_unusable_traces_endpoint_and_an_unneeded_certificate_are_ignored() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sink_with_exclusive_trust_ignores_the_system_store() {
     let program = Program::migrated().await;
-    let (server, other) = (Server::start().await, Server::start().await);
+    let server = Server::start().await;
+    let other = Server::start().await;
     program.ok(&["types", "declare", "a", "--external"]).await;
     let url = server.url.replace("https", "url=mqtts").replace("/in", "");
     let ca_file = format!("ca_file={}", other.directory.join("ca.pem").display());
@@ -167,7 +171,8 @@ async fn a_sink_with_exclusive_trust_ignores_the_system_store() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn errors_in_the_portal_name_no_flag_command_or_master_key() {
-    let (program, receiver) = (Program::migrated().await, Server::start().await);
+    let program = Program::migrated().await;
+    let receiver = Server::start().await;
     let served = Served::serve(program, &["--webhook-origin", "hooks.example"]).await;
     let portal = link(&served, "acme").await;
     let get = async |path: String| served.get(&path, "").await.text().await.unwrap();

@@ -98,7 +98,8 @@ async fn data_key_and_addresses_survive_restarts_and_a_temporarily_taken_port() 
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn its_settings_apply_only_to_its_own_database() {
-    let (project, other) = (Project::new(), Program::migrated().await);
+    let project = Project::new();
+    let other = Program::migrated().await;
     let (up, ready) = project.up("--listen 127.0.0.1:0 --schema shop").await;
     let create = format!("endpoints create {}/ --type **", ready["http_url"].as_str().unwrap());
     let own = ready["database_url"].as_str().unwrap();
@@ -150,7 +151,8 @@ async fn its_settings_apply_only_to_its_own_database() {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn an_announcement_that_somebody_else_could_have_written_is_ignored() {
-    let (project, linked) = (Project::new(), Project::new());
+    let project = Project::new();
+    let linked = Project::new();
     let (up, _) = project.up("--listen off").await;
     symlink(project.0.join(".postrider"), linked.0.join(".postrider")).unwrap();
     linked.run("types list").await.code(2).complains("is a link");

@@ -42,7 +42,8 @@ async fn a_ca_file_that_only_the_sending_machines_have_causes_a_warning() {
     let program = Program::migrated().await;
     program.ok(&["types", "declare", "a", "--external"]).await;
     let create = async |topic: &str, file: &str| {
-        let (topic, file) = (format!("topic={topic}"), format!("ca_file={file}"));
+        let topic = format!("topic={topic}");
+        let file = format!("ca_file={file}");
         let mut create = vec!["subscriptions", "create", "out", "--type", "a", "--sink", "mqtt"];
         for setting in ["url=mqtts://broker.invalid", "ca_file_only=true", &topic, &file] {
             create.extend(["--set", setting]);

@@ -25,7 +25,8 @@ pub(crate) struct Arn {
 
 impl Arn {
     pub(super) fn parse<A: Api>(text: &str) -> Result<Self, Invalid> {
-        let (setting, service) = (A::DESTINATION.name, A::SERVICE);
+        let setting = A::DESTINATION.name;
+        let service = A::SERVICE;
         let malformed = |detail: &str| {
             let example = format!("arn:aws:{service}:eu-west-1:123456789012:orders");
             Invalid::new(setting, format!("must be an ARN such as {example}{detail}"))
@@ -82,7 +83,8 @@ impl Arn {
         if let Some(c) = stem.chars().find(|c| !c.is_ascii_alphanumeric() && !"-_".contains(*c)) {
             return Err(format!("the name `{name}` has {c:?}; use only letters, digits, - and _"));
         }
-        let (bytes, most) = (name.len(), A::NAME_BYTES_MAX);
+        let bytes = name.len();
+        let most = A::NAME_BYTES_MAX;
         match bytes > most {
             true => Err(format!("the name `{name}` is {bytes} bytes long; the maximum is {most}")),
             false => Ok(name),

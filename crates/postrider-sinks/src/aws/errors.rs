@@ -81,12 +81,15 @@ impl Refusal {
 
     /// Explains the error of a request about the destination `name`.
     pub(super) fn failure<A: Api>(&self, name: &str, found: &Found<Credential>) -> Failure {
-        let (title, noun, source) = (A::TITLE, A::DESTINATION.name, found.source);
+        let title = A::TITLE;
+        let noun = A::DESTINATION.name;
+        let source = found.source;
         let mut said = format!("{}: {}", self.code, self.message);
         if let Some(token) = found.credential.session_token.as_ref().filter(|t| !t.is_empty()) {
             said = said.replace(token, postrider_core::settings::HIDDEN);
         }
-        let (cause, said) = (self.cause(), first_line(&said));
+        let cause = self.cause();
+        let said = first_line(&said);
         let text = match cause {
             Cause::Outage => format!("{title} is unavailable or throttling ({said})"),
             Cause::Login => format!(

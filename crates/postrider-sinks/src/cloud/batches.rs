@@ -25,7 +25,8 @@ struct Progress<'a> {
 
 impl<S: Service> Batches<S> {
     async fn send(&self, credentials: &S::Credentials, batch: &[Outgoing], answers: &Answers) {
-        let (service, rules) = (&self.0, self.0.rules());
+        let service = &self.0;
+        let rules = self.0.rules();
         let prepared: Vec<_> = batch.iter().map(|outgoing| service.prepare(outgoing)).collect();
         let has_one_destination = rules.has_one_destination;
         let mut progress =

@@ -108,7 +108,8 @@ fn sign(credential: &Credential, region: &str, now: Timestamp) -> Option<Token> 
 /// Presigns the request to connect. The signer of `reqsign` cannot: it signs `UNSIGNED-PAYLOAD` as
 /// S3 expects, where the signers for MSK have the hash of an empty body.
 fn presign(credential: &Credential, region: &str, now: Timestamp) -> reqsign_core::Result<String> {
-    let (host, time) = (format!("kafka.{region}.amazonaws.com"), now.format_iso8601());
+    let host = format!("kafka.{region}.amazonaws.com");
+    let time = now.format_iso8601();
     let scope = format!("{}/{region}/kafka-cluster/aws4_request", now.format_date());
     let sorted = [
         ("Action", "kafka-cluster:Connect"),

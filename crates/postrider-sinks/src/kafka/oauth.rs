@@ -185,7 +185,8 @@ fn parse_url(text: String) -> Result<TokenUrl, Invalid> {
 fn parse_extensions(text: &str) -> Result<Vec<CString>, Invalid> {
     let parse = |pair: &str| {
         let (name, value) = pair.split_once('=')?;
-        let (name, value) = (name.trim(), value.trim());
+        let name = name.trim();
+        let value = value.trim();
         let is_name = !matches!(name, "" | "auth") && name.chars().all(|c| c.is_ascii_alphabetic());
         let pair = [CString::new(name).ok()?, CString::new(value).ok()?];
         (is_name && !value.is_empty() && value.is_ascii()).then_some(pair)

@@ -86,7 +86,8 @@ pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Inv
     if !brokers.iter().all(|broker| is_alike(broker) || broker.login.is_none()) {
         return Err(Invalid::new("url", "lists brokers with different users or schemes"));
     }
-    let (uses_tls, mechanism) = (uses_tls(&brokers), settings.text("mechanism"));
+    let uses_tls = uses_tls(&brokers);
+    let mechanism = settings.text("mechanism");
     let uses_token = [oauth::MECHANISM, msk::MECHANISM].contains(&mechanism);
     if uses_token && first.login.is_some() {
         return Err(Invalid::new("url", format!("has a login, which {mechanism} does not use")));

@@ -132,7 +132,8 @@ fn profile(name: Option<&str>) -> [Provider; 2] {
     let mut files = files.no_env().no_web_identity().no_process().no_ecs().no_imds();
     let mut process = ProcessCredentialProvider::new();
     if let Some(name) = name {
-        (files, process) = (files.with_profile(name), process.with_profile(name));
+        files = files.with_profile(name);
+        process = process.with_profile(name);
     }
     [("the profile", Box::new(files.build())), ("`credential_process`", Box::new(process))]
 }

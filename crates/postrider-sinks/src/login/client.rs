@@ -40,7 +40,8 @@ impl Client {
 
     /// Returns the response, whatever its status, or explains why there is none.
     pub(crate) async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, String> {
-        let (host, port) = (request.uri().host().unwrap_or_default(), request.uri().port());
+        let host = request.uri().host().unwrap_or_default();
+        let port = request.uri().port();
         let server = port.map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
         let exchange = async {
             let (head, body) = self.0.request(request.map(Full::new)).await?.into_parts();

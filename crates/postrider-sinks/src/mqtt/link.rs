@@ -130,7 +130,8 @@ impl Link {
         for (index, message) in messages {
             let topic = String::from_utf8_lossy(&message.topic).into_owned();
             let properties = message.properties.unwrap_or_default();
-            let (qos, payload) = (message.qos, message.payload);
+            let qos = message.qos;
+            let payload = message.payload;
             self.client.try_publish_with_properties(topic, qos, false, payload, properties)?;
             unsent.push_back(index);
         }

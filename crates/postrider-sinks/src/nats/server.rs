@@ -39,7 +39,8 @@ pub(crate) struct Server {
 
 impl Server {
     pub(crate) fn of(settings: &Settings) -> Result<Self, Invalid> {
-        let (mut addresses, mut login) = (Vec::new(), None);
+        let mut addresses = Vec::new();
+        let mut login = None;
         for text in settings.text("url").split(',') {
             let broker = BrokerUrl::parse(text)?;
             // All servers in a cluster share the same users.

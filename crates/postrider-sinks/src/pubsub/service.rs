@@ -156,7 +156,8 @@ impl Service for PubSub {
     }
 
     async fn check(&self, found: &Self::Credentials) -> Result<String, Failure> {
-        let (id, found) = (self.topic.sample(), found.as_ref());
+        let id = self.topic.sample();
+        let found = found.as_ref();
         let accepts = format!("{TITLE} at {} accepts {}", self.endpoint, caller(found));
         match (self.may_publish(found, &id).await, self.topic.is_fixed()) {
             (Ok(true), true) => Ok(format!("{accepts} for the topic `{id}`")),
@@ -199,7 +200,8 @@ fn refusal(error: &Value, id: &str, found: Option<&Found<Token>>) -> Failure {
     if let Some(found) = found {
         said = said.replace(&found.credential.access_token, postrider_core::settings::HIDDEN);
     }
-    let (said, caller) = (first_line(&said), caller(found));
+    let said = first_line(&said);
+    let caller = caller(found);
     let (cause, text) = match status {
         "UNAUTHENTICATED" | "PERMISSION_DENIED" if found.is_none() => (
             Cause::Login,

@@ -166,7 +166,8 @@ impl amqprs::callbacks::ChannelCallback for Callbacks {
         properties: BasicProperties,
         _: Vec<u8>,
     ) {
-        let (key, text) = (returned.routing_key(), returned.reply_text());
+        let key = returned.routing_key();
+        let text = returned.reply_text();
         let reason = format!("no queue is bound for the routing key `{key}` ({text})");
         self.0.returned(properties.message_id().map_or("", String::as_str), reason);
     }

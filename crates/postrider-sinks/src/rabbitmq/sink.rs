@@ -96,7 +96,8 @@ impl RabbitMq {
         let key = self.routing_key.render(event, ESCAPE);
         check_name(&key).map_err(|problem| format!("the routing key `{key}` {problem}"))?;
         let message = self.envelope.message(event, outgoing.is_replay);
-        let (size, most) = (message.body.len(), self.message_bytes_max);
+        let size = message.body.len();
+        let most = self.message_bytes_max;
         if size > most {
             return Err(format!("the message is {size} bytes long; `message_bytes_max` is {most}"));
         }

@@ -45,7 +45,8 @@ fn field<T: FromRedisValue>(fields: &Fields, name: &str) -> Option<T> {
 
 /// Counts the entries that were trimmed before the group read them.
 fn lost(stream: &Fields, group: &Fields) -> Option<i64> {
-    let (length, added): (i64, i64) = (field(stream, "length")?, field(stream, "entries-added")?);
+    let length: i64 = field(stream, "length")?;
+    let added: i64 = field(stream, "entries-added")?;
     let last_read = id(&field::<String>(group, "last-delivered-id")?)?;
     let first: Option<Vec<Value>> = field(stream, "first-entry");
     let first =

@@ -57,7 +57,8 @@ impl Server {
                 session = session.set_password(password);
             }
         }
-        let (host, port) = (broker.host().to_owned(), broker.url.port().unwrap_or(6379));
+        let host = broker.host().to_owned();
+        let port = broker.url.port().unwrap_or(6379);
         Ok(Self {
             host,
             port,

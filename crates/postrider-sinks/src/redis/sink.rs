@@ -119,7 +119,8 @@ impl Sink for Redis {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             let Some(mut link) = answers.connected(self.link()).await else { return };
-            let (mut pipeline, mut sent) = (pipe(), Vec::with_capacity(batch.len()));
+            let mut pipeline = pipe();
+            let mut sent = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
                 match self.entry(outgoing, link.value_bytes_max) {
                     Ok(entry) => {

@@ -77,7 +77,8 @@ impl Trial for Topic {
     }
 
     fn arrived(&self) -> BoxFuture<'_, Result<Vec<Uuid>, HandlerError>> {
-        let (reader, name) = (Arc::clone(&self.reader), self.name.clone());
+        let reader = Arc::clone(&self.reader);
+        let name = self.name.clone();
         Box::pin(async move { tokio::task::spawn_blocking(move || reader.read(&name)).await? })
     }
 

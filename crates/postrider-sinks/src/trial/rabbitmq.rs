@@ -36,14 +36,16 @@ impl Queue {
 impl Trial for Queue {
     fn settings(&self) -> Settings {
         // The default exchange routes to the queue named by the routing key.
-        let (exchange, key) = (String::new(), self.name.clone());
+        let exchange = String::new();
+        let key = self.name.clone();
         Settings::from([("url", self.url.clone()), ("exchange", exchange), ("routing_key", key)])
     }
 
     fn arrived(&self) -> BoxFuture<'_, Result<Vec<Uuid>, HandlerError>> {
         Box::pin(async move {
             let mut next = BasicGetArguments::new(&self.name);
-            let (next, mut ids) = (next.no_ack(true).finish(), Vec::new());
+            let next = next.no_ack(true).finish();
+            let mut ids = Vec::new();
             while let Some((_, properties, _)) = self.channel.basic_get(next.clone()).await? {
                 ids.push(id(properties.message_id().map(String::as_str))?);
             }

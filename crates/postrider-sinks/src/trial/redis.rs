@@ -30,7 +30,8 @@ impl Trial for Stream {
 
     fn arrived(&self) -> BoxFuture<'_, Result<Vec<Uuid>, HandlerError>> {
         Box::pin(async move {
-            let (mut connection, mut ids) = (self.connection.commands.clone(), Vec::new());
+            let mut connection = self.connection.commands.clone();
+            let mut ids = Vec::new();
             loop {
                 let entries: StreamRangeReply =
                     connection.xrange_count(&self.name, "-", "+", READ_MAX).await?;

@@ -70,8 +70,9 @@ async fn deduplicates_attempts<const IS_TOPIC: bool>() {
         ("out", true, None, 1, 6),
     ] {
         let mut sent = event.clone();
-        (sent.subscription, sent.is_replay, sent.attempt) =
-            (subscription.into(), is_replay, attempt);
+        sent.subscription = subscription.into();
+        sent.is_replay = is_replay;
+        sent.attempt = attempt;
         sent.event.headers.extend(replay_id.map(|id| (REPLAY_ID_HEADER.into(), id.into())));
         assert_eq!(deliver(&*sink, &[sent]).await, ["done"]);
         // The emulator forgets the id of a deleted message, so the messages stay in the queue.
@@ -85,7 +86,8 @@ async fn deduplicates_attempts<const IS_TOPIC: bool>() {
 async fn groups_by_key<const IS_TOPIC: bool>() {
     let rig = Destination::<IS_TOPIC, true>::new().await;
     let sink = rig.sink().open(&rig.settings(&rig.address())).unwrap();
-    let (long, longer) = ("k".repeat(129), "k".repeat(130));
+    let long = "k".repeat(129);
+    let longer = "k".repeat(130);
     let batch = keyed(&["order:7", "Zoë 7", &long, &longer, ""]);
     assert_eq!(deliver(&*sink, &batch).await, ["done"; 5]);
     let messages = rig.messages().await;
@@ -123,7 +125,8 @@ async fn keeps_headers<const IS_TOPIC: bool>() {
 }
 
 async fn waits_for_destination<const IS_TOPIC: bool>() {
-    let (moto, prefix) = (Moto::shared(), unique("test"));
+    let moto = Moto::shared();
+    let prefix = unique("test");
     let sink = if IS_TOPIC { postrider_sinks::sns() } else { postrider_sinks::sqs() };
     let url = format!("http://{}", moto.address);
     let open = |name: &str| sink.open(&settings(sink.kind.as_str(), name, &url)).unwrap();
@@ -138,7 +141,8 @@ async fn waits_for_destination<const IS_TOPIC: bool>() {
     let templated = open(&format!("{prefix}-{{tenant}}-{{type}}"));
     assert!(templated.check().await.unwrap().contains("accepts the credentials"));
     let mut batch = numbered(3);
-    (batch[1].event.tenant, batch[2].event.tenant) = ("a.b".to_owned(), "t".repeat(250));
+    batch[1].event.tenant = "a.b".to_owned();
+    batch[2].event.tenant = "t".repeat(250);
     assert_eq!(kinds(&answers(&*templated, &batch).await), ["unreachable", "done", "discard"]);
     assert_eq!(moto.drain(&name).await.len(), 1);
 }

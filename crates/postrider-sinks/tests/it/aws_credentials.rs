@@ -108,7 +108,8 @@ fn keys(mock: &Mock) -> Vec<String> {
 
 #[tokio::test]
 async fn the_first_configured_source_signs_and_is_asked_only_once() {
-    let (jwt, pod) = (TemporaryFile::with("jwt\n"), TemporaryFile::with("pod"));
+    let jwt = TemporaryFile::with("jwt\n");
+    let pod = TemporaryFile::with("pod");
     let file = TemporaryFile::with("[default]\naws_access_key_id=FILE\naws_secret_access_key=s\n");
     let expected = ["INSTANCE1", "CONTAINER1", "WEB1", "FILE", "VARIABLE"];
     for (count, key) in expected.into_iter().enumerate() {
@@ -175,7 +176,8 @@ async fn refused_credentials_are_replaced_and_not_shown() {
 
 #[tokio::test]
 async fn a_failing_source_is_reported_instead_of_using_the_role_of_the_instance() {
-    let (mock, jwt) = (HEALTHY.start().await, TemporaryFile::with("forged-jwt"));
+    let mock = HEALTHY.start().await;
+    let jwt = TemporaryFile::with("forged-jwt");
     let variables = [("AWS_ROLE_ARN", ROLE), ("AWS_WEB_IDENTITY_TOKEN_FILE", &jwt.0)];
     let answers = deliver(&mock, &variables, "", 1).await;
     assert_eq!(kinds(&answers), ["outage"]);

@@ -33,7 +33,8 @@ pub(crate) fn results(
     request: &Seen,
     failure: impl Fn(&str) -> Option<(&'static str, bool)>,
 ) -> (u16, String) {
-    let (mut json, mut xml) = ([Vec::new(), Vec::new()], [String::new(), String::new()]);
+    let mut json = [Vec::new(), Vec::new()];
+    let mut xml = [String::new(), String::new()];
     // The results of a request are in no particular order.
     for (id, body) in entries(request).into_iter().rev() {
         let Some((code, is_sender)) = failure(&body) else {

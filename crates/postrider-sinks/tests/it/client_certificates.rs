@@ -33,7 +33,8 @@ pub(crate) fn write_clients(directory: &Path) {
         ("expired", "app", &trusted, 2020),
         ("untrusted", "app", &other, 2200),
     ] {
-        let (mut params, key) = (named(user, IsCa::ExplicitNoCa), key());
+        let mut params = named(user, IsCa::ExplicitNoCa);
+        let key = key();
         params.not_after = rcgen::date_time_ymd(year, 1, 1);
         let chain = params.signed_by(&key, issuer).unwrap().pem() + &issuer.pem();
         std::fs::write(directory.join(format!("{file}.crt")), chain).unwrap();
@@ -124,7 +125,8 @@ async fn redis_takes_a_certificate_under_either_version_of_tls() {
         command
     }
     for build in [redis::<2>, redis::<3>] {
-        let (sink, server) = (postrider_sinks::redis(), Server::start(build).await);
+        let sink = postrider_sinks::redis();
+        let server = Server::start(build).await;
         assert_needs_certificate(&sink, &server, over_tls(&sink, &server), "done").await;
     }
 }
@@ -149,7 +151,8 @@ async fn mqtt_takes_a_certificate() {
 
 #[tokio::test]
 async fn unusable_settings_and_files_are_named_without_quoting_them() {
-    let (sink, text) = (postrider_sinks::mqtt(), TemporaryFile::with("hidden"));
+    let sink = postrider_sinks::mqtt();
+    let text = TemporaryFile::with("hidden");
     // The start of a PKCS #12 file.
     let container = TemporaryFile::with("0\x10\x02\x01\x030hidden");
     for (scheme, name, value, expected) in [

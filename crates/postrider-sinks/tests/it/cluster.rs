@@ -24,7 +24,8 @@ impl Cluster {
         let all: Vec<String> =
             routes.iter().map(|port| format!("nats://127.0.0.1:{port}")).collect();
         let node = |(number, route): (usize, &u16)| {
-            let (port, node_dir) = (free_port(), directory.join(number.to_string()));
+            let port = free_port();
+            let node_dir = directory.join(number.to_string());
             std::fs::create_dir_all(&node_dir).unwrap();
             let configuration = format!(
                 "server_name: node{number}\nlisten: 127.0.0.1:{port}\n\
@@ -84,7 +85,8 @@ async fn stream_of(urls: &str) -> stream::Stream {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_that_loses_the_leader_of_a_stream_loses_no_event() {
-    let (mut cluster, outbox) = (Cluster::start(), Outbox::new().await);
+    let mut cluster = Cluster::start();
+    let outbox = Outbox::new().await;
     let mut stream = stream_of(&cluster.urls()).await;
     let settings = Settings::from([("url", cluster.urls()), ("subject", "events.{type}".into())]);
     outbox.subscribe("out", SinkKind::Nats, settings).await;

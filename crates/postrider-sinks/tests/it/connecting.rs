@@ -40,7 +40,8 @@ pub(crate) fn settings(sink: &SinkType, url: &str, ca_file: &str) -> Settings {
 
 /// Connects with the right password after `prefix`, with a wrong one, with none, and without trust.
 async fn assert_connects(sink: SinkType, server: &Server, prefix: &str, success: &str) {
-    let (certificate, address) = (server.file("tls.crt"), server.address());
+    let certificate = server.file("tls.crt");
+    let address = server.address();
     for (password, ca_file, expected) in [
         (ESCAPED, certificate.as_str(), success),
         ("wrong", &certificate, "refused the login"),
@@ -134,7 +135,8 @@ async fn rabbitmq_takes_a_password_over_tls() {
     .await;
     assert_connects(postrider_sinks::rabbitmq(), &server, "amqps://app:", "has the exchange").await;
     // No queue is bound, so an accepted message is returned.
-    let (sink, success) = (postrider_sinks::rabbitmq(), "unreachable");
+    let sink = postrider_sinks::rabbitmq();
+    let success = "unreachable";
     assert_certificate_is_login(&sink, &server, success).await;
     // A user in the URL takes the place of the certificate's name.
     let url = format!("amqps://app:{ESCAPED}@{}", server.address());

@@ -184,7 +184,8 @@ fn mock_cluster() -> (MockCluster<'static, DefaultProducerContext>, Kafka) {
     // As the sink does, and for its reason: otherwise the process can crash as it exits.
     openssl_sys::init();
     let cluster = MockCluster::new(1).unwrap();
-    let (topic, address) = (unique("test"), cluster.bootstrap_servers());
+    let topic = unique("test");
+    let address = cluster.bootstrap_servers();
     cluster.create_topic(&topic, 1, 1).unwrap();
     (cluster, Kafka { topic, address, partitions: 1, _broker: None })
 }

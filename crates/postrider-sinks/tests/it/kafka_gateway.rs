@@ -56,7 +56,8 @@ impl Gateway {
             command
         })
         .await;
-        let (acceptor, target) = (acceptor(&broker, demand), broker.address());
+        let acceptor = acceptor(&broker, demand);
+        let target = broker.address();
         let mut direct = TcpStream::connect(&target).await.unwrap();
         write_frame(&mut direct, CREATE_TOPIC).await.unwrap();
         read_frame(&mut direct).await.unwrap();
@@ -64,7 +65,8 @@ impl Gateway {
         let logins = Arc::clone(&gateway.logins);
         tokio::spawn(async move {
             while let Ok((socket, _)) = listener.accept().await {
-                let (accepting, target) = (acceptor.accept(socket), target.clone());
+                let accepting = acceptor.accept(socket);
+                let target = target.clone();
                 let logins = Arc::clone(&logins);
                 tokio::spawn(async move {
                     converse(Box::new(accepting.await?), &target, demand, &logins).await
@@ -120,7 +122,8 @@ async fn converse(
     loop {
         let request = read_frame(&mut client).await?;
         // The header ends with the client's name.
-        let (id, body) = (&request[4..8], &request[10 + usize::from(request[9])..]);
+        let id = &request[4..8];
+        let body = &request[10 + usize::from(request[9])..];
         let response = match request[1] {
             // No error, and a list with the mechanism that was asked for.
             SASL_HANDSHAKE => [id, b"\0\0\0\0\0\x01", body].concat(),

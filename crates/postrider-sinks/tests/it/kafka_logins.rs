@@ -42,7 +42,8 @@ struct Cluster {
 
 impl Cluster {
     async fn start(answer: impl FnMut(&Seen) -> (u16, String) + Send + 'static) -> Self {
-        let (gateway, provider) = (Gateway::start(Demand::Sasl).await, Mock::start(answer).await);
+        let gateway = Gateway::start(Demand::Sasl).await;
+        let provider = Mock::start(answer).await;
         let (address, certificate) = with_tls(provider.address.clone()).await;
         let files = [&gateway.broker.file("tls.crt"), &certificate.0];
         let trusted = files.map(|path| std::fs::read_to_string(path).unwrap()).concat();
@@ -84,7 +85,8 @@ async fn a_missing_or_wrong_password_uses_no_attempt() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_attempt_that_times_out_during_refusals_is_an_outage() {
     let cluster = Cluster::start(|_| token("wrong", 3600)).await;
-    let (sink, batch) = (cluster.open(&[("timeout_ms", "300000")]), numbered(1));
+    let sink = cluster.open(&[("timeout_ms", "300000")]);
+    let batch = numbered(1);
     wait_until("the refusal is reported", TIMEOUT, async || {
         let answers = Answers::new(1);
         let _ = tokio::time::timeout(Duration::from_secs(1), sink.deliver(&batch, &answers)).await;

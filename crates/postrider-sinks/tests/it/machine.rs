@@ -62,9 +62,10 @@ async fn an_invalid_endpoint_is_blamed_on_its_variable() {
         return perform(&serde_json::from_str(&task).unwrap()).await;
     }
     let mock = Mock::start(|_| (500, String::new())).await;
-    let (url, queue) = (format!("{}/queue", mock.url()), crate::moto::arn("sqs", "a"));
-    let (variables, settings) =
-        ([("AWS_ENDPOINT_URL_SQS", &*url)], Settings::from([("queue", queue)]));
+    let url = format!("{}/queue", mock.url());
+    let queue = crate::moto::arn("sqs", "a");
+    let variables = [("AWS_ENDPOINT_URL_SQS", &*url)];
+    let settings = Settings::from([("queue", queue)]);
     let answers = deliver_with(&mock, &variables, ("sqs", &settings), 1).await;
     assert!(answers[0].contains("AWS_ENDPOINT_URL_SQS is unusable"), "{answers:?}");
 }

@@ -51,7 +51,8 @@ impl Mock {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mock =
             Self { address: listener.local_addr().unwrap().to_string(), seen: Arc::default() };
-        let (seen, answer) = (Arc::clone(&mock.seen), Arc::new(Mutex::new(answer)));
+        let seen = Arc::clone(&mock.seen);
+        let answer = Arc::new(Mutex::new(answer));
         let handler = move |request: Request| async move {
             let (head, body) = request.into_parts();
             let Ok(body) = to_bytes(body, usize::MAX).await else {
@@ -113,7 +114,8 @@ pub(crate) async fn with_tls(target: String) -> (String, TemporaryFile) {
     let address = listener.local_addr().unwrap().to_string();
     tokio::spawn(async move {
         while let Ok((socket, _)) = listener.accept().await {
-            let (accepting, target) = (acceptor.accept(socket), target.clone());
+            let accepting = acceptor.accept(socket);
+            let target = target.clone();
             tokio::spawn(async move {
                 let mut outer = Box::new(accepting.await?);
                 let mut inner = TcpStream::connect(target).await?;

@@ -47,7 +47,8 @@ impl Moto {
         let scope = format!("TEST/20260101/eu-west-1/{service}/aws4_request");
         let login = format!("AWS4-HMAC-SHA256 Credential={scope}, SignedHeaders=host, Signature=0");
         let response = request.header("authorization", login).send().await.unwrap();
-        let (status, body) = (response.status(), response.text().await.unwrap());
+        let status = response.status();
+        let body = response.text().await.unwrap();
         assert_eq!(status, 200, "{body}");
         body
     }
@@ -92,7 +93,8 @@ impl Moto {
 
     /// Receives and deletes all messages of a queue.
     pub(crate) async fn drain(&self, name: &str) -> Vec<Value> {
-        let (url, mut all) = (self.queue_url(name), Vec::new());
+        let url = self.queue_url(name);
+        let mut all = Vec::new();
         loop {
             let receive = json!({
                 "QueueUrl": url, "MaxNumberOfMessages": 10, "VisibilityTimeout": 600,
@@ -104,7 +106,8 @@ impl Moto {
                 return all;
             };
             let entry = |one: &Value| {
-                let (id, receipt) = (&one["MessageId"], &one["ReceiptHandle"]);
+                let id = &one["MessageId"];
+                let receipt = &one["ReceiptHandle"];
                 json!({ "Id": id, "ReceiptHandle": receipt })
             };
             let entries: Value = messages.iter().map(entry).collect();
@@ -137,7 +140,8 @@ impl<const IS_TOPIC: bool, const IS_FIFO: bool> Rig for Destination<IS_TOPIC, IS
     const EVENTS: i32 = 80;
 
     async fn new() -> Self {
-        let (moto, name) = (Moto::shared(), unique("test") + if IS_FIFO { ".fifo" } else { "" });
+        let moto = Moto::shared();
+        let name = unique("test") + if IS_FIFO { ".fifo" } else { "" };
         moto.create_queue(&name).await;
         if IS_TOPIC {
             moto.create_topic(&name).await;

@@ -47,7 +47,8 @@ async fn an_invalid_topic_discards_only_its_event_and_values_are_escaped() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn events_sent_on_a_half_open_connection_arrive_after_reconnecting() {
-    let (mqtt, outbox) = (Mqtt::new().await, Outbox::new().await);
+    let mqtt = Mqtt::new().await;
+    let outbox = Outbox::new().await;
     let proxy = Proxy::to(mqtt.address()).await;
     let settings = mqtt.settings(&proxy.address().to_string());
     outbox.subscribe("out", SinkKind::Mqtt, settings).await;

@@ -65,7 +65,8 @@ impl Rig for Nats {
 fn received(message: &jetstream::message::StreamMessage) -> Received {
     let mut received = Received { body: message.payload.to_vec(), ..Received::default() };
     for (name, values) in message.headers.iter() {
-        let (name, value) = (name.to_string(), values[0].to_string());
+        let name = name.to_string();
+        let value = values[0].to_string();
         match name.strip_prefix("ce-") {
             Some(attribute) => received.headers.insert(attribute.to_owned(), value),
             None if name == "content-type" => {
@@ -119,7 +120,8 @@ async fn subscriptions_sharing_a_stream_each_store_one_copy() {
             batch.iter_mut().for_each(|outgoing| outgoing.subscription = name.into());
             (nats.sink().open(&settings).unwrap(), batch)
         };
-        let ((first, batch), (second, mut same)) = (subscribed("first"), subscribed("second"));
+        let (first, batch) = subscribed("first");
+        let (second, mut same) = subscribed("second");
         for (outgoing, same) in batch.iter().zip(&mut same) {
             same.event = outgoing.event.clone();
         }
@@ -210,7 +212,8 @@ async fn jetstream_control_headers_are_omitted() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_plain_subscriber_sees_the_content_type_and_does_not_hide_a_missing_stream() {
     let nats = Nats::new().await;
-    let (client, subject) = (nats.context.client(), unique("plain"));
+    let client = nats.context.client();
+    let subject = unique("plain");
     let mut subscriber = client.subscribe(subject.clone()).await.unwrap();
     // After a round trip the server has the subscription.
     nats.context.get_stream(&nats.name).await.unwrap();

@@ -24,7 +24,8 @@ fn the_reference_has_the_settings_of_every_sink() {
          of these settings with `--set NAME=VALUE`.",
     );
     for sink in postrider_sinks::all() {
-        let (kind, summary) = (sink.kind.as_str(), sentence(sink.summary));
+        let kind = sink.kind.as_str();
+        let summary = sentence(sink.summary);
         page.add(format!("## {kind}"));
         page.add(format!("{summary} See [the guide](../application/sinks/{kind}.md)."));
         page.table(["Setting", "Default", "Meaning"], sink.settings.iter().map(row));

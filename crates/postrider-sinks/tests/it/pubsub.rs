@@ -25,7 +25,8 @@ struct Topic {
 
 impl Topic {
     async fn call(&self, method: Method, collection: &str, action: &str, body: Value) -> Value {
-        let (address, name) = (&self.address, &self.name);
+        let address = &self.address;
+        let name = &self.name;
         let url = format!("http://{address}/v1/projects/shop/{collection}/{name}{action}");
         let response = self.client.request(method, url).json(&body).send().await.unwrap();
         response.error_for_status().unwrap().json().await.unwrap()
@@ -137,7 +138,8 @@ async fn each_ordering_key_has_its_own_request_unless_they_are_turned_off() {
 async fn headers_beyond_the_limits_are_counted_and_reserved_names_are_prefixed() {
     let rig = Topic::new().await;
     let mut batch = keyed(&[&"k".repeat(1024)]);
-    let (long_name, long_value) = ("a".repeat(257), "v".repeat(1025));
+    let long_name = "a".repeat(257);
+    let long_value = "v".repeat(1025);
     let odd = [("Google", "g"), ("ce-id", "forged"), ("big", &long_value), (&long_name, "v")];
     let headers = &mut batch[0].event.headers;
     headers.extend(odd.map(|(name, value)| (name.to_owned(), value.to_owned())));
@@ -187,7 +189,8 @@ async fn each_error_has_the_documented_result() {
 
 #[tokio::test]
 async fn a_refused_request_fails_only_the_message_at_fault_and_keeps_the_order_of_its_key() {
-    let (mut topics, bad) = (Topics::with("orders"), BASE64_STANDARD.encode("\"bad\""));
+    let mut topics = Topics::with("orders");
+    let bad = BASE64_STANDARD.encode("\"bad\"");
     let mock = Mock::start(move |request| match request.body.contains(&bad) {
         true => error(400, "INVALID_ARGUMENT", "Message failed schema validation"),
         false => topics.answer(request),

@@ -19,7 +19,8 @@ const EMAIL: &str = "app@shop.example";
 
 /// Starts the mock. It names each token after its source and numbers it, as in `metadata-1`.
 async fn google(lifetime_s: u32, revoked: &'static str) -> Mock {
-    let (mut topics, mut issued) = (Topics::with("orders"), 0);
+    let mut topics = Topics::with("orders");
+    let mut issued = 0;
     Mock::start(move |request| {
         let source = match request.path.as_str() {
             METADATA if request.header("metadata-flavor") == "Google" => "metadata",
@@ -83,7 +84,8 @@ async fn a_key_in_the_settings_signs_for_one_token_that_is_limited_to_pubsub() {
 
 #[tokio::test]
 async fn a_key_in_the_settings_cannot_fetch_its_token_from_a_third_host() {
-    let (internal, own) = (google(3600, "none").await, google(3600, "none").await);
+    let internal = google(3600, "none").await;
+    let own = google(3600, "none").await;
     let key = key_file(&internal).to_string();
     let settings = settings(&[("url", &own.url()), ("credentials", &key)]);
     let refused = postrider_sinks::pubsub().open(&settings).err().unwrap().to_string();
@@ -92,7 +94,8 @@ async fn a_key_in_the_settings_cannot_fetch_its_token_from_a_third_host() {
 
 #[tokio::test]
 async fn the_file_of_the_machine_comes_before_its_metadata_server() {
-    let (mock, jwt) = (google(3600, "none").await, TemporaryFile::with("jwt"));
+    let mock = google(3600, "none").await;
+    let jwt = TemporaryFile::with("jwt");
     let federation = json!({
         "type": "external_account", "audience": "shop", "credential_source": { "file": jwt.0 },
         "subject_token_type": "urn:ietf:params:oauth:token-type:jwt",
@@ -159,7 +162,8 @@ fn the_settings_take_only_a_service_account_and_never_quote_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_emulator_of_the_environment_gets_the_events_and_no_token() {
-    let (real, emulator) = (google(3600, "none").await, google(3600, "none").await);
+    let real = google(3600, "none").await;
+    let emulator = google(3600, "none").await;
     let variables = [("PUBSUB_EMULATOR_HOST", &*emulator.address)];
     assert_eq!(deliver_with(&real, &variables, ("pubsub", &settings(&[])), 1).await, ["done"]);
     assert_eq!((real.seen().len(), tokens(&emulator)), (0, vec![String::new()]));

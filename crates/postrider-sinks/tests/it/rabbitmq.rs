@@ -41,7 +41,8 @@ pub(crate) async fn create_durable_queue(address: &str, name: &str) {
 /// Drains a queue and returns the message bodies.
 pub(crate) async fn take_all(address: &str, queue: &str) -> Vec<Vec<u8>> {
     let (_connection, channel) = connect(address).await;
-    let (mut next, mut bodies) = (BasicGetArguments::new(queue), Vec::new());
+    let mut next = BasicGetArguments::new(queue);
+    let mut bodies = Vec::new();
     let next = next.no_ack(true).finish();
     while let Some((_, _, body)) = channel.basic_get(next.clone()).await.unwrap() {
         bodies.push(body);

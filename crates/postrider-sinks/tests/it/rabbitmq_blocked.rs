@@ -23,7 +23,8 @@ const OF_OTHER: &str = "select count(*) from postrider.job_history h
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_silent_broker_times_out_without_blocking_other_sinks_and_recovers() {
-    let (rabbitmq, nats) = (RabbitMq::new().await, Nats::new().await);
+    let rabbitmq = RabbitMq::new().await;
+    let nats = Nats::new().await;
     let proxy = Proxy::to(rabbitmq.address()).await;
     let outbox = Outbox::new().await;
     let settings = rabbitmq.settings(&proxy.address().to_string());
@@ -52,7 +53,8 @@ async fn a_silent_broker_times_out_without_blocking_other_sinks_and_recovers() {
 
 /// Drains the queue and returns the distinct bodies in order of first arrival.
 async fn bodies(server: &Server) -> Vec<Vec<u8>> {
-    let (mut bodies, mut seen) = (take_all(&server.address(), "events").await, BTreeSet::new());
+    let mut bodies = take_all(&server.address(), "events").await;
+    let mut seen = BTreeSet::new();
     bodies.retain(|body| seen.insert(body.clone()));
     bodies
 }
@@ -76,7 +78,8 @@ async fn a_rejection_an_alarm_and_a_kill_lose_no_valid_message() {
     assert_eq!(bodies(&server).await, others.collect::<Vec<_>>(), "in the order of their key");
 
     // During an alarm, the server silently stops reading from publishers.
-    let (nats, outbox) = (Nats::new().await, Outbox::new().await);
+    let nats = Nats::new().await;
+    let outbox = Outbox::new().await;
     outbox.subscribe_once("out", SinkKind::Rabbitmq, settings.clone()).await;
     outbox.subscribe("other", SinkKind::Nats, nats.settings(&nats.address())).await;
     let engine = outbox.engine().start().await.unwrap();

@@ -48,7 +48,8 @@ async fn trimming_is_opt_in_and_losses_are_reported() {
 /// Claims and applies the dead consumer's pending entries. Returns the ids of trimmed entries,
 /// which Redis removes from the pending list.
 async fn take_over(redis: &Redis, outbox: &mut Outbox) -> Vec<String> {
-    let (mut start, mut without_body) = ("0-0".to_owned(), Vec::new());
+    let mut start = "0-0".to_owned();
+    let mut without_body = Vec::new();
     loop {
         let command = format!("XAUTOCLAIM KEY group second 0 {start} COUNT 50");
         let reply: StreamAutoClaimReply = query(redis, &command).await;
@@ -80,7 +81,8 @@ async fn apply(redis: &Redis, outbox: &mut Outbox, entry: &StreamId) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_consumer_that_takes_over_skips_trimmed_entries() {
-    let (redis, mut outbox) = (Redis::new().await, Outbox::new().await);
+    let redis = Redis::new().await;
+    let mut outbox = Outbox::new().await;
     outbox.client.batch_execute("create table public.effect (id text)").await.unwrap();
     let mut settings = redis.settings(&redis.address());
     settings.set("length_max", LENGTH_MAX);

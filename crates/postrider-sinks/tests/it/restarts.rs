@@ -54,7 +54,8 @@ async fn redis_keeps_acknowledged_events_after_a_kill() {
 #[tokio::test(flavor = "multi_thread")]
 async fn mosquitto_keeps_events_for_an_offline_subscriber_after_a_restart() {
     let mut server = Server::start(server::mosquitto).await;
-    let (address, name) = (server.address(), unique("test"));
+    let address = server.address();
+    let name = unique("test");
     let mqtt = Mqtt::on(address.clone(), name.clone(), true).await;
     let settings = mqtt.settings(&address);
     drop(mqtt);

@@ -49,7 +49,8 @@ impl Server {
 
     /// Stops the broker and its children with a signal such as `KILL`.
     pub(crate) fn end(&mut self, signal: &str) {
-        let (signal, group) = (format!("-{signal}"), format!("-{}", self.child.id()));
+        let signal = format!("-{signal}");
+        let group = format!("-{}", self.child.id());
         // This fails if the processes have already exited.
         let _ = Command::new("kill").args([&signal, "--", &group]).stderr(Stdio::null()).status();
         self.child.wait().unwrap();

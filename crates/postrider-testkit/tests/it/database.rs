@@ -18,7 +18,8 @@ async fn each_test_gets_a_separate_database() {
 #[tokio::test]
 async fn a_dropped_database_is_gone_even_with_an_open_session() {
     let database = TestDatabase::create().await;
-    let (url, client) = (database.url(), database.client().await);
+    let url = database.url();
+    let client = database.client().await;
     database.drop().await;
     assert!(client.batch_execute("select 1").await.is_err());
     assert!(tokio_postgres::connect(&url, tokio_postgres::NoTls).await.is_err());
@@ -79,7 +80,8 @@ async fn crashing_a_dedicated_server_does_not_affect_the_shared_one() {
 #[tokio::test]
 async fn only_a_temporary_database_goes_with_its_value() {
     let (kept, temporary) = tokio::join!(TestDatabase::create(), TestDatabase::create());
-    let (kept_url, name) = (kept.url(), temporary.name().to_owned());
+    let kept_url = kept.url();
+    let name = temporary.name().to_owned();
     let client = kept.client().await;
     drop((kept, temporary.temporary()));
     wait_until("the temporary database is gone", Duration::from_secs(120), async || {

@@ -16,7 +16,8 @@ async fn two_connections_share_one_server_process_and_break_at_a_restart() {
     let database = TestDatabase::create().await;
     let mut pooler = Pooler::start(&database.url(), 1, 0).await;
     let url = pooler.url_through(&database.url());
-    let (one, other) = (connect(&url).await, connect(&url).await);
+    let one = connect(&url).await;
+    let other = connect(&url).await;
     let mut pids = Vec::new();
     for client in [&one, &other] {
         let rows = client.query_typed("select pg_backend_pid()", &[]).await.unwrap();

@@ -38,7 +38,8 @@ pub(super) fn build<'a>(
     let authorities = |all: &'a [Certificate], is_root| -> Vec<&'a Certificate> {
         all.iter().filter(|it| it.may_issue(0, is_root) && it.check(now).is_ok()).collect()
     };
-    let (intermediates, roots) = (authorities(intermediates, false), authorities(roots, true));
+    let intermediates = authorities(intermediates, false);
+    let roots = authorities(roots, true);
     let chain = by_webpki(leaf, &intermediates, &roots, now, algorithms);
     let mut chain = chain.ok_or(CertificateError::UnknownIssuer)?;
     // A trusted intermediate is followed to its root, which may have revoked it.

@@ -15,7 +15,8 @@ use crate::x509::Certificate;
 pub(super) fn check(leaf: &Certificate, host: &ServerName<'_>) -> Result<(), CertificateError> {
     let is_address = matches!(host, ServerName::IpAddress(_));
     let extension = leaf.fields.get::<SubjectAltName>().or(Err(CertificateError::BadEncoding))?;
-    let (mut names, mut uses_common_name) = (Vec::new(), true);
+    let mut names = Vec::new();
+    let mut uses_common_name = true;
     for name in extension.into_iter().flat_map(|(_, names)| names.0) {
         match name {
             GeneralName::DnsName(name) => {

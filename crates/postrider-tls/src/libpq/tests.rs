@@ -26,7 +26,8 @@ const UNKNOWN_EXTENSION: Change = |params| {
 
 /// Issues a certificate that is marked as an authority and has only a common name.
 fn issue(name: &str, issuer: Option<&Issuer>, change: Change) -> Issuer {
-    let (mut params, key) = (CertificateParams::default(), KeyPair::generate().expect("a key"));
+    let mut params = CertificateParams::default();
+    let key = KeyPair::generate().expect("a key");
     params.distinguished_name.push(DnType::CommonName, name);
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     change(&mut params);
@@ -40,7 +41,8 @@ fn issue(name: &str, issuer: Option<&Issuer>, change: Change) -> Issuer {
 /// Rewrites a certificate as version 1. Without a signer, it keeps its signature.
 fn version_1(certificate: &Issuer, signer: Option<&Issuer>) -> CertificateDer<'static> {
     let mut parsed = x509_cert::Certificate::from_der(certificate.der()).expect("parsed");
-    (parsed.tbs_certificate.version, parsed.tbs_certificate.extensions) = (Version::V1, None);
+    parsed.tbs_certificate.version = Version::V1;
+    parsed.tbs_certificate.extensions = None;
     if let Some(signer) = signer {
         let signature = signer.key().sign(&parsed.tbs_certificate.to_der().expect("encoded"));
         parsed.signature = BitString::from_bytes(&signature.expect("signed")).expect("bits");
@@ -51,7 +53,8 @@ fn version_1(certificate: &Issuer, signer: Option<&Issuer>) -> CertificateDer<'s
 fn verdict(leaf: &CertificateDer<'_>, middle: &Issuer, root: &Issuer) -> String {
     let mut trust = Trust::default();
     trust.add(root.der().clone()).expect("a root");
-    let (host, sent) = ("db".try_into().expect("a name"), [middle.der().clone()]);
+    let host = "db".try_into().expect("a name");
+    let sent = [middle.der().clone()];
     format!(
         "{:?}",
         trust.verify_full().verify_server_cert(leaf, &sent, &host, &[], UnixTime::now())
@@ -107,7 +110,8 @@ fn the_rules_for_other_servers_have_none_of_these_exceptions() {
     let authority = issue("db", Some(&root), UNCHANGED);
     let old = version_1(&common_name, Some(&root));
     let trust = crate::web::Trust::exclusive(vec![root.der().clone(), old.clone()]);
-    let (web, host) = (Verifier::new(Rules::Web(trust)), "db".try_into().expect("a name"));
+    let web = Verifier::new(Rules::Web(trust));
+    let host = "db".try_into().expect("a name");
     for leaf in [common_name.der(), authority.der(), &old] {
         assert!(verdict(leaf, &root, &root).starts_with("Ok"));
         assert!(web.verify_server_cert(leaf, &[], &host, &[], UnixTime::now()).is_err());
@@ -126,7 +130,8 @@ fn a_root_that_allows_too_short_a_chain_does_not_hide_one_that_fits() {
     for root in &roots {
         trust.add(root.der().clone()).expect("a root");
     }
-    let (leaf, verifier) = (issue("db", Some(&middle), UNCHANGED), trust.verify_full());
+    let leaf = issue("db", Some(&middle), UNCHANGED);
+    let verifier = trust.verify_full();
     let host = "db".try_into().expect("a name");
     let sent = [cross_signed.der().clone(), middle.der().clone()];
     let verify = |sent| verifier.verify_server_cert(leaf.der(), sent, &host, &[], UnixTime::now());

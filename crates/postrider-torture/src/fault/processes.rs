@@ -27,7 +27,8 @@ pub(super) async fn deploy(world: &World, fault: Fault) -> Result {
 
 /// Moves the targets behind PgBouncer, kills it after two thirds of the time, and moves them back.
 pub(super) async fn use_pooler(world: &World, fault: Fault) -> Result {
-    let (postgres, sockets) = (&world.postgres, world.sandbox.sockets());
+    let postgres = &world.postgres;
+    let sockets = world.sandbox.sockets();
     let users = format!("\"engine\" \"{}\"\n", postgres.password);
     let users = world.sandbox.write("pooler.users", users.as_bytes(), 0o600)?;
     std::os::unix::fs::chown(&users, Some(postgres.owner.0), None)?;

@@ -65,7 +65,8 @@ pub(super) async fn disturb(world: &World, fault: Fault, hold: Option<Hold>) -> 
 
 /// Copies the database, lets the run continue, and then returns to the copy.
 pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
-    let (postgres, to) = (&world.postgres, now());
+    let postgres = &world.postgres;
+    let to = now();
     let copy = postgres.data.with_file_name("copy");
     world.ledger.is_rewinding.set(true);
     let (tool, arguments) = match fault.kind {
@@ -99,7 +100,8 @@ pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
 
 /// Replaces the server with a standby at the same address, which is read-only at first.
 async fn promote(world: &World, standby: &Path, read_only_seconds: u32) -> Result {
-    let (data, mut server) = (&world.postgres.data, world.postgres.server.lock().await);
+    let data = &world.postgres.data;
+    let mut server = world.postgres.server.lock().await;
     // Unlike SIGKILL, this leaves neither backends nor shared memory behind.
     kill(Pid::from_raw(server.pid().ok_or("the server is down")?.cast_signed()), Signal::SIGQUIT)?;
     while data.join("postmaster.pid").exists() {

@@ -39,7 +39,8 @@ pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {
     let first = lines.next_line().await?.ok_or(format!("cannot consume from {name}"))?;
     let settings = texts(&first, "settings")?.join(" --set ").replace(&url, &kind.url(proxy.port));
     world.receivers.borrow_mut().push(proxy);
-    let (shared, writer) = (Rc::clone(world), world.journal.writer(name)?);
+    let shared = Rc::clone(world);
+    let writer = world.journal.writer(name)?;
     let reading = async move {
         let _running = (consumer, broker);
         while let Some(line) = lines.next_line().await? {

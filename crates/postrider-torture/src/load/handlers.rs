@@ -73,9 +73,11 @@ pub(crate) async fn serve(
     input: ChildStdin,
     output: ChildStdout,
 ) -> Result {
-    let (writer, input) = (world.journal.writer(&name)?, Rc::new(Mutex::new(input)));
+    let writer = world.journal.writer(&name)?;
+    let input = Rc::new(Mutex::new(input));
     let mut random = Random::new(world.plan.seed, &name);
-    let (mut lines, mut running) = (BufReader::new(output).lines(), BTreeMap::new());
+    let mut lines = BufReader::new(output).lines();
+    let mut running = BTreeMap::new();
     let mut observed = BTreeMap::new();
     while let Some(line) = lines.next_line().await? {
         let line: Value = serde_json::from_str(&line)?;
@@ -111,7 +113,8 @@ pub(crate) async fn serve(
         if let Some(delivery) = delivery {
             world.journal.write(&writer, Fact::Started(delivery));
         }
-        let (world, input) = (Rc::clone(&world), Rc::clone(&input));
+        let world = Rc::clone(&world);
+        let input = Rc::clone(&input);
         spawn(async move {
             world.process(target).proxy.pass(Point::InHandler).await;
             if target.is_worker() {

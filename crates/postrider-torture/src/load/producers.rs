@@ -85,13 +85,15 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
 }
 
 async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str>, gap: Duration) {
-    let (mut client, mut due) = (None, Instant::now());
+    let mut client = None;
+    let mut due = Instant::now();
     while world.has_load.get() {
         if world.witness.is_outrun() {
             pause(100).await;
             continue;
         }
-        let (business, began) = (draw(&world, &mut random, only), now());
+        let business = draw(&world, &mut random, only);
+        let began = now();
         if client.is_none() {
             client = connect(&world, MAIN).await.ok();
         }
@@ -120,7 +122,8 @@ pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
         let written = Box::pin(transact(world, &client, &business)).await;
         written.inspect_err(|error| judge_failure(world, &**error, began))
     };
-    let (mut items, has_chores) = (ORDERS.to_vec(), world.plan.has(Load::Bulk));
+    let mut items = ORDERS.to_vec();
+    let has_chores = world.plan.has(Load::Bulk);
     items.extend(world.plan.has(Load::Watches).then_some(WATCHED));
     items.extend(world.plan.has(Load::Jobs).then_some("jobs-ordered"));
     if has_chores {
@@ -135,7 +138,8 @@ pub(crate) async fn write_burst(world: &World) -> Result {
     let client = connect(world, MAIN).await?;
     let began = now();
     for account in 1..=100 {
-        let (accounts, items) = (vec![account], ORDERS.repeat(10));
+        let accounts = vec![account];
+        let items = ORDERS.repeat(10);
         let business = Business { accounts, items, hold_ms: 0, afterthought: None, commits: true };
         let written = Box::pin(transact(world, &client, &business)).await;
         written.inspect_err(|error| judge_failure(world, &**error, began))?;
@@ -234,7 +238,8 @@ fn draw_burst(random: &mut Random) -> Business {
 
 /// Returns statements that create one item, and return its name unless it is a duplicate.
 fn statement(name: &str, account: u32, number: u64) -> String {
-    let (key, tenant) = (format!("'account:{account}'"), format!("tenant => 't{}'", account % 2));
+    let key = format!("'account:{account}'");
+    let tenant = format!("tenant => 't{}'", account % 2);
     match name {
         WATCHED => format!(
             "update torture.account set balance = balance + 1 where id = {account};
@@ -284,8 +289,11 @@ fn item(world: &World, account: u32, id: &str, name: &str) -> Item {
 }
 
 async fn transact(world: &World, client: &Client, business: &Business) -> Result {
-    let (ledger, journal, accounts) = (&world.ledger, &world.journal, &business.accounts);
-    let (number, began) = (ledger.next(), now());
+    let ledger = &world.ledger;
+    let journal = &world.journal;
+    let accounts = &business.accounts;
+    let number = ledger.next();
+    let began = now();
     let mut sql = format!(
         "begin; insert into torture.transaction values ({number});
          select pg_current_xact_id() from (

@@ -33,7 +33,8 @@ pub(super) async fn set_up(world: &World) -> Result {
 
 /// Starts one to five programs a second.
 pub(super) async fn keep_starting(world: Rc<World>) {
-    let (mut random, mut client) = (Random::new(world.plan.seed, KIND), None);
+    let mut random = Random::new(world.plan.seed, KIND);
+    let mut client = None;
     let gap_ms = 20_000 / world.plan.rate.clamp(20, 100);
     for number in (1..).take_while(|_| world.has_load.get()) {
         let Program { arguments, values, waits, .. } = Program::new(world.plan.seed, number);
@@ -59,7 +60,8 @@ pub(super) fn judge_line(world: &World, by: &str, number: u64, line: &Value) {
         return judge_value(world, &program, &format!("program {number} in {by}"), name, value);
     }
 
-    let (name, input) = (line["step"].as_str().unwrap_or_default(), &line["input"]);
+    let name = line["step"].as_str().unwrap_or_default();
+    let input = &line["input"];
     let step = format!("step `{name}` of program {number}");
     let earlier = world.starts.0.borrow_mut().insert((number, name.into()), now());
     world.journal.count("checked", "program", 1);
@@ -88,8 +90,11 @@ fn judge_value(world: &World, program: &Program, place: &str, name: &str, value:
 pub(crate) async fn judge(world: &World, client: &Client) -> Result {
     let journal = &world.journal;
     for row in rows(client, include_str!("../sql/programs_ends.sql")).await? {
-        let (number, state, error) = (row[0].parse()?, &row[1], &row[4]);
-        let (program, place) = (Program::new(world.plan.seed, number), format!("program {number}"));
+        let number = row[0].parse()?;
+        let state = &row[1];
+        let error = &row[4];
+        let program = Program::new(world.plan.seed, number);
+        let place = format!("program {number}");
         let find = |summary| journal.find("program", summary, (journal.began, now()), Vec::new());
         if state != "completed" {
             find(format!("{place} is {state}: {error}"));

@@ -47,7 +47,8 @@ async fn keep_pulling(world: Rc<World>, subscription: String, server: usize) -> 
 /// Pulls events and acknowledges them only after `seconds`.
 pub(crate) async fn acknowledge_late(world: &Rc<World>, seconds: u32) -> Result {
     let writer = world.journal.writer("pull.late")?;
-    let (world, subscription) = (Rc::clone(world), "pull".into());
+    let world = Rc::clone(world);
+    let subscription = "pull".into();
     let client = Client { world, subscription, server: 0, writer, alters_receipts: true };
     for _ in 0..5 {
         if client.work(seconds * 1000, true).await? {

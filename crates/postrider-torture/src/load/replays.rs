@@ -19,7 +19,8 @@ pub(super) const REPLAYED: &str = "replayed";
 pub(super) const BACKFILLED: &str = "backfilled";
 
 pub(super) async fn keep_replaying(world: Rc<World>) {
-    let (mut random, mut since) = (Random::new(world.plan.seed, "replays"), "beginning".to_owned());
+    let mut random = Random::new(world.plan.seed, "replays");
+    let mut since = "beginning".to_owned();
     let recipient = Some(REPLAYED.into());
     world.journal.record(Fact::Operator { action: Action::Replay, recipient, item: None });
     while world.has_load.get() {
@@ -60,7 +61,8 @@ pub(super) async fn backfill(world: &World) -> Result {
 pub(crate) async fn record_expected(world: &World, client: &Client) -> Result {
     for items in rows(client, include_str!("../sql/replayed.sql")).await?.concat().chunks(1000) {
         world.journal.count("events", "replayed", items.len() as u64);
-        let (recipient, replay) = (REPLAYED.into(), REPLAYED.into());
+        let recipient = REPLAYED.into();
+        let replay = REPLAYED.into();
         world.journal.record(Fact::ReplayExpected { recipient, replay, items: items.to_vec() });
     }
     Ok(())

@@ -41,12 +41,14 @@ pub(super) async fn set_up(world: &World) -> Result {
 
 /// Starts one to five processes a second, and records the events that should come late.
 pub(super) async fn keep_starting(world: Rc<World>) {
-    let (mut random, mut client) = (Random::new(world.plan.seed, "steps"), None);
+    let mut random = Random::new(world.plan.seed, "steps");
+    let mut client = None;
     let gap_ms = 40_000 / world.plan.rate.clamp(20, 100);
     while world.has_load.get() {
         let mut sql = "begin; select torture.signal_late(false);".to_owned();
         for _ in 0..random.between(1, 3) {
-            let (tenant, is_delivery) = (random.between(0, 1), random.one_in(2));
+            let tenant = random.between(0, 1);
+            let is_delivery = random.one_in(2);
             let timing = random.pick(&["before", "around", "after"]);
             sql +=
                 &format!("select torture.start_process('t{tenant}', '{timing}', {is_delivery});");

@@ -170,8 +170,9 @@ fn of_snapshot(WatchReport { info, snapshot, .. }: &WatchReport) -> Option<Conce
 }
 
 fn of_source(source: &WebhookSource) -> Option<Concern> {
-    let (name, reason, tenant) =
-        (&source.name, source.refusal.as_ref()?, source.settings.get("tenant"));
+    let name = &source.name;
+    let reason = source.refusal.as_ref()?;
+    let tenant = source.settings.get("tenant");
     // `sink` is a released field of the JSON.
     let details = json!({"source": name, "reason": reason, "tenant": tenant, "sink": "incoming"});
     Some(Concern::new(ConcernKind::FailingSource, &format!("source {name}"), details))

@@ -63,7 +63,8 @@ pub(super) fn concerns(limits: &[BacklogLimit]) -> Vec<Concern> {
             BacklogState::Refusing => (ConcernKind::RefusedEvents, true),
             BacklogState::Unmeasured => (ConcernKind::UnmeasuredBacklog, false),
         };
-        let (scope, name) = (limit.scope.as_str(), &limit.name);
+        let scope = limit.scope.as_str();
+        let name = &limit.name;
         let details = json!({"owed": limit.backlog, "limit": limit.backlog_max, scope: name});
         Some(Concern { raises_alert, ..Concern::new(kind, &format!("{scope} {name}"), details) })
     };

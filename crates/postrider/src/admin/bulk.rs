@@ -53,7 +53,8 @@ impl BulkProgress {
                 "unfinished" => false,
                 _ => return None,
             };
-            let (looked_up_to, last_id) = (looked_up_to.parse().ok()?, last_id.parse().ok()?);
+            let looked_up_to = looked_up_to.parse().ok()?;
+            let last_id = last_id.parse().ok()?;
             Some(Self { jobs: 0, of_finished, looked_up_to, last_id })
         };
         parse().ok_or_else(|| Invalid::new("after", "is not a cursor from a bulk action"))
@@ -140,7 +141,8 @@ impl Admin {
         let ids: BTreeSet<i64> = ids.iter().copied().collect();
         let names: Vec<String> = ids.iter().map(i64::to_string).collect();
         let store = self.store.acting(action.name(), format!("jobs {}", names.join(", ")));
-        let (any, mut done) = (JobSelection::default(), BulkDone { jobs: 0, left: 0 });
+        let any = JobSelection::default();
+        let mut done = BulkDone { jobs: 0, left: 0 };
         for (table, of_finished) in [(Jobs::Unfinished, false), (Jobs::Finished, true)] {
             let states = names_in_table(action.states(), of_finished);
             if states.is_empty() {
@@ -183,7 +185,8 @@ impl Admin {
             }
             let mut locked = Vec::new();
             loop {
-                let (mode, range) = ((action, dry_run), (at.looked_up_to, at.last_id));
+                let mode = (action, dry_run);
+                let range = (at.looked_up_to, at.last_id);
                 let batch = store.bulk(table, mode, selection, &state_names, range).await?;
                 at.jobs += batch.changed;
                 at.looked_up_to = batch.last_id.unwrap_or(at.last_id);
@@ -222,7 +225,9 @@ async fn retry_locked(
     state_names: &[&str],
     locked: &mut Vec<i64>,
 ) -> Result<i64, Error> {
-    let (started, mut wait, mut changed) = (Instant::now(), LOCKED_RETRY_DELAY, 0);
+    let started = Instant::now();
+    let mut wait = LOCKED_RETRY_DELAY;
+    let mut changed = 0;
     while !locked.is_empty() && started.elapsed() < LOCKED_TIMEOUT {
         tokio::time::sleep(wait).await;
         wait *= 2;

@@ -66,7 +66,8 @@ pub struct Finding {
 
 impl Finding {
     fn ok(check: &'static str, found: impl Into<String>) -> Self {
-        let (found, numbers) = (found.into(), BTreeMap::new());
+        let found = found.into();
+        let numbers = BTreeMap::new();
         Self { check, level: Level::Ok, found, advice: None, numbers }
     }
 
@@ -196,7 +197,8 @@ async fn run_checks(
     findings.extend(server::limits(&connections, &info.role));
     findings.extend(server::horizon(&store.horizon_holders().await?, limits.held));
     findings.push(server::visibility(&info));
-    let (lacking, to_serve) = (store.lacking("engine").await?, store.lacking("operator").await?);
+    let lacking = store.lacking("engine").await?;
+    let to_serve = store.lacking("operator").await?;
     let schema_checks = async {
         let status = migrate::status(&client, schema).await?;
         let mut findings = vec![schema_finding(status, schema)];
@@ -287,7 +289,8 @@ fn migrate_advice(schema: &Schema) -> String {
 }
 
 fn schema_finding(status: Status, schema: &Schema) -> Finding {
-    let (name, needed) = (schema.name(), migrate::version());
+    let name = schema.name();
+    let needed = migrate::version();
     let finding = match status {
         Status::Current => {
             let found = format!("`{name}` and its functions are at version {needed}");

@@ -33,7 +33,8 @@ impl Endpoints {
     /// [`ErrorKind::NotFound`] when the endpoint does not exist; [`ErrorKind::Conflict`] when it is
     /// disabled or its deliveries are paused.
     pub async fn retry(&self, id: i64) -> Result<EndpointHealth, Error> {
-        let (endpoint, health) = (self.get(id).await?, self.health(id).await?);
+        let endpoint = self.get(id).await?;
+        let health = self.health(id).await?;
         if endpoint.state == EndpointState::Disabled {
             return Err(Error::new(ErrorKind::Conflict, format!("endpoint {id} is disabled"))
                 .with_hint("enable it, then redeliver the events that it missed"));

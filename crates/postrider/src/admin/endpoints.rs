@@ -77,7 +77,8 @@ impl Admin {
     /// the keys that encrypt secrets.
     #[must_use]
     pub fn endpoints(&self, webhooks: &Webhooks) -> Endpoints {
-        let (admin, webhooks) = (self.clone(), webhooks.clone());
+        let admin = self.clone();
+        let webhooks = webhooks.clone();
         Endpoints { admin, webhooks, tenant: None, of_portal_max: None }
     }
 }
@@ -288,7 +289,8 @@ impl Endpoints {
         let new_secret = NewSecret::new(signing, secret)?;
         let (_, secret_id) = self.admin.store.endpoint_numbers().await?;
         let put = new_secret.put(secret_id, overlap);
-        let (store, keys) = (self.acting("endpoint.rotate", id), self.master_keys().await?);
+        let store = self.acting("endpoint.rotate", id);
+        let keys = self.master_keys().await?;
         let is_failing = endpoint.state == crate::webhook::EndpointState::Failing;
         let lacked_key = is_failing && !self.can_decrypt(id).await?;
         if !store.rotate_secret(id, &endpoint.tenant, &put, keys).await? {
@@ -362,7 +364,8 @@ impl Endpoints {
         let endpoint = endpoint.map_err(|error| self.without_key_details(error))?;
         let data = serde_json::value::to_raw_value(&serde_json::json!({ "endpoint_id": id }));
         let data = data.map_err(|error| refused("data", &error.to_string()))?;
-        let (test, now) = (Uuid::new_v4().simple(), OffsetDateTime::now_utc());
+        let test = Uuid::new_v4().simple();
+        let now = OffsetDateTime::now_utc();
         let content = Content::plain(format!("test_{test}"), TEST_TYPE, now, &data);
         let sent = self.webhooks.send(&endpoint, &content).await;
         let status = sent.called.as_ref().ok().map(|response| response.status);

@@ -55,7 +55,8 @@ pub(super) fn concerns(fleet: &FleetOverview) -> Vec<Concern> {
 
 fn of_database(database: &DatabaseStatus) -> Option<Concern> {
     let DatabaseStatus { name, state, problem, unserved_ms, alerts, .. } = database;
-    let (about, raises_alert) = (format!("database {name}"), *unserved_ms > UNSERVED_MAX_MS);
+    let about = format!("database {name}");
+    let raises_alert = *unserved_ms > UNSERVED_MAX_MS;
     let (kind, details) = if raises_alert || *state >= DatabaseState::Unserved {
         let details = json!({
             "waits_for": "fleet", "database": name, "reason": problem, "owed_age_ms": unserved_ms,

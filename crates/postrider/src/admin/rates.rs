@@ -96,7 +96,8 @@ impl Admin {
         };
         // The database rejects a text with a zero byte.
         let stored = postrider_core::text::storable(name);
-        let (steps, step) = (minutes.div_ceil(step).cast_signed(), Duration::from_mins(step));
+        let steps = minutes.div_ceil(step).cast_signed();
+        let step = Duration::from_mins(step);
         let rates = self.store.subscription_rates(&stored, steps, step).await?;
         if rates.is_empty() { Err(not_found(name)) } else { Ok(rates) }
     }
@@ -117,8 +118,13 @@ mod tests {
 
     fn sample(second: i64, total: i64) -> Sample {
         let at = OffsetDateTime::UNIX_EPOCH + time::Duration::seconds(second);
-        let (owed, owed_age_ms, unfinished) = (3, Some(5), 7);
-        let (recorded, enqueued, completed, failed) = (total, total * 2, total * 3, 0);
+        let owed = 3;
+        let owed_age_ms = Some(5);
+        let unfinished = 7;
+        let recorded = total;
+        let enqueued = total * 2;
+        let completed = total * 3;
+        let failed = 0;
         let batched = Some(total);
         Sample { at, recorded, enqueued, completed, batched, failed, owed, owed_age_ms, unfinished }
     }

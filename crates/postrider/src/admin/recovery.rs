@@ -127,7 +127,9 @@ impl Endpoints {
                 self.admin.store.acting("endpoint.recover", target)
             }
         };
-        let (started, mut after, mut events) = (Instant::now(), recovery.after, 0);
+        let started = Instant::now();
+        let mut after = recovery.after;
+        let mut events = 0;
         let mut unverified = 0;
         let next = loop {
             let batch = store.send_again(&redelivery, after, BATCH, events).await?;
@@ -169,7 +171,8 @@ impl Endpoints {
             Recovered::Discarded => "discarded",
             Recovered::All => "all",
         };
-        let (since, only_counts) = (recovery.since, recovery.dry_run);
+        let since = recovery.since;
+        let only_counts = recovery.dry_run;
         Ok(Redelivery { endpoint, since, which, only_counts, apart, only_event: None })
     }
 }

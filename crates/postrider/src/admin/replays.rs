@@ -30,7 +30,8 @@ impl Admin {
     /// Those of [`Admin::preview_replay`], and [`ErrorKind::Conflict`] while another replay of the
     /// subscription still has jobs to create.
     pub async fn start_replay(&self, new: &NewReplay) -> Result<Replay, Error> {
-        let (subscription, name) = (self.replay_target(new).await?, &new.subscription);
+        let subscription = self.replay_target(new).await?;
+        let name = &new.subscription;
         let store = self.store.acting("replay.start", format_args!("subscription/{name}"));
         let Some(id) = store.start_replay(subscription, new).await? else {
             let message = format!("another replay to `{name}` is in progress");
@@ -63,7 +64,8 @@ impl Admin {
             return Err(Error::from(Invalid::new("subscription", problem))
                 .with_hint("see: postrider deliveries redeliver --help"));
         }
-        let (all, types) = (self.store.subscriptions().await?, self.store.types().await?);
+        let all = self.store.subscriptions().await?;
+        let types = self.store.types().await?;
         let stored = all.iter().find(|stored| stored.declared.name == *name);
         let stored = stored.ok_or_else(|| not_found(name))?;
         if stored.declared.source == Source::Enqueue {

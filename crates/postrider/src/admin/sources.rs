@@ -77,7 +77,8 @@ impl Sources {
         plan_file: Option<&str>,
     ) -> Result<WebhookSource, Error> {
         let values = Self::checked(values.clone())?;
-        let (name, keys) = (values.text("name"), self.master_keys().await?);
+        let name = values.text("name");
+        let keys = self.master_keys().await?;
         if self.acting("source.create", name).create_source(&values, plan_file, keys).await? {
             return self.get(name).await;
         }
@@ -90,7 +91,8 @@ impl Sources {
 
     /// Updates the given settings, none of which may be fixed.
     pub async fn update(&self, name: &str, given: &Values) -> Result<WebhookSource, Error> {
-        let (before, keys) = (self.stored(name).await?, self.master_keys().await?);
+        let before = self.stored(name).await?;
+        let keys = self.master_keys().await?;
         let mut values = before.values.clone().with(given);
         if !given.has("secret") {
             values.set("secret", before.secrets(keys)?.into_iter().next());

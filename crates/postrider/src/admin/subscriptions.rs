@@ -126,7 +126,8 @@ impl Admin {
                 let rest =
                     subscription.settings.iter().filter(|(key, _)| !key.starts_with(CA_FILE));
                 let rest = Subscription { settings: rest.collect(), ..subscription.clone() };
-                let (sink, name) = (self.open_sink(&rest)?, &subscription.name);
+                let sink = self.open_sink(&rest)?;
+                let name = &subscription.name;
                 tracing::warn!("{error}; `{name}` needs it on every machine that sends its events");
                 sink
             }

@@ -25,13 +25,17 @@ impl Admin {
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn event_trail(&self, event: EventRef) -> Result<Option<EventTrail>, Error> {
         let Some(detail) = self.event(event).await? else { return Ok(None) };
-        let (mut subscriptions, mut endpoints, mut notes) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut has_relay, mut endpoints_found) = (true, 0);
+        let mut subscriptions = Vec::new();
+        let mut endpoints = Vec::new();
+        let mut notes = Vec::new();
+        let mut has_relay = true;
+        let mut endpoints_found = 0;
         if let Some(event) = &detail.event {
             let fanout = self.fanout_of(event, &detail).await?;
             let found = self.store.trail_subscriptions(event, detail.routing_version).await?;
             subscriptions = self.recipients(&fanout, found).await?;
-            let (at, limit) = (fanout.endpoints_chosen_at(), i64::from(LISTED_MAX) + 1);
+            let at = fanout.endpoints_chosen_at();
+            let limit = i64::from(LISTED_MAX) + 1;
             let found = self.store.trail_endpoints(event, at, None, limit).await?;
             endpoints_found = found.len();
             endpoints = self.recipients(&fanout, found).await?;

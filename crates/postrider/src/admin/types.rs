@@ -110,7 +110,8 @@ impl Admin {
         else {
             return Ok(());
         };
-        let (name, bytes) = (&rejected.name, rejected.description.len());
+        let name = &rejected.name;
+        let bytes = rejected.description.len();
         let problem =
             format!("must be at most {DESCRIPTION_BYTES_MAX} bytes, but {name} has {bytes} bytes");
         Err(Invalid::new("description", problem).into())

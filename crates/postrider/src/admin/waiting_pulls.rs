@@ -70,7 +70,8 @@ impl WaitingPulls {
 
     /// Books the pause for a check that took `took` and found nothing. Returns when it ends.
     fn pause(&self, took: Duration) -> Instant {
-        let (now, paused_until) = (Instant::now(), &mut self.state().paused_until);
+        let now = Instant::now();
+        let paused_until = &mut self.state().paused_until;
         let from = paused_until.map_or(now, |until| until.max(now));
         *paused_until.insert((from + took * PAUSE_FACTOR).min(now + POLL_INTERVAL))
     }
@@ -157,7 +158,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn vain_checks_are_rationed_among_all_subscriptions() {
         let pulls = WaitingPulls::default();
-        let (mut one, mut other) = (waiter(&pulls, "one"), waiter(&pulls, "other"));
+        let mut one = waiter(&pulls, "one");
+        let mut other = waiter(&pulls, "other");
         pulls.wake();
         tokio::join!(waited(&mut one), waited(&mut other));
         tokio::time::advance(MS * 10).await;
@@ -168,7 +170,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn only_one_pull_of_a_subscription_looks_until_it_finds_jobs() {
         let pulls = WaitingPulls::default();
-        let (mut first, mut second) = (waiter(&pulls, "s"), waiter(&pulls, "s"));
+        let mut first = waiter(&pulls, "s");
+        let mut second = waiter(&pulls, "s");
         pulls.wake();
         waited(&mut first).await;
         let mut waiting = std::pin::pin!(second.wait(Duration::MAX));

@@ -155,7 +155,8 @@ impl Fleet {
     pub async fn list(&self, main: &Database) -> Result<FleetList, Error> {
         let entries = match &self.origin {
             Origin::File(path) => {
-                let (path, main) = (path.clone(), main.clone());
+                let path = path.clone();
+                let main = main.clone();
                 let read = tokio::task::spawn_blocking(move || read_file(&path, &main)).await;
                 read.unwrap_or_else(|error| Err(invalid(error.to_string())))
             }
@@ -205,7 +206,8 @@ impl Fleet {
             _ => ErrorKind::Configuration,
         };
         // The server quotes the text that it cannot read.
-        let (mut text, secrets) = (error.chain(), ["://", "password=", "password ="]);
+        let mut text = error.chain();
+        let secrets = ["://", "password=", "password ="];
         if let Some(code) = error.sqlstate()
             && secrets.iter().any(|sign| text.contains(sign))
         {

@@ -368,7 +368,8 @@ impl EngineBuilder {
             self.problem = Some(Error::new(ErrorKind::Configuration, message));
         }
         if let Some(relay) = &mut self.relay {
-            (relay.batch_max, relay.batched_max) = (events, events);
+            relay.batch_max = events;
+            relay.batched_max = events;
         }
         self
     }

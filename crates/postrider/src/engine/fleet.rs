@@ -46,8 +46,13 @@ pub(super) async fn run(
     signals: Arc<Signals>,
     mut stop: watch::Receiver<bool>,
 ) {
-    let (service, (by_name, servers, tasks)) = (Arc::new(service), Default::default());
-    let mut keepers = Keepers { service: Arc::clone(&service), by_name, servers, tasks };
+    let service = Arc::new(service);
+    let mut keepers = Keepers {
+        service: Arc::clone(&service),
+        by_name: Default::default(),
+        servers: Default::default(),
+        tasks: Default::default(),
+    };
     let (listing, listed) = watch::channel(keepers.follow(list));
     keepers.tasks.spawn(membership::run(Arc::clone(&service), listed, signals));
     let following = async {
@@ -77,7 +82,8 @@ impl Keepers {
             let name = listed.name().to_owned();
             let kept = before.remove(&name).filter(|(known, ..)| known.is_unchanged_in(&listed));
             let entry = kept.unwrap_or_else(|| {
-                let (is_listed, reporting) = (watch::Sender::new(()), Reporting::default());
+                let is_listed = watch::Sender::new(());
+                let reporting = Reporting::default();
                 let keeper = Keeper {
                     service: Arc::clone(&self.service),
                     server: self.server_of(&listed),

@@ -98,7 +98,8 @@ pub(super) async fn start(parts: Parts) -> Result<Handle, Error> {
     let handover = Arc::new(Handover::default());
     let connectivity = Arc::new(Connectivity::new(parts.lease));
     let is_leader = Arc::new(AtomicBool::new(false));
-    let (store, drain_limit) = (|| parts.store.clone(), parts.config.drain_limit);
+    let store = || parts.store.clone();
+    let drain_limit = parts.config.drain_limit;
     let sessions = Sessions {
         config: parts.config,
         store: store(),
@@ -126,7 +127,8 @@ pub(super) async fn start(parts: Parts) -> Result<Handle, Error> {
         fan_outs.spawn("endpoints", |stop| expander.run(sessions.config.poll, stop));
     }
     if parts.listens {
-        let (direct, is_leader) = (parts.direct.clone(), Arc::clone(&is_leader));
+        let direct = parts.direct.clone();
+        let is_leader = Arc::clone(&is_leader);
         rest.spawn("listener", |stop| {
             listener::run(direct, store(), signals.clone(), is_leader, stop)
         });
@@ -324,7 +326,8 @@ mod tests {
     fn handle() -> Handle {
         let database = Database::new("postgres://nobody@127.0.0.1:1/none").expect("a URL");
         let store = Store::new(&database, &Schema::default()).expect("nothing is connected yet");
-        let (signals, waiters) = (Arc::default(), Arc::new(Semaphore::new(1)));
+        let signals = Arc::default();
+        let waiters = Arc::new(Semaphore::new(1));
         Handle {
             observer: Observer { store, signals, waiters },
             connectivity: Arc::new(Connectivity::new(LEASE)),

@@ -43,13 +43,15 @@ impl Pipe {
         input: impl AsyncRead + Send + Unpin + 'static,
         output: impl AsyncWrite + Send + Unpin + 'static,
     ) -> Result<Self, Error> {
-        let (mut input, mut line) = (BufReader::with_capacity(READ_BYTES, input), Vec::new());
+        let mut input = BufReader::with_capacity(READ_BYTES, input);
+        let mut line = Vec::new();
         if !read_line(&mut input, &mut line).await.map_err(|problem| invalid_line(&problem))? {
             return Err(invalid_line("the input ended before the line `start`"));
         }
         let start = Start::parse(&String::from_utf8_lossy(&line))?;
         let link = Arc::new(Link::default());
-        let (reader, writer) = (Arc::clone(&link), Arc::clone(&link));
+        let reader = Arc::clone(&link);
+        let writer = Arc::clone(&link);
         let reading = tokio::spawn(async move { reader.read(input).await });
         let writing = tokio::spawn(async move { writer.write(output).await });
         Ok(Self { start, link, reading, writing })

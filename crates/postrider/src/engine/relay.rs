@@ -252,7 +252,8 @@ impl Relay {
         }
         let mut fanned = self.fan_out(claim).await?;
         if fanned.is_special {
-            (self.special_for, self.batched_for) = (1, 1);
+            self.special_for = 1;
+            self.batched_for = 1;
             fanned = self.fan_out(claim).await?;
         }
         while !fanned.undeclared.is_empty() {

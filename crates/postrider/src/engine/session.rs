@@ -134,8 +134,10 @@ pub(super) struct Session {
 impl Sessions {
     /// Opens a session and registers the declared subscriptions under it.
     pub(super) async fn open(&self) -> Result<Session, Error> {
-        let (id, opened_at) = (self.store.mark().session_id(), Instant::now());
-        let (presence, lease) = (Presence::of(id), self.connectivity.lease());
+        let id = self.store.mark().session_id();
+        let opened_at = Instant::now();
+        let presence = Presence::of(id);
+        let lease = self.connectivity.lease();
         let renewal = self.store.open_session(id, &self.config.new_session(), lease).await?;
         self.connectivity.renewed(renewal);
         let ids = self.config.register(&self.store, id).await?;
@@ -180,7 +182,8 @@ impl Sessions {
     /// Claims until told to stop, then drains, renewing all along. Returns the session's last
     /// phase.
     async fn run_one(&self, session: &Session, stop: &mut watch::Receiver<bool>) -> Phase {
-        let (status, (finished, to_settle)) = (SessionStatus::default(), mpsc::unbounded_channel());
+        let status = SessionStatus::default();
+        let (finished, to_settle) = mpsc::unbounded_channel();
         let heartbeat = Heartbeat {
             store: self.renewals.clone(),
             session: session.id,
@@ -191,7 +194,8 @@ impl Sessions {
         };
         let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
         let settling = tokio::spawn(settler.run(to_settle).in_current_span());
-        let (signals, running) = (Arc::clone(&self.signals), watch::Sender::new(()));
+        let signals = Arc::clone(&self.signals);
+        let running = watch::Sender::new(());
         let supervision = Supervision {
             status: status.clone(),
             signals,
@@ -248,10 +252,12 @@ impl Sessions {
 
     /// Sets up the worker of a session, with a capacity for each queue of its subscriptions.
     fn worker(&self, session: &Session, supervision: Supervision) -> Worker {
-        let (config, holdings) = (&self.config, Holdings::new(self.store.clone(), session.id));
+        let config = &self.config;
+        let holdings = Holdings::new(self.store.clone(), session.id);
         let mut scheduler = Scheduler::new(Arc::clone(&holdings), config.poll);
         let all = || session.registered.iter().zip(&config.declared);
-        let (mut capacities, mut takers) = (HashMap::new(), Takers::new());
+        let mut capacities = HashMap::new();
+        let mut takers = Takers::new();
         for ((id, queue), own) in all() {
             let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
             let process_limit = config.process_limits.of(queue, limit);
@@ -266,7 +272,8 @@ impl Sessions {
                 let limit = if is_unchecked { 1 } else { limit };
                 Capacity::with_permits(limit, scheduler.queues().of(queue), permits)
             });
-            let (declared, consumer) = (&own.subscription, Arc::clone(&own.consumer));
+            let declared = &own.subscription;
+            let consumer = Arc::clone(&own.consumer);
             let mut supervision = Supervision { process_limit, ..supervision.clone() };
             if own.runs_application_code() {
                 supervision.isolation = Some(Arc::clone(&config.isolation));
@@ -275,7 +282,8 @@ impl Sessions {
             let taker = Concurrent::new(declared, consumer, Arc::clone(capacity), supervision);
             takers.insert(*id, Arc::new(taker));
         }
-        let (store, types) = (self.store.clone(), config.sinks.clone());
+        let store = self.store.clone();
+        let types = config.sinks.clone();
         let sinks =
             Sinks::new(store, (session.id, supervision.clone()), types, config.function_slots);
         let isolation = Arc::clone(&config.isolation);

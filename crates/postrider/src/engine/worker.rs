@@ -30,7 +30,8 @@ pub(super) struct Worker {
 impl Worker {
     /// Claims, at least every `poll`, until the session drains or is lost.
     pub(super) async fn run(mut self, handover: Arc<Handover>, poll: Duration, drain: Duration) {
-        let (status, signals) = (self.supervision.status.clone(), self.supervision.signals.clone());
+        let status = self.supervision.status.clone();
+        let signals = self.supervision.signals.clone();
         while status.read(|status| status.phase == Phase::Working) {
             let wait = tokio::select! {
                 // The jobs of an interrupted claim are rescued with the session.

@@ -44,8 +44,8 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
         let next = index.render(include_str!("../../sql/migrate/index_next.sql"), self.schema);
         let mut reported = false;
         while let Some(row) = self.query(&next, &[]).await?.first() {
-            let (way, statement): (String, String) =
-                (row.try_get("way")?, row.try_get("statement")?);
+            let way: String = row.try_get("way")?;
+            let statement: String = row.try_get("statement")?;
             if !reported && way == "alone" {
                 let bytes: Option<i64> = row.try_get("bytes_left")?;
                 (self.progress)(&estimate(index, bytes.unwrap_or(0)));
@@ -67,7 +67,9 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
 
 /// Describes how long indexing `bytes` of table data is likely to take.
 fn estimate(index: &Index<'_>, bytes: i64) -> String {
-    let (name, table, megabytes) = (index.name, index.table, bytes / 1_000_000);
+    let name = index.name;
+    let table = index.table;
+    let megabytes = bytes / 1_000_000;
     let time = match bytes / BYTES_PER_SECOND {
         0 => "moments".to_owned(),
         seconds @ 1..120 => format!("about {seconds} s"),

@@ -33,7 +33,8 @@ fn script(schema: &Schema, from: i32) -> String {
     let begin = schema.render(include_str!("../../sql/migrate/begin.sql"))
         + &older_engines::check_statement(schema);
     let template = include_str!("../../sql/migrate/print_begin.sql");
-    let (first, last) = (from.to_string(), version().to_string());
+    let first = from.to_string();
+    let last = version().to_string();
     let mut text = statement(schema, template, &begin, &[("{first}", &first), ("{last}", &last)]);
     for migration in super::MIGRATIONS.iter().filter(|migration| migration.version > from) {
         let what = format!("Migration {}, {}.", migration.version, migration.name);
@@ -92,13 +93,15 @@ fn statement(schema: &Schema, template: &str, text: &str, values: &[(&str, &str)
     }
     // Render each part separately, because the schema name may look like a placeholder.
     let (before, after) = statement.split_once("{text}").unwrap_or((&statement, ""));
-    let (before, after) = (schema.render(before), schema.render(after));
+    let before = schema.render(before);
+    let after = schema.render(after);
     format!("{before}{inner}{text}{inner}{after}")
 }
 
 /// Picks two dollar quotes that do not occur in `text`: for the enclosing statement and for `text`.
 fn quotes(text: &str) -> (String, String) {
-    let (mut outer, mut inner) = ("$run$".to_owned(), "$text$".to_owned());
+    let mut outer = "$run$".to_owned();
+    let mut inner = "$text$".to_owned();
     while text.contains(&outer) || text.contains(&inner) {
         outer.insert(1, 'q');
         inner.insert(1, 'q');

@@ -165,7 +165,9 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
     /// Runs `work` in a transaction, retrying on lock conflicts. Returns whether there was anything
     /// to do. Rejects a schema newer than version `last`.
     async fn with_retries(&mut self, work: Work<'_>, last: i32) -> Result<bool, Error> {
-        let (started, mut wait, mut tries) = (Instant::now(), RETRY_DELAY, 0);
+        let started = Instant::now();
+        let mut wait = RETRY_DELAY;
+        let mut tries = 0;
         loop {
             let error = match self.attempt(work, last).await {
                 Err(error) if is_lock_conflict(&error) => error,
@@ -185,7 +187,8 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
     }
 
     async fn timeout_error(&mut self, work: Work<'_>, error: Error) -> Result<Error, Error> {
-        let (seconds, holder) = (self.timeout.as_secs(), self.holder().await?);
+        let seconds = self.timeout.as_secs();
+        let holder = self.holder().await?;
         let message = format!("{} waited {seconds} s for {holder}", work.name());
         let hint = format!(
             "end that transaction or let it finish, then run again: {}; progress so far is kept",
@@ -196,7 +199,8 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
 
     /// Makes one attempt. Returns whether there was anything to do.
     async fn attempt(&mut self, work: Work<'_>, last: i32) -> Result<bool, Error> {
-        let (schema, transaction) = (self.schema, self.locked().await?);
+        let schema = self.schema;
+        let transaction = self.locked().await?;
         let text = match work {
             Work::Begin => schema.render(include_str!("../../sql/migrate/begin.sql")),
             Work::Statement(statement) => statement.to_owned(),
@@ -221,8 +225,8 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
             Work::Functions => {
                 let text = schema.render(&version_query(last));
                 let row = only_row(&transaction, &text).await?;
-                let (found, revision): (i32, i32) =
-                    (row.try_get("version")?, row.try_get("revision")?);
+                let found: i32 = row.try_get("version")?;
+                let revision: i32 = row.try_get("revision")?;
                 if found > last {
                     return Err(newer(schema, found));
                 }
@@ -284,8 +288,9 @@ pub(super) fn holder_query(schema: &Schema) -> String {
 
 /// Describes the session in a row of [`holder_query`].
 pub(super) fn describe_holder(row: &Row) -> Result<String, Error> {
-    let (pid, who, uses): (i32, &str, &str) =
-        (row.try_get("pid")?, row.try_get("who")?, row.try_get("uses")?);
+    let pid: i32 = row.try_get("pid")?;
+    let who: &str = row.try_get("who")?;
+    let uses: &str = row.try_get("uses")?;
     let mut holder = format!("process {pid} ({who}), which uses {uses}");
     if let Some(since) = row.try_get::<_, Option<&str>>("since")? {
         let _ = write!(holder, " in a transaction since {since}");

@@ -184,12 +184,15 @@ impl ConcernKind {
             let ms = details.get(name).and_then(Value::as_i64);
             ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default()
         };
-        let (age, lasts) = (duration(number("owed_age_ms")), lasted("lasts_ms"));
+        let age = duration(number("owed_age_ms"));
+        let lasts = lasted("lasts_ms");
         let endpoint = endpoint_name(about, text("label"), text("url"), text("tenant"));
-        let (reason, watch) = (text("reason"), text("watch"));
+        let reason = text("reason");
+        let watch = text("watch");
         match self {
             Self::RefusedEvents => {
-                let (waiting, limit) = (events("owed"), number("limit"));
+                let waiting = events("owed");
+                let limit = number("limit");
                 format!("{about}: new events are refused; {waiting} waiting, the limit is {limit}")
             }
             Self::UnmeasuredBacklog => format!("{about}: its backlog limit is not enforced"),
@@ -229,7 +232,9 @@ impl ConcernKind {
                 format!("{endpoint} has been failing{lasts}{warning}: {reason}")
             }
             Self::HeldSnapshot => {
-                let (who, since, age) = (text("who"), lasted("held_ms"), number("transactions"));
+                let who = text("who");
+                let since = lasted("held_ms");
+                let age = number("transactions");
                 format!("{about} ({who}) holds vacuum back{since}, {age} transactions")
             }
             Self::NotificationQueue => {

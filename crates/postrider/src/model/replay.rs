@@ -101,7 +101,8 @@ impl NewReplay {
         let fits = |text: Option<&str>, min: usize, max: usize| {
             text.is_none_or(|text| (min..=max).contains(&text.len()) && !text.contains('\0'))
         };
-        let (key, tenant) = (self.key.as_deref(), self.tenant.as_deref());
+        let key = self.key.as_deref();
+        let tenant = self.tenant.as_deref();
         let rules = [
             (!is_reversed, "until", "must be later than `since`"),
             (self.types.len() <= GLOBS_MAX, "types", "must have at most 100 globs"),

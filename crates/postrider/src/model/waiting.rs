@@ -158,7 +158,8 @@ impl PendingJob<'_> {
 
     /// Finds a hold that has no end time.
     fn hold(&self) -> Option<Waiting> {
-        let (name, queue) = (self.subscription, self.queue);
+        let name = self.subscription;
+        let queue = self.queue;
         let (reason, sentence) = if self.is_deleted {
             (WaitReason::Deleted, format!("{name} was deleted, so the job will be cancelled"))
         } else if let Some(id) = self.backfill {
@@ -219,7 +220,9 @@ impl PendingJob<'_> {
 
     /// Finds what keeps a due job from starting.
     fn when_due(&self) -> Waiting {
-        let (lane, queue, is_pulled) = (self.lane(), self.queue, self.sink == "pull");
+        let lane = self.lane();
+        let queue = self.queue;
+        let is_pulled = self.sink == "pull";
         if !self.is_handled && !is_pulled {
             let what = if self.is_webhook() { "webhooks" } else { self.subscription };
             let sentence = format!("no running process handles {what}");

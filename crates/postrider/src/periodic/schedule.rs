@@ -170,7 +170,8 @@ mod tests {
     #[test]
     fn a_daily_time_that_is_skipped_in_spring_fires_at_the_end_of_the_gap_and_once() {
         // New York skips 02:00 to 03:00 on 8 March 2026.
-        let (from, to) = (datetime!(2026-03-07 00:00 UTC), datetime!(2026-03-10 00:00 UTC));
+        let from = datetime!(2026-03-07 00:00 UTC);
+        let to = datetime!(2026-03-10 00:00 UTC);
         let found = ticks("30 2 * * *", "America/New_York", from, to);
         let expected = [
             datetime!(2026-03-07 07:30 UTC),
@@ -183,7 +184,8 @@ mod tests {
     #[test]
     fn a_daily_time_that_is_repeated_in_autumn_fires_once() {
         // New York has 01:00 to 02:00 twice on 1 November 2026.
-        let (from, to) = (datetime!(2026-10-31 00:00 UTC), datetime!(2026-11-03 00:00 UTC));
+        let from = datetime!(2026-10-31 00:00 UTC);
+        let to = datetime!(2026-11-03 00:00 UTC);
         let found = ticks("30 1 * * *", "America/New_York", from, to);
         let expected = [
             datetime!(2026-10-31 05:30 UTC),
@@ -201,7 +203,8 @@ mod tests {
     fn every_local_day_of_ten_years_has_one_tick_whatever_the_clocks_do() {
         for zone in ["America/New_York", "Europe/Berlin", "Australia/Lord_Howe", "Asia/Gaza"] {
             for cron in ["30 2 * * *", "30 1 * * *", "0 0 * * *", "15 3 * * *"] {
-                let (from, to) = (datetime!(2020-06-01 12:00 UTC), datetime!(2030-06-01 12:00 UTC));
+                let from = datetime!(2020-06-01 12:00 UTC);
+                let to = datetime!(2030-06-01 12:00 UTC);
                 let found = ticks(cron, zone, from, to);
                 let zone = TimeZone::get(zone).expect("known");
                 let days: Vec<_> = found
@@ -230,7 +233,8 @@ mod tests {
     #[test]
     fn missed_ticks_follow_the_catch_up_policy() {
         let hourly = schedule("0 * * * *", "UTC");
-        let (due, now) = (datetime!(2026-01-01 01:00 UTC), datetime!(2026-01-01 05:30 UTC));
+        let due = datetime!(2026-01-01 01:00 UTC);
+        let now = datetime!(2026-01-01 05:30 UTC);
         let next = Some(datetime!(2026-01-01 06:00 UTC));
         let plan = |catch_up, limit| hourly.plan(due, now, catch_up, limit);
         let hour = |hour| due.replace_hour(hour).expect("an hour");
@@ -248,7 +252,8 @@ mod tests {
 
     #[test]
     fn years_of_missed_ticks_are_not_iterated_in_full() {
-        let (due, now) = (datetime!(1970-01-01 00:00 UTC), datetime!(2026-01-01 00:00:00.5 UTC));
+        let due = datetime!(1970-01-01 00:00 UTC);
+        let now = datetime!(2026-01-01 00:00:00.5 UTC);
         let plan = schedule("* * * * * *", "UTC").plan(due, now, CatchUp::All, 1000);
         assert_eq!(plan.ticks.len(), 1000);
         assert_eq!(plan.ticks.last(), Some(&datetime!(2026-01-01 00:00 UTC)));

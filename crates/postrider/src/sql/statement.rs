@@ -31,7 +31,8 @@ impl Statement {
     /// partitions that it writes.
     pub(crate) fn partitioned_tables(&self) -> &[&'static str] {
         self.partitioned_tables.get_or_init(|| {
-            let (mut tables, mut before) = (Vec::new(), "");
+            let mut tables = Vec::new();
+            let mut before = "";
             for word in self.template.split([' ', '\n', ',', '(', ')']) {
                 match word.strip_prefix("{schema}.").unwrap_or_default() {
                     _ if matches!(before, "into" | "only") => {}

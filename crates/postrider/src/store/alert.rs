@@ -54,7 +54,8 @@ impl Store {
     /// process handles such jobs. Returns the number of jobs.
     #[cfg(feature = "webhook")]
     pub(crate) async fn enqueue_alerts(&self, kind: &str) -> Result<usize, Error> {
-        let (place, schema) = (self.source.database.place(), self.schema.name());
+        let place = self.source.database.place();
+        let schema = self.schema.name();
         let params: &[Param<'_>] = &[&kind, &ENQUEUE_MAX, &self.clock.shift(), &place, &schema];
         Ok(self.query(&self.statements.alert_enqueue, params).await?.len())
     }

@@ -60,7 +60,8 @@ impl Store {
         let params: &[Param<'_>] = &[&COUNT_MAX, &of.each_max, &self.clock.shift(), &of.name];
         let rows = self.query(&self.statements.alert_discarded, params).await?;
         let read = |row: &Row| {
-            let (name, jobs) = (row.try_get("subscription")?, Count::of(row.try_get("jobs")?));
+            let name = row.try_get("subscription")?;
+            let jobs = Count::of(row.try_get("jobs")?);
             let details = json!({"jobs": jobs.at_least, "more": !jobs.exact});
             let concern = with_job(Concern::new(ConcernKind::DiscardedJobs, name, details), row)?;
             Ok((concern, Discards { jobs, is_recent: row.try_get("is_recent")? }))
@@ -78,7 +79,8 @@ impl Store {
         let params: &[Param<'_>] = &[&self.clock.shift(), &of.each_max, &of.name];
         let mut concerns = Vec::new();
         for row in &self.query(&self.statements.alert_stalled, params).await? {
-            let (name, sink): (&str, &str) = (row.try_get("name")?, row.try_get("sink")?);
+            let name: &str = row.try_get("name")?;
+            let sink: &str = row.try_get("sink")?;
             let lasts_ms: i64 = row.try_get("lasts_ms")?;
             // A backlog may be much older than the restart of its handler.
             let unhandled_ms: Option<i64> = row.try_get("unhandled_ms")?;
@@ -154,7 +156,8 @@ fn adoption(row: &Row) -> Result<Concern, Error> {
 }
 
 fn endpoint(row: &Row) -> Result<Concern, Error> {
-    let (id, percent): (i64, i16) = (row.try_get("id")?, row.try_get("percent")?);
+    let id: i64 = row.try_get("id")?;
+    let percent: i16 = row.try_get("percent")?;
     let lasts_ms: Option<i64> = row.try_get("lasts_ms")?;
     let text = |name: &str| row.try_get::<_, Option<String>>(name);
     let details = json!({

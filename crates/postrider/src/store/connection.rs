@@ -76,7 +76,8 @@ impl PooledConnection {
         guard: Guard,
         is_shared: bool,
     ) -> Self {
-        let (open, is_broken) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let open = AtomicUsize::new(0);
+        let is_broken = AtomicBool::new(false);
         let given_up = source.given_up.load(Ordering::Relaxed);
         let checkout = Checkout { source, open, is_broken, given_up, limit, guard, is_shared };
         Self { object: Some(object), checkout, _permit: permit }
@@ -84,7 +85,8 @@ impl PooledConnection {
 
     /// Configures a new connection, and discards it on failure.
     pub(super) async fn set_up(&self) -> Result<(), Error> {
-        let (client, database): (&Client, _) = (self.object(), &self.checkout.source.database);
+        let client: &Client = self.object();
+        let database = &self.checkout.source.database;
         let result = self.answer(async {
             if !self.checkout.is_shared {
                 return database.set_up(client).await;
@@ -99,7 +101,8 @@ impl PooledConnection {
     pub(crate) async fn begin(&mut self) -> Result<PooledTransaction<'_>, Error> {
         let Self { object, checkout, .. } = self;
         let object = object.as_mut().expect(WHOLE);
-        let (token, shared) = (object.cancel_token(), checkout.shared());
+        let token = object.cancel_token();
+        let shared = checkout.shared();
         let says_writes = shared.is_some_and(Settings::is_read_only);
         let begun = checkout.guard.build(object.build_transaction(), says_writes).start();
         let inner = checkout.answer(token, begun).await?;
@@ -222,7 +225,8 @@ impl Checkout {
 
 impl ConnectionPool {
     pub(super) fn new(database: &Database) -> Result<Self, Error> {
-        let (pool, database) = (database.pool()?, database.clone());
+        let pool = database.pool()?;
+        let database = database.clone();
         let limit = FleetDatabase::of(&database).map(|_| PoolLimit::new(database.pool_size_max()));
         Ok(Self { database, pool, limit, given_up: AtomicUsize::new(0) })
     }

@@ -184,7 +184,8 @@ impl Store {
         let rows = self.query(&self.statements.delivery_put_off, params).await?;
         // The job was settled elsewhere, so this attempt's outcome will be stale anyway.
         let Some(row) = rows.first() else { return Ok((Duration::ZERO, 0)) };
-        let (age_us, times): (i64, i64) = (row.try_get("age_us")?, row.try_get("times")?);
+        let age_us: i64 = row.try_get("age_us")?;
+        let times: i64 = row.try_get("times")?;
         let age = Duration::from_micros(u64::try_from(age_us).unwrap_or(0));
         Ok((age, i32::try_from(times).unwrap_or(i32::MAX)))
     }

@@ -206,8 +206,8 @@ impl Store {
     pub(crate) async fn memory(&self) -> Result<Memory, Error> {
         let params: &[Param<'_>] = &[&COUNT_MAX, &self.clock.shift()];
         let row = self.only_row(&self.statements.doctor_inbox, params).await?;
-        let (remembered_ms, oldest_age_ms) =
-            (row.try_get("remembered_ms")?, row.try_get("oldest_age_ms")?);
+        let remembered_ms = row.try_get("remembered_ms")?;
+        let oldest_age_ms = row.try_get("oldest_age_ms")?;
         Ok(Memory { remembered_ms, oldest_age_ms })
     }
 

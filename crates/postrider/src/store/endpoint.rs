@@ -107,10 +107,11 @@ impl Store {
         let rows = self.query(&self.statements.endpoint_sealed, params).await?;
         let mut changed = 0;
         for row in &rows {
-            let (kind, id): (&str, i64) = (row.try_get("kind")?, row.try_get("id")?);
+            let kind: &str = row.try_get("kind")?;
+            let id: i64 = row.try_get("id")?;
             let tenant: &str = row.try_get("tenant")?;
-            let (key_id, bytes): (String, Vec<u8>) =
-                (row.try_get("key_id")?, row.try_get("sealed")?);
+            let key_id: String = row.try_get("key_id")?;
+            let bytes: Vec<u8> = row.try_get("sealed")?;
             let place = place_of(kind, tenant, id);
             let sealed = crate::webhook::Sealed { key_id, bytes };
             let anew = keys.seal(&place, &keys.open(&place, &sealed)?);
@@ -184,7 +185,8 @@ pub(crate) fn place_of(kind: &str, tenant: &str, id: i64) -> String {
 }
 
 fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
-    let (id, tenant): (i64, String) = (row.try_get("id")?, row.try_get("tenant")?);
+    let id: i64 = row.try_get("id")?;
+    let tenant: String = row.try_get("tenant")?;
     let format: &str = row.try_get("format")?;
     let url: &str = row.try_get("url")?;
     let secrets: Option<Vec<i64>> = row.try_get("ids")?;

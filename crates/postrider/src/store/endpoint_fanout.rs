@@ -41,7 +41,8 @@ impl Store {
     /// The call that expands up to `events` fan-out jobs into at most `endpoints` deliveries each,
     /// scanning from the bounds `from`.
     pub(crate) fn expansion(&self, (events, endpoints): (i64, i64), from: Since) -> Call<'_> {
-        let (shift, from) = (Box::new(self.clock.shift()), Box::new(from.to_vec()));
+        let shift = Box::new(self.clock.shift());
+        let from = Box::new(from.to_vec());
         Call {
             statement: &self.statements.endpoint_expand,
             values: vec![Box::new(events), Box::new(endpoints), shift, from],

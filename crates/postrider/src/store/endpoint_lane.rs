@@ -34,7 +34,9 @@ impl EndpointLane {
         settings: &EndpointSettings,
         per_minute: Option<i32>,
     ) -> Self {
-        let (tenant, key, is_failing) = (tenant.to_owned(), id.to_string(), false);
+        let tenant = tenant.to_owned();
+        let key = id.to_string();
+        let is_failing = false;
         let rate = allowed_rate(settings.rate, per_minute);
         Self { tenant, key, is_failing, running_max: settings.running_max, rate }
     }
@@ -74,7 +76,8 @@ impl Store {
         lane: &EndpointLane,
     ) -> Result<(), Error> {
         let running = (lane.running_max != 1 && !lane.is_failing).then_some(lane.running_max);
-        let (jobs, per_ms) = (lane.rate.map(|rate| rate.jobs), lane.rate.map(|rate| rate.per_ms));
+        let jobs = lane.rate.map(|rate| rate.jobs);
+        let per_ms = lane.rate.map(|rate| rate.per_ms);
         let params: &[Param<'_>] = &[&kind, &lane.tenant, &lane.key, &running, &jobs, &per_ms];
         self.query_on(transaction, &self.statements.lane_put, params).await?;
         Ok(())
@@ -149,7 +152,8 @@ impl Store {
         if lane.running_max != 1 {
             self.put_endpoint_lane(&transaction, kind, &lane).await?;
         }
-        let (why, shift) = (Some(FAILING), self.clock.shift());
+        let why = Some(FAILING);
+        let shift = self.clock.shift();
         let params: &[Param<'_>] = &[&kind, &lane.tenant, &lane.key, &why, &shift];
         self.query_on(&transaction, &self.statements.lane_release, params).await?;
         transaction.commit().await

@@ -26,7 +26,9 @@ impl Store {
     /// Ends the backoff of an endpoint's deliveries and lifts its hold. The failures still count,
     /// so one more failure restores the hold.
     pub(crate) async fn retry_endpoint(&self, kind: i32, endpoint: &Endpoint) -> Result<(), Error> {
-        let (tenant, key, shift) = (&endpoint.tenant, endpoint.id.to_string(), self.clock.shift());
+        let tenant = &endpoint.tenant;
+        let key = endpoint.id.to_string();
+        let shift = self.clock.shift();
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.query_on(&transaction, &self.statements.endpoint_lock, &[&endpoint.id]).await?;

@@ -74,7 +74,8 @@ impl Store {
         webhooks: &Webhooks,
     ) -> Result<Option<i64>, Error> {
         // Query the kind first: taking a second connection while holding one could deadlock.
-        let (keys, kind) = (webhooks.keys()?, self.delivery_kind().await?);
+        let keys = webhooks.keys()?;
+        let kind = self.delivery_kind().await?;
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         if let Some(request) = put.request {
@@ -88,7 +89,9 @@ impl Store {
         }
         // Keeps matching types from being declared concurrently.
         self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-        let (id, tenant, values) = (put.id, put.tenant, put.values);
+        let id = put.id;
+        let tenant = put.tenant;
+        let values = put.values;
         let settings = &EndpointSettings::of(values)?;
         let per_minute = put.consent.and_then(|consent| consent.per_minute);
         let has_consented = put.consent.is_some();
@@ -131,7 +134,9 @@ impl Store {
         change: &EndpointChange<'_>,
         webhooks: &Webhooks,
     ) -> Result<bool, Error> {
-        let (id, keys, kind) = (change.id, webhooks.keys()?, self.delivery_kind().await?);
+        let id = change.id;
+        let keys = webhooks.keys()?;
+        let kind = self.delivery_kind().await?;
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
@@ -168,7 +173,9 @@ impl Store {
         id: i64,
         webhooks: &Webhooks,
     ) -> Result<(String, Values, Option<i32>), Error> {
-        let (tenant, before, shift) = (None::<&str>, None::<i64>, self.clock.shift());
+        let tenant = None::<&str>;
+        let before = None::<i64>;
+        let shift = self.clock.shift();
         let params: &[Param<'_>] = &[&tenant, &id, &before, &1_i64, &shift];
         let rows = self.query_on(transaction, &self.statements.endpoint_list, params).await?;
         let row = one(&rows)?;

@@ -38,7 +38,8 @@ impl Store {
         globs: &[String],
         types: &[&StoredType],
     ) -> Result<(), Error> {
-        let (mut matched, mut by): (Vec<&str>, Vec<&str>) = (Vec::new(), Vec::new());
+        let mut matched: Vec<&str> = Vec::new();
+        let mut by: Vec<&str> = Vec::new();
         for text in globs {
             let glob = Glob::parse(text)?;
             for declared in types.iter().filter(|declared| glob.matches(&declared.name)) {

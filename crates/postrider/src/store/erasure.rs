@@ -21,7 +21,8 @@ impl Store {
     ) -> Result<Erased, Error> {
         let store = self.unaudited();
         let (actor, via) = self.author().unzip();
-        let (place, counts) = (cursor.place.to_vec(), Json(cursor.counts));
+        let place = cursor.place.to_vec();
+        let counts = Json(cursor.counts);
         let params: &[Param<'_>] = &[
             &erasure.tenant,
             &erasure.subject,
@@ -70,7 +71,8 @@ impl Store {
             *cursor = Cursor::at_mentions(table, after);
             next = Some(cursor.text());
         }
-        let (counts, mentions) = (ErasureCounts::default(), row.try_get("mentions")?);
+        let counts = ErasureCounts::default();
+        let mentions = row.try_get("mentions")?;
         Ok(Erased { counts, next, waits_for: None, receipt: None, mentions })
     }
 

@@ -37,7 +37,8 @@ pub(crate) struct FoundEvent {
 impl FoundEvent {
     /// The fan-out failure of a failing or poisoned event.
     pub(crate) fn failure(&self) -> Option<FanoutFailure> {
-        let (retry_at, poisoned_at) = (self.retry_at, self.poisoned_at);
+        let retry_at = self.retry_at;
+        let poisoned_at = self.poisoned_at;
         let last_error = self.last_error.clone();
         Some(FanoutFailure { attempts: self.attempts?, retry_at, poisoned_at, last_error })
     }

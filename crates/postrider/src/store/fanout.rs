@@ -77,8 +77,8 @@ impl Store {
         checkpoint: Option<Vec<i64>>,
         makes_batches: bool,
     ) -> Result<Fanned, Error> {
-        let (shift, bounds) =
-            (self.clock.shift(), checkpoint.map(|checkpoint| above(bound, checkpoint)));
+        let shift = self.clock.shift();
+        let bounds = checkpoint.map(|checkpoint| above(bound, checkpoint));
         let (statement, bound): (_, super::Param<'_>) = match &bounds {
             Some(bounds) if makes_batches => (&self.statements.fanout_into_batches, bounds),
             Some(bounds) => (&self.statements.fanout_batch_special, bounds),

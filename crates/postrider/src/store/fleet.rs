@@ -52,12 +52,14 @@ impl Store {
         list_problem: Option<&str>,
         reports: Option<&[Report]>,
     ) -> Result<Vec<Peer>, Error> {
-        let (lifetime, reports) = (micros(lifetime), reports.map(Json));
+        let lifetime = micros(lifetime);
+        let reports = reports.map(Json);
         let Peer { id, service, list, failing } = own;
         let params: &[Param<'_>] =
             &[id, service, &name, &lifetime, list, &list_problem, &reports, failing];
         let peer = |row: &Row| {
-            let (id, service) = (row.try_get("id")?, row.try_get("service")?);
+            let id = row.try_get("id")?;
+            let service = row.try_get("service")?;
             Ok(Peer { id, service, list: row.try_get("list")?, failing: row.try_get("failing")? })
         };
         self.query(&self.statements.fleet_beat, params).await?.iter().map(peer).collect()
@@ -107,7 +109,9 @@ impl Store {
         Duties { sinks, relays, maintains }: &Duties,
         late: Duration,
     ) -> Result<Option<Visit>, Error> {
-        let (lifetime, late, shift) = (micros(lifetime), micros(late), self.clock.shift());
+        let lifetime = micros(lifetime);
+        let late = micros(late);
+        let shift = self.clock.shift();
         let params: &[Param<'_>] =
             &[&session, &lifetime, sinks, relays, maintains, &late, &shift, &COUNT_MAX];
         let rows = self.query(&self.statements.fleet_visit, params).await?;
@@ -188,7 +192,8 @@ impl Store {
         self.lock_routing(&transaction).await?;
         let join = &self.statements.fleet_join;
         let row = only(self.query_on(&transaction, join, &[&declarations, &name]).await?)?;
-        let (types, ids): (_, Vec<i32>) = (row.try_get("types")?, row.try_get("subscriptions")?);
+        let types = row.try_get("types")?;
+        let ids: Vec<i32> = row.try_get("subscriptions")?;
         let change = Change { types, created: ids.len(), subscriptions: ids.into_iter().collect() };
         self.reroute(&transaction, change).await?;
         transaction.commit().await?;

@@ -57,8 +57,8 @@ impl Store {
             );
             return Err(refused(format!("the role {role} may not call {found}")).with_hint(hint));
         }
-        let (call, gives_output) =
-            (CALL.replace("{function}", &found), row.try_get("gives_output")?);
+        let call = CALL.replace("{function}", &found);
+        let gives_output = row.try_get("gives_output")?;
         Ok(Callable { name: found, call, gives_output })
     }
 }

@@ -180,7 +180,8 @@ impl Store {
         let params: &[Param<'_>] = &[&id, &reason, &self.clock.shift()];
         let rows = self.query_on(&transaction, &self.statements.job_cancel, params).await?;
         let Some(row) = rows.first() else { return Ok(None) };
-        let (was, lane): (&str, Option<i64>) = (row.try_get("was")?, row.try_get("lane_id")?);
+        let was: &str = row.try_get("was")?;
+        let lane: Option<i64> = row.try_get("lane_id")?;
         self.recheck_lanes(&transaction, lane.as_slice()).await?;
         transaction.commit().await?;
         Ok(JobState::ALL.into_iter().find(|state| state.as_str() == was))

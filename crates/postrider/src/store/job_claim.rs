@@ -126,8 +126,8 @@ pub(crate) struct AttemptBudget {
 impl AttemptBudget {
     /// Reads the budget from a row with the column names of `job`.
     pub(super) fn of(row: &Row, policy: &ClaimPolicy) -> Result<Self, Error> {
-        let (attempt, extra): (i32, i32) =
-            (row.try_get("attempt")?, row.try_get("extra_attempts")?);
+        let attempt: i32 = row.try_get("attempt")?;
+        let extra: i32 = row.try_get("extra_attempts")?;
         let before: Option<i32> = row.try_get("attempts_before")?;
         let left = match attempt {
             // The counter would overflow, so this is the last attempt.
@@ -203,8 +203,10 @@ impl Store {
     ) -> Result<ClaimAnswer, Error> {
         let ClaimRequest { session, scope: Scope { subscriptions, in_lanes }, .. } = request;
         let most = i64::try_from(request.most).unwrap_or(i64::MAX);
-        let (depth, shift) = (i32::try_from(request.depth).unwrap_or(1), self.clock.shift());
-        let ([turn, call, ..], from) = (from, from.as_slice());
+        let depth = i32::try_from(request.depth).unwrap_or(1);
+        let shift = self.clock.shift();
+        let [turn, call, ..] = from;
+        let from = from.as_slice();
         let plain: &[Param<'_>] = &[session, subscriptions, &most, &shift, &from];
         let drain: &[Param<'_>] = &[subscriptions, &shift, call, turn];
         let lanes: &[Param<'_>] = &[session, subscriptions, &most, &shift, turn, &depth];

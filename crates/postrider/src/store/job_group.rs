@@ -28,7 +28,8 @@ impl Store {
         let GroupFilter { tenant, name, unfinished, before, limit } = filter;
         // No index finds a name in all tenants.
         let tenant = tenant.as_deref().or(name.as_ref().map(|_| ""));
-        let (rows, members) = (limit + 1, PAGE_MEMBERS_MAX / limit);
+        let rows = limit + 1;
+        let members = PAGE_MEMBERS_MAX / limit;
         let params: &[Param<'_>] =
             &[&None::<i64>, &tenant, name, before, unfinished, &rows, &members, &0_i32];
         self.query(&self.statements.group_list, params).await?.iter().map(summary).collect()

@@ -31,14 +31,16 @@ impl Store {
             return Ok((0, 0));
         }
         let params: &[Param<'_>] = &[&leases_max, &self.clock.shift(), &lately];
-        let (mut leases, mut jobs) = (0, 0);
+        let mut leases = 0;
+        let mut jobs = 0;
         loop {
             let row = self.only_row(&self.statements.rescue_jobs, params).await?;
             self.count_untimed(row.try_get("retried")?, AttemptOutcome::Retry);
             self.count_untimed(row.try_get("discarded")?, AttemptOutcome::Discarded);
             let tokens: Vec<i64> = row.try_get("tokens")?;
             self.let_go(&tokens).await?;
-            (leases, jobs) = (tokens.len().max(leases), jobs + row.try_get::<_, i64>("rescued")?);
+            leases = tokens.len().max(leases);
+            jobs += row.try_get::<_, i64>("rescued")?;
             if !row.try_get::<_, bool>("has_split")? {
                 return Ok((leases, jobs));
             }

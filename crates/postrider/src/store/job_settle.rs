@@ -141,8 +141,8 @@ impl Store {
         let delays: Vec<i64> = back.iter().map(|job| job.delay_us).collect();
         let outcomes: Vec<&str> = back.iter().map(PendingAgain::outcome_name).collect();
         let errors: Vec<Option<&str>> = back.iter().map(|job| job.error.as_deref()).collect();
-        let (reports, shift) =
-            (reports(back.iter().map(|job| job.report.as_deref())), self.clock.shift());
+        let reports = reports(back.iter().map(|job| job.report.as_deref()));
+        let shift = self.clock.shift();
         let params: &[Param<'_>] =
             &[&ids, &tokens, &delays, &outcomes, &errors, &session, &shift, &reports];
         let blocked = back.iter().filter_map(|job| {
@@ -222,14 +222,16 @@ impl Store {
             return Ok(vec![self.query(only, params).await?]);
         }
         let lanes = Vec::from_iter(BTreeSet::from_iter(lanes));
-        let (lock, free) = (&self.statements.lanes_lock, &self.statements.lanes_free);
+        let lock = &self.statements.lanes_lock;
+        let free = &self.statements.lanes_free;
         let shift = self.clock.shift();
         let failed_lanes: Vec<i64> = failed.iter().map(|head| head.lane).collect();
         let heads: Vec<i64> = failed.iter().map(|head| head.job).collect();
         let held: Vec<&str> = failed.iter().map(|head| head.held).collect();
         let errors: Vec<&str> = failed.iter().map(|head| head.error).collect();
         let note: &[Param<'_>] = &[&failed_lanes, &heads, &held, &errors];
-        let (locked, freed): (&[Param<'_>], &[Param<'_>]) = (&[&lanes], &[&lanes, &shift]);
+        let locked: &[Param<'_>] = &[&lanes];
+        let freed: &[Param<'_>] = &[&lanes, &shift];
         let mut all = statements;
         if !lanes.is_empty() {
             all.push((lock, locked));

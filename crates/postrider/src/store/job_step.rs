@@ -84,7 +84,8 @@ impl Store {
     ) -> Result<Waited, Error> {
         check_time("since", wait.since)?;
         let (event_type, subject) = wait.event.unzip();
-        let (timeout, shift) = (micros(bounded(wait.timeout)), self.clock.shift());
+        let timeout = micros(bounded(wait.timeout));
+        let shift = self.clock.shift();
         let params: &[Param<'_>] =
             &[&job.job_id, &job.token, &name, &timeout, &event_type, &subject, &wait.since, &shift];
         let row = self.only_row(&self.statements.wait_begin, params).await?;

@@ -21,7 +21,10 @@ impl Store {
         for row in &self.query(&self.statements.step_list, &[&id, &RESULT_BYTES_MAX]).await? {
             let step = step(row)?;
             match step.name.is_empty() {
-                true => (found.progress, found.progress_at) = (step.result, step.finished_at),
+                true => {
+                    found.progress = step.result;
+                    found.progress_at = step.finished_at;
+                }
                 false => found.steps.push(step),
             }
         }
@@ -76,7 +79,8 @@ fn step(row: &Row) -> Result<JobStep, Error> {
         (true, true) if event_seq.is_some() => StepState::Received,
         (true, true) => StepState::TimedOut,
     };
-    let (mut result, mut event) = (None::<Json<Box<RawValue>>>, None::<Json<CopiedEvent>>);
+    let mut result = None::<Json<Box<RawValue>>>;
+    let mut event = None::<Json<CopiedEvent>>;
     match state {
         StepState::Received => event = row.try_get("output")?,
         _ => result = row.try_get("output")?,

@@ -110,7 +110,8 @@ impl Store {
     /// them.
     pub(crate) async fn change_lanes(&self, subscription: i32, up_to: i64) -> Result<bool, Error> {
         // All jobs after `left` have moved.
-        let (mut after, mut left) = (0_i64, None::<i64>);
+        let mut after = 0_i64;
+        let mut left = None::<i64>;
         loop {
             let params: &[Param<'_>] = &[&subscription, &after, &CHANGE_BATCH];
             let rows = self.query(&self.statements.lanes_change, params).await?;
@@ -142,7 +143,8 @@ impl Store {
         if lanes.is_empty() {
             return Ok(());
         }
-        let (lock, free) = (&self.statements.lanes_lock, &self.statements.lanes_free);
+        let lock = &self.statements.lanes_lock;
+        let free = &self.statements.lanes_free;
         self.together(&[(lock, &[&lanes]), (free, &[&lanes, &self.clock.shift()])]).await?;
         Ok(())
     }
@@ -170,7 +172,8 @@ impl Store {
         running_max: Option<i32>,
         rate: Option<postrider_core::Rate>,
     ) -> Result<bool, Error> {
-        let (jobs, per_ms) = (rate.map(|rate| rate.jobs), rate.map(|rate| rate.per_ms));
+        let jobs = rate.map(|rate| rate.jobs);
+        let per_ms = rate.map(|rate| rate.per_ms);
         let params: &[Param<'_>] =
             &[&lane.subscription_id, &lane.tenant, &lane.key, &running_max, &jobs, &per_ms];
         Ok(!self.query(&self.statements.lane_put, params).await?.is_empty())

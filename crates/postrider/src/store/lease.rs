@@ -56,7 +56,8 @@ impl Taken {
     /// Reads the result of a claim; `None` if it took no jobs.
     pub(super) fn of(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(taken)) = (row, Self::lease_of(row)?) else { return Ok(None) };
-        let (first_due_at, is_kind) = (row.try_get("first_due_at")?, row.try_get("is_kind")?);
+        let first_due_at = row.try_get("first_due_at")?;
+        let is_kind = row.try_get("is_kind")?;
         let read = || claimed_with(row, &taken.policy, found(row, row)).map(Box::new);
         let lone = has(row, "id")?.then(read).transpose()?;
         Ok(Some(Self { first_due_at, is_kind, lone, ..taken }))
@@ -74,7 +75,9 @@ impl Taken {
         let Some(row) = row else { return Ok(None) };
         let Some(token) = row.try_get("lease_token")? else { return Ok(None) };
         let policy = Arc::new(policy(row)?);
-        let (is_in_lanes, is_kind, is_batched) = (false, false, row.try_get("is_batched")?);
+        let is_in_lanes = false;
+        let is_kind = false;
+        let is_batched = row.try_get("is_batched")?;
         Ok(Some(Self {
             token,
             policy,
@@ -139,8 +142,9 @@ impl Store {
         };
         let Read { rows, mut large, unread } =
             self.read_lease(statement, taken.token, false, request.bytes_max).await?;
-        let (mut jobs, mut left, mut lanes) =
-            (Vec::with_capacity(rows.len()), Vec::new(), Vec::new());
+        let mut jobs = Vec::with_capacity(rows.len());
+        let mut left = Vec::new();
+        let mut lanes = Vec::new();
         for row in &rows {
             // A prefetched job must not overtake one of its lane that returns.
             let is_behind = request.depth > 1
@@ -198,7 +202,8 @@ impl Store {
             placed.push(((row.try_get("place")?, row.try_get("id")?), row));
         }
         placed.sort_by_key(|(place, _)| *place);
-        let (mut apart, mut bytes) = (Vec::new(), 0);
+        let mut apart = Vec::new();
+        let mut bytes = 0;
         for ((_, id), row) in &placed {
             bytes += row.raw_size_bytes();
             if is_apart(row)? {
@@ -218,7 +223,9 @@ impl Store {
         apart: &mut Vec<i64>,
         bytes_max: usize,
     ) -> Result<HashMap<i64, Result<Row, Error>>, Error> {
-        let (mut large, mut at_once, mut bytes) = (HashMap::new(), ANSWER_JOBS, 0);
+        let mut large = HashMap::new();
+        let mut at_once = ANSWER_JOBS;
+        let mut bytes = 0;
         while !apart.is_empty() && bytes < bytes_max {
             let count = apart.len().min(at_once);
             let params: &[Param<'_>] = &[&token, &&apart[..count], &ANSWER_BYTES];
@@ -333,8 +340,8 @@ fn found(row: &Row, payload: &Row) -> Result<Found, Error> {
 
 /// Returns an unread job to pending without changing its position among the due jobs.
 pub(super) fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
-    let (due_at, started_at): (OffsetDateTime, OffsetDateTime) =
-        (row.try_get("due_at")?, row.try_get("started_at")?);
+    let due_at: OffsetDateTime = row.try_get("due_at")?;
+    let started_at: OffsetDateTime = row.try_get("started_at")?;
     let waited = Duration::try_from(started_at - due_at).unwrap_or_default();
     Ok(PendingAgain {
         has_crashed: false,

@@ -78,11 +78,14 @@ impl Store {
         let mut members = members(&rows)?;
         let wanted = members.len().min(request.most + request.surplus);
         self.read_events(taken.token, &mut members[..wanted], request).await?;
-        let (mut jobs, mut left, mut lanes) = (Vec::with_capacity(wanted), Vec::new(), Vec::new());
+        let mut jobs = Vec::with_capacity(wanted);
+        let mut left = Vec::new();
+        let mut lanes = Vec::new();
         let mut crowds: HashMap<i64, usize> = HashMap::new();
         for of_row in members.chunk_by_mut(|one, next| one.row == next.row) {
             let row = &rows[of_row[0].row];
-            let (first, unread) = (first_of(row, taken)?, as_it_was(row)?);
+            let first = first_of(row, taken)?;
+            let unread = as_it_was(row)?;
             let read = of_row.iter().take_while(|member| member.event.is_some()).count();
             // The unread jobs leave the row below.
             let is_prefix = of_row[read..].iter().all(|member| member.event.is_none());
@@ -90,15 +93,16 @@ impl Store {
             let batch =
                 size.map(|size| BatchRow { id: first.lease.job_id, token: taken.token, size });
             for member in of_row {
-                let (lease, lane) =
-                    (crate::JobLease { job_id: member.id, ..first.lease }, first.lane);
+                let lease = crate::JobLease { job_id: member.id, ..first.lease };
+                let lane = first.lane;
                 let Some(event) = member.event.take() else {
                     left.push(PendingAgain { lease, ..unread.clone() });
                     lanes.extend(lane.map(|lane| lane.id));
                     continue;
                 };
                 lane.inspect(|lane| *crowds.entry(lane.id).or_default() += 1);
-                let (origin, policy) = (first.origin.clone(), Arc::clone(&first.policy));
+                let origin = first.origin.clone();
+                let policy = Arc::clone(&first.policy);
                 let found = event.map(Found::Event);
                 jobs.push(Claimed { lease, origin, policy, found, batch, key: None, ..first });
             }
@@ -143,7 +147,8 @@ impl Store {
                 rows.insert(row.try_get("seq")?, row);
             }
         }
-        let (mut apart, mut ids) = (Vec::new(), [Vec::new(), Vec::new()]);
+        let mut apart = Vec::new();
+        let mut ids = [Vec::new(), Vec::new()];
         for (at, member) in members.iter_mut().enumerate().filter(|(_, it)| it.event.is_none()) {
             match rows.get(&member.key.0) {
                 None => member.event = Some(Err(event_gone())),

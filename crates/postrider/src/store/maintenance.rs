@@ -100,9 +100,11 @@ impl Store {
     /// whether it finished; copying the retained events of a large day takes several rounds.
     async fn drop_old_days(&self) -> Result<bool, Error> {
         let shift = self.clock.shift();
-        let (mut first, mut is_done) = (Ok(()), true);
+        let mut first = Ok(());
+        let mut is_done = true;
         for row in self.query(&self.statements.partitions_old, &[&shift]).await? {
-            let (parent, day): (String, Date) = (row.try_get("parent")?, row.try_get("day")?);
+            let parent: String = row.try_get("parent")?;
+            let day: Date = row.try_get("day")?;
             let dropped = match parent.as_str() {
                 // One copy at a time, to limit the extra disk space.
                 "event" if !is_done => continue,
@@ -136,7 +138,9 @@ impl Store {
     /// Drops a day's expired events, retrying briefly if a lock is unavailable. Returns false if
     /// the step's time ran out.
     async fn drop_event_day(&self, day: Date) -> Result<bool, Error> {
-        let (started, mut wait, mut tries) = (Instant::now(), DROP_AGAIN, 0);
+        let started = Instant::now();
+        let mut wait = DROP_AGAIN;
+        let mut tries = 0;
         while tries < DROP_TRIES {
             if started.elapsed() >= STEP_LIMIT {
                 return Ok(false);
@@ -144,13 +148,15 @@ impl Store {
             let params: &[super::Param<'_>] = &[&day, &PINNED_MAX, &self.clock.shift()];
             let rows = self.query(&self.statements.event_day_drop, params).await?;
             let Some(row) = rows.first() else { return Ok(true) };
-            let (result, pinned): (&str, i64) = (row.try_get("result")?, row.try_get("pinned")?);
+            let result: &str = row.try_get("result")?;
+            let pinned: i64 = row.try_get("pinned")?;
             match result {
                 // Pinned or retained events are still being copied in chunks.
                 "more" => {}
                 "busy" => {
                     tokio::time::sleep(wait).await;
-                    (wait, tries) = (wait * 2, tries + 1);
+                    wait *= 2;
+                    tries += 1;
                 }
                 _ => {
                     if pinned > 0 {
@@ -213,7 +219,8 @@ impl Store {
 
     /// Deletes expired inbox entries, skipping days that are in use.
     async fn forget_inbox(&self) -> Result<(), Error> {
-        let (started, batch) = (Instant::now(), i32::try_from(BATCH).unwrap_or(i32::MAX));
+        let started = Instant::now();
+        let batch = i32::try_from(BATCH).unwrap_or(i32::MAX);
         while started.elapsed() < STEP_LIMIT {
             let params: &[super::Param<'_>] = &[&batch, &self.clock.shift()];
             let rows = self.query(&self.statements.inbox_forget, params).await?;
@@ -242,7 +249,8 @@ impl Store {
 
     /// Cancels the jobs of deleted subscriptions in batches, until done or out of time.
     pub(crate) async fn cancel_jobs_of_deleted(&self) -> Result<i64, Error> {
-        let (started, mut cancelled) = (Instant::now(), 0);
+        let started = Instant::now();
+        let mut cancelled = 0;
         while started.elapsed() < STEP_LIMIT {
             let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
             let rows = self.query(&self.statements.deleted_cancel, params).await?;

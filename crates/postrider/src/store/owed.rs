@@ -73,8 +73,8 @@ impl Store {
     ) -> Result<Option<OwedRows>, Error> {
         let rows = self.query(&self.statements.watermark_search, &[&from, &to, &most]).await?;
         let Some(row) = rows.first() else { return Ok(None) };
-        let (first, last): (Option<i64>, Option<i64>) =
-            (row.try_get("first")?, row.try_get("last")?);
+        let first: Option<i64> = row.try_get("first")?;
+        let last: Option<i64> = row.try_get("last")?;
         let count = i32::try_from(row.try_get::<_, i64>("owed_rows")?).unwrap_or(i32::MAX);
         Ok(first.zip(last).map(|(first, last)| OwedRows { count, first, last }))
     }

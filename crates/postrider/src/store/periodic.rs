@@ -61,7 +61,8 @@ impl Store {
         next: Option<OffsetDateTime>,
     ) -> Result<Put, Error> {
         let priority = new.priority.map(postrider_core::Priority::number);
-        let (arguments, catch_up) = (Json(&*new.arguments), new.catch_up.as_str());
+        let arguments = Json(&*new.arguments);
+        let catch_up = new.catch_up.as_str();
         let params: &[Param<'_>] = &[
             &new.name,
             &new.kind,
@@ -160,7 +161,8 @@ impl Store {
 
     /// All periodic jobs ordered by name, or only the named job.
     pub(crate) async fn periodic(&self, name: Option<&str>) -> Result<Vec<PeriodicInfo>, Error> {
-        let (after, limit): (Option<&str>, Option<i64>) = (None, None);
+        let after: Option<&str> = None;
+        let limit: Option<i64> = None;
         let rows = self.query(&self.statements.periodic_list, &[&name, &after, &limit]).await?;
         rows.iter().map(info).collect()
     }
@@ -171,7 +173,8 @@ impl Store {
         after: Option<&str>,
         limit: i64,
     ) -> Result<Vec<PeriodicInfo>, Error> {
-        let (name, limit): (Option<&str>, Option<i64>) = (None, Some(limit));
+        let name: Option<&str> = None;
+        let limit: Option<i64> = Some(limit);
         let rows = self.query(&self.statements.periodic_list, &[&name, &after, &limit]).await?;
         rows.iter().map(info).collect()
     }

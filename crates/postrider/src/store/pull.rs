@@ -84,7 +84,8 @@ impl Store {
         let params: &[Param<'_>] = &[&name, &self.clock.shift(), &from.as_slice(), &worker];
         let rows = self.query(&self.statements.pull_check, params).await?;
         let Some(row) = rows.first() else { return Ok(None) };
-        let (queue, has_limit): (&str, bool) = (row.try_get("queue")?, row.try_get("has_limit")?);
+        let queue: &str = row.try_get("queue")?;
+        let has_limit: bool = row.try_get("has_limit")?;
         let timeout_ms: Option<i64> = row.try_get("job_timeout_ms")?;
         Ok(Some(Pullable {
             id: row.try_get("id")?,

@@ -77,7 +77,8 @@ impl Store {
                 known.iter().map(|row| row.try_get("name")).collect::<Result<_, _>>()?;
             self.register_sinks(session, sinks, &limited).await?;
         }
-        let (lock, share) = (&self.statements.queues_lock, &self.statements.queues_share);
+        let lock = &self.statements.queues_lock;
+        let share = &self.statements.queues_share;
         let params: &[Param<'_>] =
             &[&session, &names, &taken, &self.clock.shift(), &super::PULL_VERSION];
         let answers = self.together(&[(lock, &[&names]), (share, params)]).await?;
@@ -109,7 +110,8 @@ impl Store {
         running_max: Option<Option<i32>>,
         pause: Option<bool>,
     ) -> Result<(), Error> {
-        let (changes, limit) = (running_max.is_some(), running_max.flatten());
+        let changes = running_max.is_some();
+        let limit = running_max.flatten();
         let params: &[Param<'_>] = &[&name, &changes, &limit, &pause];
         self.query(&self.statements.queue_put, params).await?;
         self.notify("changed").await

@@ -69,7 +69,8 @@ impl Store {
         new: &NewReplay,
         within: Duration,
     ) -> Result<ReplayPreview, Error> {
-        let (started, connection) = (Instant::now(), self.connection().await?);
+        let started = Instant::now();
+        let connection = self.connection().await?;
         let mut state = self.replay_columns(&connection, subscription, new, false).await?;
         drop(connection);
         loop {
@@ -143,7 +144,8 @@ impl Store {
         id: Option<i64>,
         filter: &ReplayFilter,
     ) -> Result<Vec<Replay>, Error> {
-        let (limit, shift) = (filter.limit + 1, self.clock.shift());
+        let limit = filter.limit + 1;
+        let shift = self.clock.shift();
         let params: &[Param<'_>] =
             &[&id, &filter.subscription, &filter.before, &filter.unfinished, &limit, &shift];
         self.query(&self.statements.replay_list, params).await?.iter().map(replay).collect()
@@ -157,7 +159,8 @@ impl Store {
 
     /// Cancels a replay, and then its jobs. A repeated call finishes an interrupted one.
     pub(crate) async fn cancel_replay(&self, id: i64) -> Result<(), Error> {
-        let (shift, mut after) = (self.clock.shift(), Some(0_i64));
+        let shift = self.clock.shift();
+        let mut after = Some(0_i64);
         self.query(&self.statements.replay_cancel, &[&id, &shift]).await?;
         while after.is_some() {
             let mut connection = self.connection().await?;
@@ -176,7 +179,8 @@ impl Store {
 
     /// Gives replayed jobs the id of their replay. Other jobs cost no statement.
     pub(super) async fn add_replay_ids(&self, jobs: &mut [Claimed]) -> Result<(), Error> {
-        let (mut ids, mut seqs) = (Vec::new(), Vec::new());
+        let mut ids = Vec::new();
+        let mut seqs = Vec::new();
         for job in jobs.iter() {
             // A job with its own key is a webhook delivery, which belongs to no replay.
             if let (Ok(Found::Event(event)), "replay", None) = (&job.found, &*job.origin, &job.key)

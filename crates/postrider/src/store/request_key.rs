@@ -24,7 +24,8 @@ impl Store {
         transaction: &PooledTransaction<'_>,
         key: &RequestKey,
     ) -> Result<Option<StoredResult>, Error> {
-        let (hash, request): (&[u8], &[u8]) = (&key.hash, &key.request);
+        let hash: &[u8] = &key.hash;
+        let request: &[u8] = &key.request;
         let params: &[Param<'_>] = &[&hash, &request, &self.clock.shift()];
         if !self.query_on(transaction, &self.statements.request_key_take, params).await?.is_empty()
         {
@@ -39,7 +40,8 @@ impl Store {
             let message = "the idempotency key was used for another request";
             return Err(Error::new(ErrorKind::Conflict, message).with_field("idempotency-key"));
         }
-        let (id, result): (Option<i64>, _) = (row.try_get("made")?, row.try_get("result")?);
+        let id: Option<i64> = row.try_get("made")?;
+        let result = row.try_get("result")?;
         Ok(id.map(|id| StoredResult { id, result }))
     }
 

@@ -64,7 +64,8 @@ impl Store {
         subscriptions: &[StoredSubscription],
     ) -> Result<(), Error> {
         let changed: HashSet<&str> = change.types.iter().map(String::as_str).collect();
-        let (mut names, mut ids): (Vec<&str>, Vec<i32>) = (Vec::new(), Vec::new());
+        let mut names: Vec<&str> = Vec::new();
+        let mut ids: Vec<i32> = Vec::new();
         for wanting in subscriptions {
             let whole = change.subscriptions.contains(&wanting.id);
             for declared in wanting.split(types).0 {

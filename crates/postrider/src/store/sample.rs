@@ -75,7 +75,8 @@ impl Store {
                 let per_s = |count: Option<i64>| {
                     (seconds >= RATE_SECONDS_MIN).then_some(count? as f64 / seconds)
                 };
-                let (completed, failed) = (row.try_get("completed")?, row.try_get("failed")?);
+                let completed = row.try_get("completed")?;
+                let failed = row.try_get("failed")?;
                 Ok(SubscriptionRate {
                     at: row.try_get("at")?,
                     completed,

@@ -37,7 +37,8 @@ impl Store {
         lease: Duration,
     ) -> Result<Renewal, Error> {
         let NewSession { name, host, runs_relay, is_piped, sinks, master_key_ids } = new;
-        let (version, lease) = (env!("CARGO_PKG_VERSION"), micros(lease));
+        let version = env!("CARGO_PKG_VERSION");
+        let lease = micros(lease);
         let params: &[Param<'_>] =
             &[&id, name, &version, runs_relay, &lease, master_key_ids, host, sinks, is_piped];
         let rows = self.query(&self.statements.session_open, params).await?;
@@ -100,8 +101,10 @@ impl Store {
         &self,
         connected: &ConnectedPeriod,
     ) -> Result<Vec<(Uuid, String)>, Error> {
-        let (since, last) = (connected.since, connected.last.at);
-        let (lease, late) = (micros(connected.lease), micros(connected.late));
+        let since = connected.since;
+        let last = connected.last.at;
+        let lease = micros(connected.lease);
+        let late = micros(connected.late);
         let params: &[Param<'_>] = &[&since, &lease, &last, &late];
         let rows = self.query(&self.statements.session_expire, params).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("name")?))).collect()
@@ -130,7 +133,8 @@ impl Store {
 }
 
 fn renewal(row: &Row) -> Result<Renewal, Error> {
-    let (at, server_started_at) = (row.try_get("at")?, row.try_get("server_started_at")?);
+    let at = row.try_get("at")?;
+    let server_started_at = row.try_get("server_started_at")?;
     Ok(Renewal { at, server_started_at })
 }
 

@@ -61,8 +61,8 @@ impl Store {
         plan_file: Option<&str>,
         keys: &MasterKeys,
     ) -> Result<bool, Error> {
-        let (settings, Sealed { key_id, bytes }) =
-            (values.to_public_json(), seal(values, None, keys));
+        let settings = values.to_public_json();
+        let Sealed { key_id, bytes } = seal(values, None, keys);
         let params: &[Param<'_>] = &[&settings, &key_id, &bytes, &plan_file, &SOURCES_MAX];
         Ok(!self.query(&self.statements.source_put_new, params).await?.is_empty())
     }
@@ -78,8 +78,8 @@ impl Store {
         let secrets = before.secrets(keys).unwrap_or_default();
         let is_rotated = secrets.first().is_some_and(|secret| secret != values.text("secret"));
         let previous = secrets.get(usize::from(!is_rotated)).map(String::as_str);
-        let (settings, Sealed { key_id, bytes }) =
-            (values.to_public_json(), seal(values, previous, keys));
+        let settings = values.to_public_json();
+        let Sealed { key_id, bytes } = seal(values, previous, keys);
         let params: &[Param<'_>] = &[&settings, &key_id, &bytes, &before.revision, &is_rotated];
         Ok(!self.query(&self.statements.source_put_change, params).await?.is_empty())
     }

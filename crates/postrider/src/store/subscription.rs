@@ -244,8 +244,10 @@ impl Store {
         }
         let filter_before = known.and_then(|known| known.declared.filter.as_deref());
         self.check_filter(transaction, new.filter.as_deref(), filter_before).await?;
-        let (globs, (sink, custom_sink)) = (new.globs.to_texts(), sink_columns(new.sink));
-        let (backoff, policy) = (Json(&new.policy.backoff), &new.policy);
+        let globs = new.globs.to_texts();
+        let (sink, custom_sink) = sink_columns(new.sink);
+        let backoff = Json(&new.policy.backoff);
+        let policy = &new.policy;
         let priority = policy.priority.number();
         let lanes = policy.lanes;
         let rate = lanes.and_then(|lanes| lanes.rate);
@@ -350,7 +352,8 @@ impl Store {
         mut ids: Vec<i32>,
         least: i64,
     ) -> Result<HashMap<i32, Lag>, Error> {
-        let (mut lags, mut count_max) = (HashMap::<i32, Lag>::new(), 0);
+        let mut lags = HashMap::<i32, Lag>::new();
+        let mut count_max = 0;
         while !ids.is_empty() && shared_max(ids.len()) > count_max {
             count_max = shared_max(ids.len()).max(least);
             lags.extend(self.lags_up_to(&ids, count_max).await?);

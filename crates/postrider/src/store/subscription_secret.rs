@@ -67,7 +67,8 @@ impl Store {
         let store = self.clone().with_keys(Some(keys.clone()));
         let mut changed = 0;
         for row in self.query(&self.statements.subscription_list, &[]).await? {
-            let (id, name): (i32, &str) = (row.try_get("id")?, row.try_get("name")?);
+            let id: i32 = row.try_get("id")?;
+            let name: &str = row.try_get("name")?;
             let Json(before): Json<BTreeMap<String, String>> = row.try_get("settings")?;
             let opened = store.open(name, before.clone().into_iter().collect());
             if let Some((setting, _)) = opened.iter().find(|(_, value)| value.starts_with(SEALED)) {

@@ -99,7 +99,8 @@ impl Store {
     }
 
     fn begin_tally(&self) -> Unwritten {
-        let (store, (timer, written)) = (self.unaudited(), oneshot::channel());
+        let store = self.unaudited();
+        let (timer, written) = oneshot::channel();
         tokio::spawn(async move {
             if tokio::time::timeout(WRITE_AFTER, written).await.is_err() {
                 store.write_tally().await;

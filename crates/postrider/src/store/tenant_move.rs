@@ -89,7 +89,8 @@ impl Store {
 
     /// Seals a copied value for its new row, and gives a copied endpoint its types and its lane.
     async fn bind(&self, transaction: &PooledTransaction<'_>, row: &Row) -> Result<(), Error> {
-        let (kind, id): (&str, i64) = (row.try_get("kind")?, row.try_get("new_id")?);
+        let kind: &str = row.try_get("kind")?;
+        let id: i64 = row.try_get("new_id")?;
         if let Some(plain) = self.open_moving(row)? {
             let new = self.moving_keys()?.seal(&place_of(kind, row.try_get("tenant")?, id), &plain);
             let old: &[u8] = row.try_get("sealed")?;

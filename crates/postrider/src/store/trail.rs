@@ -148,7 +148,8 @@ fn subscription(row: &Row, event_type: Option<&TypeName>) -> Result<Candidate, E
 }
 
 fn endpoint(row: &Row) -> Result<Candidate, Error> {
-    let (id, url): (i64, Option<String>) = (row.try_get("id")?, row.try_get("url")?);
+    let id: i64 = row.try_get("id")?;
+    let url: Option<String> = row.try_get("url")?;
     Ok(Candidate {
         is_deleted: url.is_none(),
         name: url.unwrap_or_else(|| format!("endpoint {id}")),

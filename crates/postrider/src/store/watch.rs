@@ -98,8 +98,8 @@ pub(super) fn one(rows: Vec<Row>) -> Result<Row, Error> {
 
 /// Reads the columns `fault` and `detail`.
 pub(super) fn fault(row: &Row) -> Result<(Option<Fault>, &str), Error> {
-    let (name, detail): (Option<&str>, Option<&str>) =
-        (row.try_get("fault")?, row.try_get("detail")?);
+    let name: Option<&str> = row.try_get("fault")?;
+    let detail: Option<&str> = row.try_get("detail")?;
     Ok((name.map(Fault::of), detail.unwrap_or_default()))
 }
 

@@ -69,7 +69,8 @@ impl SecretAccess {
     ) -> Result<(), Error> {
         let url = |url| Target::parse(url, guard).ok();
         let moves = |key| {
-            let (from, to) = (before.text(key), changes.text(key));
+            let from = before.text(key);
+            let to = changes.text(key);
             !to.is_empty() && from != to && url(from) != url(to)
         };
         let is_unknown = |field: &&Field| field.kind.is_sealed() && !changes.has(field.key);

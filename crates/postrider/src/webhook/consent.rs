@@ -40,7 +40,8 @@ impl Webhooks {
             .map_err(|_| denied("the origin is not a valid header value"))?;
         let headers = HeaderMap::from_iter([(HeaderName::from_static(REQUEST_ORIGIN), value)]);
         let login = self.logins.get(&LoginSettings::of(values), &self.client)?;
-        let (message, hidden) = ((headers, Bytes::new()), &mut HeaderMap::new());
+        let message = (headers, Bytes::new());
+        let hidden = &mut HeaderMap::new();
         let request = self.call(login.as_deref(), (&target, Method::OPTIONS), message, hidden);
         let response = request.await.map_err(|failure| {
             let text = failure.to_string();

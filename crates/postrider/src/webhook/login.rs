@@ -181,7 +181,8 @@ impl Login {
         let Some(tokens) = &self.tokens else {
             return self.client.send(target, method, headers, body, deadline).await;
         };
-        let (started, mut is_repeat) = (Instant::now(), false);
+        let started = Instant::now();
+        let mut is_repeat = false;
         let left = || deadline.saturating_sub(started.elapsed());
         loop {
             // A slow provider must leave the receiver some time.
@@ -223,8 +224,8 @@ impl Logins {
             return Ok(None);
         }
         let hash = Sha256::digest(serde_json::to_vec(settings).unwrap_or_default()).into();
-        let (mut kept, now) =
-            (self.0.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Instant::now();
         if let Some((login, used_at)) = kept.get_mut(&hash) {
             *used_at = now;
             return Ok(Some(Arc::clone(login)));

@@ -95,7 +95,8 @@ impl Webhooks {
         let text = |name| Some((name, storable_bytes(headers.get(name)?.as_bytes())));
         let shown = REPORTED_HEADERS.into_iter().filter_map(text).collect();
         let started = Instant::now();
-        let (login, mut hidden) = (endpoint.login.as_deref(), endpoint.headers.clone());
+        let login = endpoint.login.as_deref();
+        let mut hidden = endpoint.headers.clone();
         let message = (headers, content.body.clone());
         let called = self.call(login, (target, Method::POST), message, &mut hidden).await;
         let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);

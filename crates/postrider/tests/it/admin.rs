@@ -238,7 +238,8 @@ async fn retrying_a_job_and_skipping_an_event_never_overlap_a_routing_change() {
         .batch_execute("begin; select pg_advisory_xact_lock((postrider.wake_keys()).routing)")
         .await
         .unwrap();
-    let (retrying, skipping) = (admin.clone(), admin.clone());
+    let retrying = admin.clone();
+    let skipping = admin.clone();
     let retrying = tokio::spawn(async move { retrying.retry_job(1).await });
     let skipping = tokio::spawn(async move { skipping.skip_event(EventRef::Seq(2)).await });
     let waiting = "select count(*) from pg_locks where locktype = 'advisory' and not granted

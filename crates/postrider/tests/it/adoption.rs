@@ -75,7 +75,8 @@ async fn an_interrupted_takeover_keeps_the_order_ids_and_times_of_old_and_new_ro
 #[tokio::test(flavor = "multi_thread")]
 async fn an_open_insert_delays_the_takeover_but_no_other_writer() {
     let fixture = outbox().await;
-    let (admin, writer) = (fixture.admin().await, fixture.db.client().await);
+    let admin = fixture.admin().await;
+    let writer = fixture.db.client().await;
     let table = Outbox::new("outbox");
     let backs_off = "select count(*) from pg_stat_activity
         where datname = current_database() and wait_event = 'PgSleep'";
@@ -142,7 +143,8 @@ async fn a_refused_row_is_set_aside_and_holds_its_ordered_key() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_writer_needs_no_privileges_and_finishing_deletes_only_forwarded_rows() {
     let fixture = outbox().await;
-    let (admin, role) = (fixture.admin().await, format!("writer_{}", fixture.db.name()));
+    let admin = fixture.admin().await;
+    let role = format!("writer_{}", fixture.db.name());
     let mut table = Outbox::new("outbox");
     table.only = Some("type=a.*".to_owned());
     fixture.sql(&format!("create role {role}; grant insert on outbox to {role}")).await;

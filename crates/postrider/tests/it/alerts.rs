@@ -35,7 +35,8 @@ async fn a_cause_raises_one_alert_however_many_processes_look_and_is_cleared_whe
     fixture.kinds(&["mail", "report"]).await;
     fixture.sql(TROUBLE).await;
     let admin = fixture.admin().await;
-    let (one, two) = (keeper(&fixture).await, keeper(&fixture).await);
+    let one = keeper(&fixture).await;
+    let two = keeper(&fixture).await;
     let (a, b, c) = tokio::join!(one.maintain(), two.maintain(), one.maintain());
     for looked in [a, b, c] {
         looked.unwrap();
@@ -104,7 +105,8 @@ async fn a_sample_counts_few_unfinished_jobs_whatever_the_statistics_say() {
         .await;
     engine.advance_clock(Duration::from_secs(60));
     engine.maintain().await.unwrap();
-    let (hour, step) = (Duration::from_secs(3_600), Duration::from_secs(10));
+    let hour = Duration::from_secs(3_600);
+    let step = Duration::from_secs(10);
     let rates = fixture.admin().await.rates(hour, step).await.unwrap();
     assert_eq!(rates.last().unwrap().unfinished, 1_502);
     engine.shutdown().await;

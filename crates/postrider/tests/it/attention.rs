@@ -51,7 +51,8 @@ async fn lists_alerts_and_the_doctor_report_the_same_concerns() {
     let fixture = Fixture::new().await;
     fixture.kinds(&KINDS).await;
     fixture.sql(TROUBLE).await;
-    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    let admin = fixture.admin().await;
+    let engine = keeper(&fixture).await;
     engine.maintain().await.unwrap();
     let all = concerns(&admin).await;
     let found: Vec<_> = all.iter().map(|one| (&*one.found, one.raised_at.is_some())).collect();
@@ -73,7 +74,8 @@ async fn lists_alerts_and_the_doctor_report_the_same_concerns() {
         let finding = report.findings.iter().find(|finding| finding.found.starts_with(found));
         assert_eq!(finding.expect(found).level, Level::Warning);
     }
-    let (attention, kinds) = (admin.attention().await.unwrap(), admin.kinds().await.unwrap());
+    let attention = admin.attention().await.unwrap();
+    let kinds = admin.kinds().await.unwrap();
     let states: Vec<_> = kinds.iter().map(|kind| attention.state(kind)).collect();
     assert_eq!(
         states,
@@ -100,7 +102,8 @@ async fn two_concerns_with_the_same_cause_and_subscription_share_an_alert() {
     let unhandled = "update job set subscription_id = 4, lane_id = 2 where subscription_id = 5;
         insert into lane_call values (4, 2, now())";
     fixture.sql(unhandled).await;
-    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    let admin = fixture.admin().await;
+    let engine = keeper(&fixture).await;
     engine.maintain().await.unwrap();
     assert_eq!(admin.attention().await.unwrap().of_subscription("held").count(), 2);
     assert_eq!(fixture.count("select count(*) from alert where about = 'held'").await, 1);
@@ -117,7 +120,8 @@ async fn an_old_backlog_counts_as_unhandled_only_from_when_its_handler_stopped()
         insert into job (due_at, created_at, subscription_id, origin, priority, tenant)
           select now() - interval '3 h', now(), id, 'enqueue', 2, '' from subscription";
     fixture.sql(backlog).await;
-    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    let admin = fixture.admin().await;
+    let engine = keeper(&fixture).await;
     for (ago, expected) in [("0 s", vec![]), ("1 min", vec![false]), ("6 min", vec![true])] {
         let stop = format!("ended_at = now() - interval '{ago}' where ended_at is not null");
         fixture.sql(&format!("update session set {stop}")).await;
@@ -137,7 +141,8 @@ async fn a_subscription_alone_has_the_same_concerns_as_in_the_summary() {
     let fixture = Fixture::new().await;
     fixture.kinds(&KINDS).await;
     fixture.sql(TROUBLE).await;
-    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    let admin = fixture.admin().await;
+    let engine = keeper(&fixture).await;
     engine.maintain().await.unwrap();
     let summary = admin.attention().await.unwrap();
     let shown = |one: &Concern| (one.found.clone(), one.job_id, one.raised_at);

@@ -50,7 +50,8 @@ async fn a_caller_that_waits_for_a_handler_gets_the_final_state() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_wait_reports_its_timeout() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .engine()
         .without_relay()

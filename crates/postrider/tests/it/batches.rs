@@ -174,7 +174,8 @@ async fn an_event_that_does_not_simply_complete_leaves_its_batch() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_batch_that_is_split_while_it_runs_completes_all_the_same() {
-    let (fixture, gate) = (with_backlog(&[batched(5, 1)], 5).await, Gate::closed());
+    let fixture = with_backlog(&[batched(5, 1)], 5).await;
+    let gate = Gate::closed();
     let waiting = gate.clone();
     let engine = fixture.engine().subscribe_batch(batched(5, 1), move |_| {
         let gate = waiting.clone();
@@ -190,7 +191,8 @@ async fn a_batch_that_is_split_while_it_runs_completes_all_the_same() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_batch_keeps_to_its_slots_and_gives_back_what_waits_too_long() {
-    let (fixture, gate) = (with_backlog(&[batched(20, 1)], 20).await, Gate::closed());
+    let fixture = with_backlog(&[batched(20, 1)], 20).await;
+    let gate = Gate::closed();
     let engine = fixture.engine().queue("default", 3).subscribe(batched(20, 1), gate.handler());
     let engine = engine.start().await.unwrap();
     gate.wait_for(3).await;
@@ -271,10 +273,12 @@ async fn an_event_that_kills_its_process_takes_no_other_with_it() {
     fixture.record_many("a.b", "x", 5).await;
     fixture.record_many("a.b", "deadly", 1).await;
     fixture.record_many("a.b", "y", 5).await;
-    let (mut process, mut crashes) = (Process::start(&fixture, "aborts in a batch"), 0);
+    let mut process = Process::start(&fixture, "aborts in a batch");
+    let mut crashes = 0;
     wait_until("every job is finished", PATIENCE, async || {
         if process.has_ended() {
-            (process, crashes) = (Process::start(&fixture, "aborts in a batch"), crashes + 1);
+            process = Process::start(&fixture, "aborts in a batch");
+            crashes += 1;
         }
         let done = fixture.count("select count(*) from each_job where state > 'running'").await;
         (done == 11).then_some(()).ok_or(format!("{done} are, after {crashes} crashes"))

@@ -143,7 +143,8 @@ async fn a_preview_of_a_retry_leaves_out_what_cannot_come_back() {
 async fn an_interrupted_action_resumes_without_including_newer_jobs() {
     let (fixture, admin) = filled().await;
     let run_at = OffsetDateTime::now_utc() + Duration::from_secs(3600);
-    let (action, mut steps) = (BulkAction::Move { run_at }, Vec::new());
+    let action = BulkAction::Move { run_at };
+    let mut steps = Vec::new();
     admin.act_on_jobs(action, &mail(), |step| steps.push(step)).await.unwrap();
     fixture.sql("select postrider.enqueue('mail')").await;
     // What was moved still matches.

@@ -17,12 +17,16 @@ async fn completing_a_job_that_was_taken_away_raises_at_every_isolation_level_an
     for level in ["read committed", "repeatable read", "serializable"] {
         let mut fixture = Fixture::new().await;
         fixture.sql("create table ledger (subject text)").await;
-        let (seen, gate) = (Seen::default(), Gate::closed());
-        let (waits, url) = (gate.clone(), fixture.db.url());
+        let seen = Seen::default();
+        let gate = Gate::closed();
+        let waits = gate.clone();
+        let url = fixture.db.url();
         let result: Arc<std::sync::Mutex<Option<(ErrorKind, u64)>>> = Arc::default();
         let told = Arc::clone(&result);
         let handler = seen.then(move |delivery: Delivery| {
-            let (gate, url, told) = (waits.clone(), url.clone(), Arc::clone(&told));
+            let gate = waits.clone();
+            let url = url.clone();
+            let told = Arc::clone(&told);
             async move {
                 let mut client = postrider::Database::new(&url)?.connect().await?;
                 let mut transaction = client.transaction().await?;
@@ -71,7 +75,8 @@ async fn effect_and_settle_are_one_in_the_handlers_own_transaction_at_every_isol
     for level in ["read committed", "repeatable read", "serializable"] {
         let mut fixture = Fixture::new().await;
         fixture.sql("create table ledger (subject text)").await;
-        let (seen, url) = (Seen::default(), fixture.db.url());
+        let seen = Seen::default();
+        let url = fixture.db.url();
         let handler = seen.then(move |delivery: Delivery| {
             let url = url.clone();
             async move {

@@ -222,7 +222,9 @@ async fn priority(consumer: Setup) {
 /// No job starts while its subscription or its queue is paused.
 async fn pause(consumer: Setup) {
     let mut stage = Stage::new(consumer, eager()).await;
-    let (admin, name, queue) = (stage.admin.clone(), consumer.kind.name(), consumer.kind.queue());
+    let admin = stage.admin.clone();
+    let name = consumer.kind.name();
+    let queue = consumer.kind.queue();
     admin.pause_subscription(name).await.unwrap();
     stage.add("a").await;
     stage.assert_nothing_starts().await;

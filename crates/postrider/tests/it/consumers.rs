@@ -60,7 +60,8 @@ async fn answer(
     mut may_answer: watch::Receiver<bool>,
 ) {
     let mut stream = BufReader::new(stream);
-    let (mut key, mut length) = (String::new(), 0);
+    let mut key = String::new();
+    let mut length = 0;
     loop {
         let mut line = String::new();
         stream.read_line(&mut line).await.unwrap();
@@ -111,7 +112,8 @@ fn python_command() -> (PathBuf, Vec<String>) {
 
 /// Compiles the Node package into a directory.
 pub(crate) async fn compile_node_client(package: &Path) {
-    let (source, output) = (format!("{CLIENTS}/node"), format!("{}/dist", package.display()));
+    let source = format!("{CLIENTS}/node");
+    let output = format!("{}/dist", package.display());
     install("npm", &["run", "--prefix", &source, "build", "--", "--outDir", &output]).await;
     std::fs::copy(format!("{source}/package.json"), package.join("package.json")).unwrap();
 }
@@ -121,7 +123,8 @@ async fn node_command() -> (PathBuf, Vec<String>) {
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("consumers");
     let at = |path: &str| place.join(path).to_str().unwrap().to_owned();
     // Compile the client into a project of its own, which shares the client's driver.
-    let (source, client) = (format!("{CLIENTS}/node"), at("node/node_modules/postrider-client"));
+    let source = format!("{CLIENTS}/node");
+    let client = at("node/node_modules/postrider-client");
     let _ = std::fs::remove_dir_all(at("node"));
     compile_node_client(Path::new(&client)).await;
     symlink(format!("{source}/node_modules/pg"), at("node/node_modules/pg")).unwrap();

@@ -35,7 +35,8 @@ struct Running {
 impl Running {
     async fn new(fixture: Fixture) -> Self {
         fixture.declare(&["a.b"]).await;
-        let (seen, gate) = (Seen::default(), Gate::closed());
+        let seen = Seen::default();
+        let gate = Gate::closed();
         let handler = gate.handler();
         let engine = Engine::builder(fixture.database())
             .poll_interval(Duration::from_millis(200))

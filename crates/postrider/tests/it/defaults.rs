@@ -81,7 +81,8 @@ async fn set(fixture: &Fixture, defaults: &[&str]) {
 async fn everything_works_under(defaults: &[&str], url: &str, fixture: &mut Fixture) {
     set(fixture, defaults).await;
     let database = Database::new(url).unwrap().pool_size(16);
-    let (seen, worked) = (Seen::default(), Seen::default());
+    let seen = Seen::default();
+    let worked = Seen::default();
     let fails_once = seen.then(async |delivery| match delivery.attempt {
         1 => Err(HandlerError::retry("once more")),
         _ => Ok(()),
@@ -180,7 +181,8 @@ async fn claims_stay_durable_when_asynchronous_commit_becomes_a_default() {
         let mut fixture = Fixture::new().await;
         fixture.declare(&["a.b"]).await;
         fixture.sql(WATCH).await;
-        let (mut pooler, url) = (Pooler::start(&fixture.db.url(), 3, 0).await, fixture.db.url());
+        let mut pooler = Pooler::start(&fixture.db.url(), 3, 0).await;
+        let url = fixture.db.url();
         let url = if is_pooled { pooler.url_through(&url) } else { url };
         let seen = Seen::default();
         let engine = Engine::builder(Database::new(&url).unwrap())

@@ -15,7 +15,9 @@ const LEASE: Duration = Duration::from_secs(5);
 async fn a_process_that_drains_keeps_its_lease_and_the_job_runs_once() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (seen, other, gate) = (Seen::default(), Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let other = Seen::default();
+    let gate = Gate::closed();
     let draining = fixture
         .engine()
         .lease(LEASE)
@@ -52,7 +54,9 @@ async fn a_process_that_drains_keeps_its_lease_and_the_job_runs_once() {
 async fn what_is_not_finished_within_the_drain_limit_is_delivered_by_the_other_process() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (seen, other, gate) = (Seen::default(), Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let other = Seen::default();
+    let gate = Gate::closed();
     let draining = fixture
         .engine()
         .drain_limit(Duration::from_millis(300))

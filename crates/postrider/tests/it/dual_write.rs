@@ -84,7 +84,8 @@ async fn shop() -> Fixture {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn writing_to_two_systems_loses_an_event_when_the_process_dies_after_the_commit() {
-    let (fixture, broker) = (shop().await, Broker::default());
+    let fixture = shop().await;
+    let broker = Broker::default();
     commit_then_publish(&fixture, &broker, "fine", Dies::Never).await;
     commit_then_publish(&fixture, &broker, "undone", Dies::BeforeTheCommit).await;
     commit_then_publish(&fixture, &broker, "lost", Dies::AfterTheCommit).await;
@@ -94,7 +95,8 @@ async fn writing_to_two_systems_loses_an_event_when_the_process_dies_after_the_c
 
 #[tokio::test(flavor = "multi_thread")]
 async fn writing_to_two_systems_invents_an_event_when_the_process_dies_before_the_commit() {
-    let (fixture, broker) = (shop().await, Broker::default());
+    let fixture = shop().await;
+    let broker = Broker::default();
     publish_then_commit(&fixture, &broker, "fine", Dies::Never).await;
     publish_then_commit(&fixture, &broker, "invented", Dies::BeforeTheCommit).await;
     assert_eq!(fixture.texts(ORDERS).await, ["fine"]);
@@ -103,7 +105,8 @@ async fn writing_to_two_systems_invents_an_event_when_the_process_dies_before_th
 
 #[tokio::test(flavor = "multi_thread")]
 async fn with_the_outbox_nothing_is_lost_and_nothing_invented_at_the_same_two_points() {
-    let (fixture, broker) = (shop().await, Broker::default());
+    let fixture = shop().await;
+    let broker = Broker::default();
     fixture.declare(&["order.placed"]).await;
     record_with_the_order(&fixture, "fine", Dies::Never).await;
     record_with_the_order(&fixture, "undone", Dies::BeforeTheCommit).await;

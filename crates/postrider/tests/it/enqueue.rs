@@ -229,7 +229,8 @@ async fn every_driver_enqueues_the_same_jobs() {
         let done = driver.run(&fixture.db.url(), End::Commit, work).await.unwrap();
         let is_new = |done: &Enqueued| matches!(done, Enqueued::Inserted(_));
         let new: Vec<bool> = done.iter().map(is_new).collect();
-        let (t, f) = (true, false);
+        let t = true;
+        let f = false;
         assert_eq!(new, [t, t, t, t, t, t, f, t, f, f], "{driver:?}: {done:?}");
         let found = fixture.texts(rows).await;
         assert_eq!(found.len(), 7, "{driver:?}");

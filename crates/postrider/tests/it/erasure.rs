@@ -99,7 +99,8 @@ async fn an_erasure_deletes_only_the_events_whose_jobs_it_has_deleted() {
     fixture.declare(&["a"]).await;
     fixture.subscription("s", &["a"]).await;
     fixture.sql(CUSTOMERS).await;
-    let (admin, writer) = (fixture.admin().await, fixture.db.client().await);
+    let admin = fixture.admin().await;
+    let writer = fixture.db.client().await;
     let [mut first, second] = [r#"{"id": 7}"#, r#"{"id": 8}"#].map(|payload| {
         let mut erasure = Erasure::default();
         erasure.payload = Some(Erasure::parse_payload(payload).unwrap());
@@ -125,7 +126,8 @@ async fn an_erasure_deletes_only_the_events_whose_jobs_it_has_deleted() {
 async fn a_running_job_is_stopped_before_its_payload_goes() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a"]).await;
-    let (admin, seen) = (fixture.admin().await, Seen::default());
+    let admin = fixture.admin().await;
+    let seen = Seen::default();
     let handler = seen.then(|_: Delivery| std::future::pending::<()>());
     let engine = fixture.engine().subscribe(eager("s", &["a"], 5), handler).start().await.unwrap();
     fixture.sql(r#"select postrider.record('a', 'c', '"secret"')"#).await;
@@ -154,7 +156,8 @@ async fn batches_cover_every_row_and_retention_cannot_copy_a_payload_back() {
     let record = "select count(postrider.record('a', 's', tenant => 'acme', body => 'x',
         content_type => 'secret/x')) from generate_series(1, 2001)";
     fixture.sql(record).await;
-    let (admin, mut erasure) = (fixture.admin().await, Erasure::of_tenant("acme"));
+    let admin = fixture.admin().await;
+    let mut erasure = Erasure::of_tenant("acme");
     // Nearly all events are pinned, so the day stays, but the call holds its lock.
     let copy = "begin; set local timezone = 'UTC';
         select postrider.expire_event_day(day, 0, now() + '1 year'), postrider.copy_pinned(day)

@@ -43,7 +43,8 @@ async fn the_index_ends_with_the_last_name_whatever_was_coalesced() {
     let words = coalescing_indexer::run(&fixture.db.url(), &names).await.unwrap();
     assert_eq!(words, "lamp 40");
     let jobs = "select count(*) from postrider.job_history";
-    let (jobs, events) = (fixture.count(jobs).await, names.len() as i64);
+    let jobs = fixture.count(jobs).await;
+    let events = names.len() as i64;
     assert!((1..=events).contains(&jobs), "{jobs} jobs for {events} events");
     let fanned_out = "select count(*) from postrider.fanout where cardinality(job_ids) = 1";
     assert_eq!(fixture.count(fanned_out).await, events, "each event knows the job that covers it");

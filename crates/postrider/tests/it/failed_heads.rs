@@ -47,7 +47,8 @@ async fn failed(fixture: &Fixture, state: JobView) -> Vec<i64> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_parked_key_goes_on_when_its_failed_delivery_is_retried_as_a_job() {
-    let (fixture, seen) = (Fixture::new().await, Seen::default());
+    let fixture = Fixture::new().await;
+    let seen = Seen::default();
     let engine = with_held_keys(&fixture, &seen, OnFailure::Park, &["k"], 3).await;
     let [job] = failed(&fixture, JobView::Discarded).await[..] else { panic!("one failed") };
     fixture.admin().await.retry_job(job).await.unwrap();
@@ -59,7 +60,8 @@ async fn a_parked_key_goes_on_when_its_failed_delivery_is_retried_as_a_job() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn all_parked_keys_go_on_when_their_failed_deliveries_are_retried_at_once() {
-    let (fixture, seen) = (Fixture::new().await, Seen::default());
+    let fixture = Fixture::new().await;
+    let seen = Seen::default();
     let engine = with_held_keys(&fixture, &seen, OnFailure::Park, &["k", "l", "m"], 2).await;
     let retried = fixture
         .admin()
@@ -76,7 +78,8 @@ async fn all_parked_keys_go_on_when_their_failed_deliveries_are_retried_at_once(
 #[tokio::test(flavor = "multi_thread")]
 async fn a_blocked_key_is_free_once_its_failed_delivery_is_cancelled() {
     for in_bulk in [false, true] {
-        let (fixture, seen) = (Fixture::new().await, Seen::default());
+        let fixture = Fixture::new().await;
+        let seen = Seen::default();
         let engine = with_held_keys(&fixture, &seen, OnFailure::Block, &["k"], 1).await;
         let admin = fixture.admin().await;
         let [job] = failed(&fixture, JobView::Retryable).await[..] else { panic!("one failed") };

@@ -55,7 +55,8 @@ async fn a_single_event_starts_the_job_that_is_waited_for_and_leaves_the_other_t
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_fan_out_response_under_locks_fits_in_the_servers_send_buffer() {
-    let (mut came, mut did_not) = (0, 0);
+    let mut came = 0;
+    let mut did_not = 0;
     for bytes in [100, 1_000, 3_000, 7_000, 7_400, 7_800, 8_200, 20_000, 2_000_000] {
         let fixture = one_owed().await;
         // Random digits, which cannot be compressed, but for the largest.

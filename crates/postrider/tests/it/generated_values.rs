@@ -95,7 +95,8 @@ async fn generated_values_arrive_unchanged_or_are_refused() {
     fixture.declare(&["a.b"]).await;
     let arrivals = Arrivals::default();
     let engine = |fixture: &Fixture| {
-        let (of_jobs, of_events) = (Arc::clone(&arrivals), Arc::clone(&arrivals));
+        let of_jobs = Arc::clone(&arrivals);
+        let of_events = Arc::clone(&arrivals);
         let receive = move |delivery: Delivery| {
             let (number, sample) = delivery.event.data().unwrap();
             of_events.lock().unwrap().push((number, "payload", sample));
@@ -107,7 +108,8 @@ async fn generated_values_arrive_unchanged_or_are_refused() {
     engine(&fixture).declare_only().await.unwrap();
 
     let samples = samples();
-    let (mut jobs, mut events) = (Vec::new(), Vec::new());
+    let mut jobs = Vec::new();
+    let mut events = Vec::new();
     for value in samples.iter().enumerate() {
         let job = NewJob::new("k").unwrap().arguments(&value);
         let event = NewEvent::new("a.b", "s").unwrap().data(&value);

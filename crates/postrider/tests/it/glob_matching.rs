@@ -53,8 +53,8 @@ fn by_definition(glob: &[&str], name: &[&str]) -> bool {
 }
 
 fn documented(glob: &str, name: &str) -> bool {
-    let (glob, name): (Vec<&str>, Vec<&str>) =
-        (glob.split('.').collect(), name.split('.').collect());
+    let glob: Vec<&str> = glob.split('.').collect();
+    let name: Vec<&str> = name.split('.').collect();
     by_definition(&glob, &name)
 }
 
@@ -96,7 +96,8 @@ async fn matcher_routes_and_regular_expression_agree_with_the_definition() {
             );
             let routed = routes.contains(&(format!("g{n}"), (*name).to_owned()));
             assert_eq!(routed, expected, "route: {glob} {name}");
-            let (sql, regex) = ("select $1::text ~ $2::text", parsed.to_regex());
+            let sql = "select $1::text ~ $2::text";
+            let regex = parsed.to_regex();
             let row = fixture.client.query_one(sql, &[name, &regex]).await.unwrap();
             assert_eq!(row.get::<_, bool>(0), expected, "regex: {glob} {name}");
         }
@@ -170,11 +171,14 @@ async fn random_globs_and_types_match_alike_in_the_process_and_in_postgres() {
     let pair = (prop::collection::vec(wild, 1..7), prop::collection::vec("[ab_-]{1,2}", 1..7));
     // The cases come from a fixed seed, so a failure can be seen again.
     let mut runner = TestRunner::deterministic();
-    let (mut globs, mut names, mut expected) = (Vec::new(), Vec::new(), Vec::new());
+    let mut globs = Vec::new();
+    let mut names = Vec::new();
+    let mut expected = Vec::new();
     let pairs = postrider_testkit::by_tier(1_000, 20_000);
     for _ in 0..pairs {
         let (glob, name) = pair.new_tree(&mut runner).unwrap().current();
-        let (glob, name) = (glob.join("."), name.join("."));
+        let glob = glob.join(".");
+        let name = name.join(".");
         let parsed = Glob::parse(glob.as_str()).unwrap();
         let matches = parsed.matches(&TypeName::parse(name.as_str()).unwrap());
         assert_eq!(matches, documented(&glob, &name), "{glob} against {name}");
@@ -189,7 +193,9 @@ async fn random_globs_and_types_match_alike_in_the_process_and_in_postgres() {
         order by place";
     let rows = fixture.client.query(sql, &[&globs, &names]).await.unwrap();
     for (row, expected) in rows.iter().zip(expected) {
-        let (found, glob, name): (bool, String, String) = (row.get(0), row.get(1), row.get(2));
+        let found: bool = row.get(0);
+        let glob: String = row.get(1);
+        let name: String = row.get(2);
         assert_eq!(found, expected, "{glob} against {name}");
     }
 }

@@ -37,7 +37,8 @@ async fn purging_and_erasing_read_only_their_own_unique_keys() {
         select setval('postrider.job_id_seq', 5000); analyze postrider.unique_key";
     fixture.subscription("s", &["a"]).await;
     fixture.sql(jobs).await;
-    let (admin, mut erasure) = (fixture.admin().await, Erasure::of_tenant("t1"));
+    let admin = fixture.admin().await;
+    let mut erasure = Erasure::of_tenant("t1");
     erasure.delete = true;
     assert_eq!(admin.erase(&erasure, PATIENCE).await.unwrap().counts.jobs, 50);
     let selection = JobSelection { tenant: Some("t2".to_owned()), ..JobSelection::default() };
@@ -48,7 +49,8 @@ async fn purging_and_erasing_read_only_their_own_unique_keys() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_redelivery_does_not_read_its_own_jobs_again() {
-    let (stage, receiver) = (Stage::new().await, Receiver::answering(|_| 200).await);
+    let stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
     let id = stage.endpoint(&receiver).await.endpoint.id;
     let missed = "with e as (
           insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)

@@ -18,7 +18,8 @@ const LIMIT: Duration = Duration::from_secs(1);
 async fn every_loop_abandons_a_half_open_connection_and_loses_nothing() {
     let mut fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let url = format!("{}?connect_timeout=2", proxy.url_through(&fixture.db.url()));
     let engine = Engine::builder(Database::new(&url).unwrap().pool_size(16).answer_limit(LIMIT))
         .poll_interval(Duration::from_millis(100))
@@ -50,8 +51,8 @@ async fn every_loop_abandons_a_half_open_connection_and_loses_nothing() {
 async fn connections_that_stay_silent_for_good_are_replaced_by_new_ones() {
     let mut fixture = Fixture::new().await;
     // The engine's own connections go through a line that dies, those made later through another.
-    let (dying, living) =
-        (Proxy::to_database(&fixture.db.url()).await, Proxy::to_database(&fixture.db.url()).await);
+    let dying = Proxy::to_database(&fixture.db.url()).await;
+    let living = Proxy::to_database(&fixture.db.url()).await;
     let base = fixture.db.url();
     let (credentials, rest) = base.split_once('@').unwrap();
     let (_, path) = rest.split_once('/').unwrap();
@@ -118,8 +119,10 @@ async fn a_statement_without_a_response_is_cancelled_on_the_server() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "full tier: takes long"]
 async fn after_a_failover_the_server_that_takes_writes_is_found() {
-    let (old, new) = (TestServer::own().await, TestServer::own().await);
-    let (mut before, after) = (Fixture::on(&old).await, Fixture::on(&new).await);
+    let old = TestServer::own().await;
+    let new = TestServer::own().await;
+    let mut before = Fixture::on(&old).await;
+    let after = Fixture::on(&new).await;
     let name = before.db.name().to_owned();
     for fixture in [&before, &after] {
         fixture.declare(&["a.b"]).await;

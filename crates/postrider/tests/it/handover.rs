@@ -45,7 +45,8 @@ const SILENT_START: &str = "
 #[tokio::test(flavor = "multi_thread")]
 async fn a_fan_out_starts_jobs_in_a_worker_that_waits_and_they_settle_like_others() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let passes = gate.clone();
     let engine = fixture
         .engine()

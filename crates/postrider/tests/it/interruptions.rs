@@ -140,7 +140,8 @@ async fn a_program_does_the_same_after_a_suspension_a_kill_or_a_deploy_at_any_po
         }
 
         for ending in [None, Some(Ending::Kill), Some(Ending::Deploy)] {
-            let (mut trials, mut wanted) = (Vec::new(), Vec::new());
+            let mut trials = Vec::new();
+            let mut wanted = Vec::new();
             for (trial, deeds) in straight.iter().zip(&expected) {
                 for disturbance in disturbances(trial, ending) {
                     trials.push(Trial::new(&trial.program, disturbance));

@@ -41,7 +41,8 @@ async fn counts(admin: &Admin, subscription: Option<&str>) -> Vec<String> {
 #[tokio::test]
 async fn jobs_are_found_by_subject_arguments_or_error_across_bounded_pages() {
     let (_fixture, admin) = filled().await;
-    let (any, text) = (JobSearch::default, |text: &str| Some(text.to_owned()));
+    let any = JobSearch::default;
+    let text = |text: &str| Some(text.to_owned());
     for (search, expected) in [
         (any().subject(text("order:2")), vec![8, 2]),
         (any().subject(text("order")), vec![]),
@@ -51,11 +52,13 @@ async fn jobs_are_found_by_subject_arguments_or_error_across_bounded_pages() {
         (any().error(text("mailbox")).arguments(text("2")), vec![2]),
     ] {
         let mut filter = JobFilter { look_max: Some(2), ..JobFilter::default() };
-        let (mut found, mut pages) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut pages = 0;
         while pages == 0 || filter.before.is_some() {
             let page = admin.search_jobs(&filter, &search).await.unwrap();
             found.extend(page.items.iter().map(|job| job.id));
-            (filter.before, pages) = (page.next, pages + 1);
+            filter.before = page.next;
+            pages += 1;
         }
         assert_eq!(found, expected, "{search:?}");
         assert!(pages > 1, "{search:?} was not bounded");

@@ -8,7 +8,8 @@ use crate::fixture::{Fixture, PATIENCE};
 async fn a_writer_that_locks_the_key_gets_its_seq_after_the_previous_writer_commits() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (first, second) = (fixture.db.client().await, fixture.db.client().await);
+    let first = fixture.db.client().await;
+    let second = fixture.db.client().await;
     let recorder = fixture.recorder.clone();
     let mut first = first;
     let mut open = first.transaction().await.unwrap();

@@ -24,7 +24,9 @@ const RAN: &str = "select string_agg(arguments ->> 'n', ' ' order by started_at)
 #[tokio::test(flavor = "multi_thread")]
 async fn an_ordered_key_continues_elsewhere_with_jobs_that_a_stopping_process_released() {
     let fixture = Fixture::new().await;
-    let (seen, other, gate) = (Seen::default(), Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let other = Seen::default();
+    let gate = Gate::closed();
     let in_order = || eager("s", &["a.b"], 1).in_order(OnFailure::Park);
     let draining = fixture
         .engine()

@@ -33,7 +33,8 @@ impl Fixture {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_tenant_never_runs_more_jobs_than_its_lane_permits_across_processes() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let subscription = in_lanes("s", Lanes::by(LaneBy::Tenant, 2));
     let mut engines = Vec::new();
     for _ in 0..2 {
@@ -63,7 +64,8 @@ async fn a_tenant_never_runs_more_jobs_than_its_lane_permits_across_processes() 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_runs_in_a_lane_is_known_through_every_way_a_job_can_end() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .engine()
         .declare(event_type("a.b"))
@@ -111,7 +113,8 @@ async fn a_rate_lets_a_bucket_start_at_once_and_the_rest_as_it_fills_again() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_tenant_with_a_flood_delays_the_single_job_of_another_by_a_few_of_its_own() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .engine()
         .queue("default", 2)
@@ -136,7 +139,8 @@ async fn a_tenant_with_a_flood_delays_the_single_job_of_another_by_a_few_of_its_
 async fn jobs_that_wait_change_their_lanes_with_the_declaration_and_those_that_run_are_waited_for()
 {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let plain = eager("s", &["a.b"], 3);
     let start = async |subscription: Subscription| {
         let builder = fixture.engine().queue("default", 4).declare(event_type("a.b"));
@@ -165,15 +169,18 @@ async fn jobs_that_wait_change_their_lanes_with_the_declaration_and_those_that_r
 #[tokio::test(flavor = "multi_thread")]
 async fn jobs_of_a_kind_are_in_lanes_however_they_were_enqueued() {
     let fixture = Fixture::new().await;
-    let (gate, ran) = (Gate::closed(), std::sync::Arc::new(std::sync::atomic::AtomicUsize::new(0)));
+    let gate = Gate::closed();
+    let ran = std::sync::Arc::new(std::sync::atomic::AtomicUsize::new(0));
     let policy = postrider::Policy {
         lanes: Some(Lanes::by(LaneBy::Key, 1)),
         ..postrider::Policy::default()
     };
     let kind = postrider::Kind::<serde_json::Value>::named("k").unwrap().policy(policy);
-    let (inside, count) = (gate.clone(), std::sync::Arc::clone(&ran));
+    let inside = gate.clone();
+    let count = std::sync::Arc::clone(&ran);
     let handler = move |_: postrider::Job<serde_json::Value>| {
-        let (gate, ran) = (inside.clone(), std::sync::Arc::clone(&count));
+        let gate = inside.clone();
+        let ran = std::sync::Arc::clone(&count);
         async move {
             gate.pass().await;
             ran.fetch_add(1, std::sync::atomic::Ordering::AcqRel);

@@ -29,7 +29,8 @@ fn one_notification(words: &[String]) {
 
 /// A text that takes exactly `bytes` as JSON, mostly of the given character.
 fn text_of(bytes: usize, character: char) -> String {
-    let (inside, width) = (bytes - 2, character.len_utf8());
+    let inside = bytes - 2;
+    let width = character.len_utf8();
     let mut text = character.to_string().repeat(inside / width);
     text.push_str(&"x".repeat(inside % width));
     text

@@ -55,7 +55,8 @@ async fn whatever_a_handler_says_after_its_job_was_taken_away_changes_nothing() 
     ];
     for say in says {
         let mut fixture = Fixture::new().await;
-        let (seen, gate) = (Seen::default(), Gate::closed());
+        let seen = Seen::default();
+        let gate = Gate::closed();
         let waits = gate.clone();
         let handler = seen.then(move |_: Delivery| {
             let gate = waits.clone();
@@ -85,7 +86,8 @@ async fn whatever_a_handler_says_after_its_job_was_taken_away_changes_nothing() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_process_that_was_taken_for_dead_opens_a_new_session_and_goes_on() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let waits = gate.clone();
     let handler = seen.then(move |_: Delivery| {
         let gate = waits.clone();
@@ -209,11 +211,14 @@ async fn dead_process_settling(fixture: &Fixture, engine: &postrider::Handle, co
 #[tokio::test(flavor = "multi_thread")]
 async fn an_engine_that_is_dropped_stops_its_handlers_and_claims_nothing_more() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let alive = Arc::new(());
-    let (waits, held) = (gate.clone(), Arc::clone(&alive));
+    let waits = gate.clone();
+    let held = Arc::clone(&alive);
     let handler = seen.then(move |_: Delivery| {
-        let (gate, held) = (waits.clone(), Arc::clone(&held));
+        let gate = waits.clone();
+        let held = Arc::clone(&held);
         async move {
             gate.pass().await;
             drop(held);

@@ -97,7 +97,8 @@ async fn a_migration_waits_for_an_open_transaction_without_blocking_others_and_n
     let slow = open(&fixture, ENQUEUE).await;
     let pid: i32 = slow.query_one("select pg_backend_pid()", &[]).await.unwrap().get(0);
     let service = Service::start(&fixture, ENQUEUE).await;
-    let (schema, mut client) = (Schema::default(), fixture.db.client().await);
+    let schema = Schema::default();
+    let mut client = fixture.db.client().await;
     let impatient = Duration::from_secs(2);
     let step = for_tests::migrate_text(&mut client, &schema, text, impatient, tell);
     let refused = step.await.unwrap_err();
@@ -134,7 +135,8 @@ async fn an_index_is_built_beside_writers_in_every_partition_and_an_invalid_one_
           '', 'x'";
     let slow = open(&fixture, cancelled).await;
     let service = Service::start(&fixture, cancelled).await;
-    let (schema, mut client) = (Schema::default(), fixture.db.client().await);
+    let schema = Schema::default();
+    let mut client = fixture.db.client().await;
     let told = Mutex::new(Vec::new());
     let index = ["of_a_test", "job_history", "(tenant) where tenant <> ''"];
     let tell = |line: &str| told.lock().unwrap().push(line.to_owned());
@@ -210,7 +212,8 @@ async fn a_purge_leaves_a_job_whose_unique_key_a_business_transaction_has() {
         )
     };
     fixture.sql(&format!("{}; {}", unique(1), unique(2))).await;
-    let (admin, all) = (fixture.admin().await, JobSelection::default());
+    let admin = fixture.admin().await;
+    let all = JobSelection::default();
     admin.change_jobs(BulkAction::Cancel, &all, |_, _| {}).await.unwrap();
     let business = open(&fixture, &unique(1)).await;
     let done = admin.change_jobs(BulkAction::Purge, &all, |_, _| {}).await.unwrap();

@@ -50,7 +50,9 @@ async fn write(database: Database, writer: i32) {
 /// Calls off every job and brings them back, sends an endpoint what it had, and creates and deletes
 /// a subscription, again and again. Returns how many jobs were called off, and events sent again.
 async fn interfere(admin: Admin, endpoints: Endpoints, endpoint: i64) -> (i64, i64) {
-    let (everything, mut cancelled, mut sent_again) = (JobSelection::default(), 0, 0);
+    let everything = JobSelection::default();
+    let mut cancelled = 0;
+    let mut sent_again = 0;
     for round in 0..ROUNDS {
         let recovery = Recovery::new(Recovered::All, OffsetDateTime::now_utc() - REPLAYED);
         sent_again += endpoints.recover(endpoint, &recovery, |_| ()).await.unwrap().events;

@@ -75,7 +75,8 @@ async fn events_of_any_age_are_delivered_without_locking_every_partition() {
 async fn a_search_of_many_partitions_waits_for_a_slot_and_writers_do_not() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (admin, other) = (fixture.admin().await, fixture.db.client().await);
+    let admin = fixture.admin().await;
+    let other = fixture.db.client().await;
     let take_all = r#"select pg_advisory_lock(hashtextextended('"postrider" partition slot', n))
         from generate_series(0, current_setting('max_locks_per_transaction')::int
           * current_setting('max_connections')::int / 200) n"#;
@@ -95,7 +96,8 @@ async fn a_search_of_many_partitions_waits_for_a_slot_and_writers_do_not() {
     assert_eq!(search.await.unwrap().unwrap().items.len(), 42);
 
     other.batch_execute(&take_all.replace("series(0", "series(1")).await.unwrap();
-    let (admin, all) = (fixture.admin().await, EventFilter::default());
+    let admin = fixture.admin().await;
+    let all = EventFilter::default();
     assert_eq!(admin.events(&all).await.unwrap().items.len(), 42, "one slot is free");
 }
 

@@ -58,7 +58,8 @@ async fn the_printed_sql_makes_what_the_migration_makes_and_nothing_when_it_runs
 #[ignore = "full tier: takes long"]
 async fn the_printed_sql_brings_a_schema_of_any_version_up_to_date_in_any_number_of_transactions() {
     let schema = Schema::default();
-    let (applied, text) = (applied(&schema).await, migrate::print(&schema));
+    let applied = applied(&schema).await;
+    let text = migrate::print(&schema);
     let all = statements(&text);
     assert!(all.len() > 28, "{} statements", all.len());
     for version in [0, 1, 13, 26, 31] {
@@ -104,8 +105,10 @@ const BLOCKING_LOCKS: &str = "
 
 #[tokio::test]
 async fn the_plan_names_exactly_the_blocking_locks_that_each_migration_takes() {
-    let (schema, db) = (Schema::default(), TestDatabase::create().await);
-    let (client, text) = (db.client().await, migrate::print(&schema));
+    let schema = Schema::default();
+    let db = TestDatabase::create().await;
+    let client = db.client().await;
+    let text = migrate::print(&schema);
     let all = statements(&text);
     client.batch_execute(all[0]).await.unwrap();
     let tables = "select array_agg(oid) from pg_class
@@ -133,8 +136,10 @@ async fn the_plan_names_exactly_the_blocking_locks_that_each_migration_takes() {
 
 #[tokio::test]
 async fn a_partial_script_rejects_an_older_schema_and_resumes_after_a_crash() {
-    let (schema, db) = (Schema::default(), TestDatabase::create().await);
-    let (client, whole) = (db.client().await, migrate::print(&schema));
+    let schema = Schema::default();
+    let db = TestDatabase::create().await;
+    let client = db.client().await;
+    let whole = migrate::print(&schema);
     let partial = migrate::print_from(&schema, 26).unwrap();
     assert!(partial.contains("-- Migration 27,") && !partial.contains("-- Migration 26,"));
     assert!(migrate::print_from(&schema, migrate::version() + 1).is_err());
@@ -143,7 +148,8 @@ async fn a_partial_script_rejects_an_older_schema_and_resumes_after_a_crash() {
     assert_eq!(migrate::status(&client, &schema).await.unwrap(), Status::Missing);
 
     client.batch_execute(&statements(&whole)[..=26].concat()).await.unwrap();
-    let (tool, steps) = (db.client().await, statements(&partial));
+    let tool = db.client().await;
+    let steps = statements(&partial);
     tool.batch_execute(&steps[..4].concat()).await.unwrap();
     let crash = format!("{} select pg_terminate_backend(pg_backend_pid())", steps[4]);
     tool.batch_execute(&crash).await.unwrap_err();
@@ -167,7 +173,8 @@ async fn the_printed_sql_leaves_a_newer_schema_alone() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_owner_may_migrate_and_run_an_engine_who_may_create_nothing_else_in_the_database() {
     let db = TestDatabase::create().await;
-    let (dba, owner) = (db.client().await, format!("owner_{}", db.name()));
+    let dba = db.client().await;
+    let owner = format!("owner_{}", db.name());
     dba.batch_execute(&format!(
         "create role {owner} login password 'p';
          revoke all on database {} from public;

@@ -25,7 +25,8 @@ async fn findings(fixture: &Fixture, check: &str) -> Vec<(Level, String)> {
 
 /// Migrates, and returns what that reported.
 async fn repair(fixture: &mut Fixture) -> Vec<String> {
-    let (schema, mut lines) = (Schema::default(), Vec::new());
+    let schema = Schema::default();
+    let mut lines = Vec::new();
     let report = |line: &str| lines.push(line.to_owned());
     migrate::apply_telling(&mut fixture.client, &schema, migrate::PATIENCE, report).await.unwrap();
     lines
@@ -35,7 +36,8 @@ async fn repair(fixture: &mut Fixture) -> Vec<String> {
 async fn sequences_that_are_behind_stop_an_engine_until_migrate_has_advanced_them() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (seen, subscription) = (Seen::default(), || eager("s", &["a.b"], 1));
+    let seen = Seen::default();
+    let subscription = || eager("s", &["a.b"], 1);
     let engine =
         fixture.whole_engine().subscribe(subscription(), seen.handler()).start().await.unwrap();
     fixture.record_many("a.b", "x", 3).await;
@@ -67,7 +69,8 @@ async fn sequences_that_are_behind_stop_an_engine_until_migrate_has_advanced_the
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_endpoint_does_not_get_the_id_and_the_deliveries_of_a_deleted_one() {
-    let (mut stage, receiver) = (Stage::new().await, Receiver::answering(|_| 200).await);
+    let mut stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
     let deleted = stage.endpoint(&receiver).await.endpoint.id;
     let engine = stage.engine().await;
     stage.fixture.record("a.b", "x").await;

@@ -53,7 +53,8 @@ async fn with_the_wake_up_off_writers_never_notify_and_an_engine_that_looks_find
 
 /// What the doctor says of the queue.
 async fn examined(fixture: &Fixture) -> (Level, String) {
-    let (schema, limits) = (Schema::default(), Limits::default());
+    let schema = Schema::default();
+    let limits = Limits::default();
     let report = postrider::admin::examine(&fixture.database(), &schema, limits).await.unwrap();
     let finding = report.findings.into_iter().find(|finding| finding.check == "notifications");
     let finding = finding.expect("the doctor looks at it");
@@ -94,7 +95,8 @@ async fn with_a_full_queue_writers_and_the_engine_go_on_and_the_doctor_warned_be
     }
     let options = ServerOptions::fast_and_unsafe().setting("max_notify_queue_pages", "64");
     let server = PrivateServer::start(options).await.unwrap();
-    let (fixture, seen) = (Fixture::on(&server).await, Seen::default());
+    let fixture = Fixture::on(&server).await;
+    let seen = Seen::default();
     // With a kind of jobs, whoever takes the wake lock has something to say.
     fixture.kinds(&["mail"]).await;
     let engine = fixture.whole_engine().declare(event_type("a.b"));

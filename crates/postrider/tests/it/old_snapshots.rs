@@ -112,7 +112,8 @@ async fn claims_in_lanes_do_not_walk_over_lanes_that_have_moved_on_again_and_aga
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let holder = held_snapshot(&fixture).await;
-    let (seen, in_lanes) = (Seen::default(), Lanes::by(LaneBy::Key, 1));
+    let seen = Seen::default();
+    let in_lanes = Lanes::by(LaneBy::Key, 1);
     let engine = Engine::builder(fixture.database())
         .queue("default", 10)
         .subscribe(eager("s", &["a.b"], 3).lanes(in_lanes), seen.handler());

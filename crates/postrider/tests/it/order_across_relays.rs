@@ -84,7 +84,8 @@ async fn of_two_relays_the_later_leaves_a_key_alone_whose_earlier_event_the_othe
     for key in ["k", "l", "m"] {
         fixture.record_of_key(key, 4..=5).await;
     }
-    let (one, two) = (fixture.db.client().await, fixture.db.client().await);
+    let one = fixture.db.client().await;
+    let two = fixture.db.client().await;
     assert_eq!(fan_out(&one, 2).await, (2, 0), "k:1 and k:2");
     // The second has k:3, k:4 and k:5 in its batch and leaves them; it commits first.
     assert_eq!(fan_out(&two, 100).await, (4, 3), "those of the other keys");
@@ -106,7 +107,8 @@ async fn types_that_go_to_nobody_in_order_are_never_held_back() {
     fixture.subscription("loose", &["a.c"]).await;
     let record = "select postrider.record('a.c', 'x', key => 'k') from generate_series(1, 4)";
     fixture.sql(record).await;
-    let (one, two) = (fixture.db.client().await, fixture.db.client().await);
+    let one = fixture.db.client().await;
+    let two = fixture.db.client().await;
     assert_eq!(fan_out(&one, 2).await, (2, 0));
     assert_eq!(fan_out(&two, 100).await, (2, 0));
 }
@@ -229,7 +231,8 @@ async fn a_key_does_not_wait_for_the_same_key_of_another_tenant() {
     fixture
         .sql("select postrider.record('a.b', 'k', tenant => t) from unnest('{x,y}'::text[]) t")
         .await;
-    let (one, two) = (fixture.db.client().await, fixture.db.client().await);
+    let one = fixture.db.client().await;
+    let two = fixture.db.client().await;
     assert_eq!(fan_out(&one, 1).await, (1, 0));
     assert_eq!(fan_out(&two, 1).await, (1, 0));
 }

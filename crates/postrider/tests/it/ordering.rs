@@ -190,7 +190,8 @@ async fn with_parked_key(fixture: &Fixture, seen: &Seen) -> Handle {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_key_whose_failed_delivery_is_gone_goes_on_without_it_only_when_that_was_asked_for() {
     let fixture = Fixture::new().await;
-    let (admin, seen) = (fixture.admin().await, Seen::default());
+    let admin = fixture.admin().await;
+    let seen = Seen::default();
     let engine = with_parked_key(&fixture, &seen).await;
     let purged = admin.act_on_jobs(BulkAction::Purge, &JobSelection::default(), |_| {}).await;
     assert_eq!(purged.unwrap(), 1);
@@ -208,7 +209,8 @@ async fn a_key_whose_failed_delivery_is_gone_goes_on_without_it_only_when_that_w
 #[tokio::test(flavor = "multi_thread")]
 async fn a_key_that_is_parked_cannot_be_paused_as_well() {
     let fixture = Fixture::new().await;
-    let (admin, seen) = (fixture.admin().await, Seen::default());
+    let admin = fixture.admin().await;
+    let seen = Seen::default();
     let engine = with_parked_key(&fixture, &seen).await;
     let name = KeyRef { subscription: "s", tenant: "", key: "k" };
     let refused = admin.pause_key(name, "is mended").await.unwrap_err();

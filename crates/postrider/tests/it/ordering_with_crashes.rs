@@ -80,7 +80,8 @@ const RECORD: &str = "
 async fn each_key_is_handled_in_order_whoever_is_killed_meanwhile() {
     let by_default = postrider_testkit::by_tier(600, 6_000);
     let events: usize = std::env::var(EVENTS).map_or(by_default, |count| count.parse().unwrap());
-    let (keys, writers) = (i32::try_from((events / 10).min(KEYS_MAX)).unwrap(), 4);
+    let keys = i32::try_from((events / 10).min(KEYS_MAX)).unwrap();
+    let writers = 4;
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.sql(RECORD).await;

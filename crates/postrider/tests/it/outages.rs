@@ -66,7 +66,8 @@ async fn one_running(engine: EngineBuilder, line: &mut Line, seen: &Seen) -> Han
 async fn a_handler_runs_on_however_long_the_database_is_away_and_its_only_attempt_counts() {
     for ends_meanwhile in [true, false] {
         let mut line = Line::new().await;
-        let (seen, gate) = (Seen::default(), Gate::closed());
+        let seen = Seen::default();
+        let gate = Gate::closed();
         let engine = line.engine().subscribe(eager("s", &["a.b"], 1), seen.then(gate.handler()));
         let engine = one_running(engine, &mut line, &seen).await;
         line.cut().await;
@@ -90,10 +91,14 @@ async fn a_handler_runs_on_however_long_the_database_is_away_and_its_only_attemp
 #[tokio::test(flavor = "multi_thread")]
 async fn a_handler_that_fails_because_the_database_is_away_uses_up_no_attempt() {
     let mut line = Line::new().await;
-    let (seen, gate, is_away) = (Seen::default(), Gate::closed(), Arc::new(AtomicBool::new(true)));
-    let (pass, away) = (gate.clone(), Arc::clone(&is_away));
+    let seen = Seen::default();
+    let gate = Gate::closed();
+    let is_away = Arc::new(AtomicBool::new(true));
+    let pass = gate.clone();
+    let away = Arc::clone(&is_away);
     let handler = seen.then(move |_| {
-        let (gate, is_away) = (pass.clone(), Arc::clone(&away));
+        let gate = pass.clone();
+        let is_away = Arc::clone(&away);
         async move {
             gate.pass().await;
             match is_away.load(Ordering::Acquire) {
@@ -132,9 +137,11 @@ fn counted(
     gate: &Gate,
     left: &Arc<AtomicUsize>,
 ) -> impl Fn(Delivery) -> Pin<Box<dyn Future<Output = ()> + Send>> + use<> {
-    let (gate, left) = (gate.clone(), Arc::clone(left));
+    let gate = gate.clone();
+    let left = Arc::clone(left);
     move |_| {
-        let (gate, left) = (gate.clone(), Left(Arc::clone(&left)));
+        let gate = gate.clone();
+        let left = Left(Arc::clone(&left));
         Box::pin(async move {
             gate.pass().await;
             drop(left);
@@ -146,7 +153,9 @@ fn counted(
 #[ignore = "full tier: takes long"]
 async fn ordered_and_limited_jobs_stop_when_the_lease_expires_and_get_their_attempt_back() {
     let mut line = Line::new().await;
-    let (seen, gate, free) = (Seen::default(), Gate::closed(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
+    let free = Gate::closed();
     let left = Arc::new(AtomicUsize::new(0));
     let mut in_queue = eager("limited", &["a.b"], 1);
     in_queue.policy.queue = "narrow".into();
@@ -246,8 +255,8 @@ async fn after_an_outage_every_process_gets_one_lease_period_before_it_is_declar
 #[ignore = "full tier: takes long"]
 async fn the_lease_is_renewed_despite_an_exhausted_pool_or_a_dead_connection() {
     let fixture = Fixture::new().await;
-    let (dying, living) =
-        (Proxy::to_database(&fixture.db.url()).await, Proxy::to_database(&fixture.db.url()).await);
+    let dying = Proxy::to_database(&fixture.db.url()).await;
+    let living = Proxy::to_database(&fixture.db.url()).await;
     let base = fixture.db.url();
     let (credentials, rest) = base.split_once('@').unwrap();
     let (_, path) = rest.split_once('/').unwrap();
@@ -286,7 +295,8 @@ async fn the_lease_is_renewed_despite_an_exhausted_pool_or_a_dead_connection() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stopping_process_does_not_wait_for_an_unreachable_database() {
     let mut line = Line::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let subscription = Subscription::new("s", ["a.b"]).unwrap();
     let engine = line.engine().subscribe(subscription, seen.then(gate.handler()));
     let engine = one_running(engine, &mut line, &seen).await;

@@ -100,7 +100,8 @@ async fn invalid_arguments_are_rejected_and_the_existing_declaration_is_kept() {
 async fn a_paused_one_has_no_ticks_can_be_run_by_hand_and_goes_on_with_the_next() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["report"]).await;
-    let (engine, admin) = (fixture.engine().start().await.unwrap(), fixture.admin().await);
+    let engine = fixture.engine().start().await.unwrap();
+    let admin = fixture.admin().await;
     admin.declare_periodic(&hourly("report").catch_up(CatchUp::All, 100)).await.unwrap();
     admin.pause_periodic("hourly").await.unwrap();
     fixture.sql("update postrider.periodic set next_due_at = now() - interval '5 hours'").await;
@@ -134,7 +135,8 @@ async fn missed_ticks_are_caught_up_as_declared() {
     {
         let fixture = Fixture::new().await;
         fixture.kinds(&["report"]).await;
-        let (engine, admin) = (fixture.engine().start().await.unwrap(), fixture.admin().await);
+        let engine = fixture.engine().start().await.unwrap();
+        let admin = fixture.admin().await;
         admin.declare_periodic(&hourly("report").catch_up(catch_up, most)).await.unwrap();
         let missed = "update postrider.periodic
             set next_due_at = date_trunc('hour', clock_timestamp()) - interval '4 hours'";
@@ -150,7 +152,8 @@ async fn missed_ticks_are_caught_up_as_declared() {
 async fn the_ticks_of_a_kind_that_was_deleted_pass_and_say_so() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["report"]).await;
-    let (engine, admin) = (fixture.engine().start().await.unwrap(), fixture.admin().await);
+    let engine = fixture.engine().start().await.unwrap();
+    let admin = fixture.admin().await;
     admin.declare_periodic(&hourly("report")).await.unwrap();
     admin.delete_subscription("report").await.unwrap();
     engine.advance_clock(HOUR);

@@ -24,12 +24,14 @@ impl Worker {
     /// Starts an engine for the job kind `k`.
     async fn open(fixture: &Fixture, policy: Value, mut start: Value) -> Self {
         let (ours, theirs) = tokio::io::duplex(4096);
-        let ((input, output), builder) = (tokio::io::split(theirs), fixture.engine());
+        let (input, output) = tokio::io::split(theirs);
+        let builder = fixture.engine();
         let engine = tokio::spawn(async {
             Pipe::open(input, output).await?.run(builder, std::future::pending()).await
         });
         let mut worker = Self { stream: BufReader::new(ours), engine };
-        (start["type"], start["protocol"]) = ("start".into(), 1.into());
+        start["type"] = "start".into();
+        start["protocol"] = 1.into();
         start["kinds"] = json!([{ "name": "k", "policy": policy }]);
         worker.send(start).await;
         worker

@@ -637,7 +637,9 @@ async fn the_functions_find_what_they_look_up_by_an_index() {
         fixture.client.batch_execute("rollback; truncate postrider.event_type").await.unwrap();
         let mut seen = BTreeSet::new();
         for row in &rows {
-            let (table, whole, by_index): (String, i64, i64) = (row.get(0), row.get(1), row.get(2));
+            let table: String = row.get(0);
+            let whole: i64 = row.get(1);
+            let by_index: i64 = row.get(2);
             assert!(
                 whole == 0 || !grows(&table) && table != "event_type",
                 "{table} was read as a whole"

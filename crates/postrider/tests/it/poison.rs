@@ -92,7 +92,8 @@ async fn each_attempt_waits_twice_as_long_as_the_one_before() {
             "select extract(epoch from retry_at - now())::bigint - {shift}
              from postrider.fanout_failure"
         );
-        let (wait, due) = (fixture.count(&wait).await, 1000 << (attempt - 1));
+        let wait = fixture.count(&wait).await;
+        let due = 1000 << (attempt - 1);
         assert!((due - 60..=due).contains(&wait), "attempt {attempt} waits {wait} s, not {due} s");
         engine.advance_clock(Duration::from_secs(10_000));
         shift += 10_000;

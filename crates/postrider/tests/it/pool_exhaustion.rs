@@ -35,7 +35,8 @@ async fn wait_renewed(fixture: &Fixture) {
 #[tokio::test(flavor = "multi_thread")]
 async fn slow_handlers_hold_no_connection_of_the_smallest_pool() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let builder = |size| {
         postrider::Engine::builder(fixture.database().pool_size(size))
             .poll_interval(Duration::from_millis(100))

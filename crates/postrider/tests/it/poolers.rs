@@ -16,7 +16,8 @@ const NEVER: Duration = Duration::from_secs(3600);
 
 /// Records `count` events, each until it is committed; its id makes repeating harmless.
 async fn record_through(url: String, task: usize, count: usize) {
-    let (database, recorder) = (Database::new(&url).unwrap(), Recorder::default());
+    let database = Database::new(&url).unwrap();
+    let recorder = Recorder::default();
     let mut client = None;
     for n in 0..count {
         let event = NewEvent::new("a.b", format!("x{task}.{n}")).unwrap().id(Uuid::new_v4());
@@ -44,7 +45,8 @@ async fn everything_through_the_pooler(prepared_statements: u16) {
     fixture.declare(&["a.b"]).await;
     let mut pooler = Pooler::start(&fixture.db.url(), 2, prepared_statements).await;
     let url = pooler.url_through(&fixture.db.url());
-    let (seen, failed) = (Seen::default(), Arc::new(AtomicUsize::new(0)));
+    let seen = Seen::default();
+    let failed = Arc::new(AtomicUsize::new(0));
     let count = Arc::clone(&failed);
     let handler = seen.then(move |delivery| {
         let first = delivery.attempt == 1;

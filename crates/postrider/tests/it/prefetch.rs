@@ -53,7 +53,8 @@ fn last(seen: &Seen, count: usize) -> Vec<(String, i32)> {
 #[ignore = "full tier: takes long"]
 async fn jobs_behind_a_slow_one_are_released_and_cancelled_ones_never_start() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = held(&fixture, &seen, &gate).await;
     let admin = fixture.admin().await;
     let behind = "select max(id) from postrider.job where state = 'running'";
@@ -78,7 +79,8 @@ async fn jobs_behind_a_slow_one_are_released_and_cancelled_ones_never_start() {
 #[tokio::test(flavor = "multi_thread")]
 async fn of_the_jobs_of_a_key_that_a_dead_process_held_only_the_first_used_an_attempt() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = held(&fixture, &seen, &gate).await;
     let running = fixture.count(RUNNING).await;
     // As if it had died: whatever it says from now on comes too late. Nobody starts them anew.

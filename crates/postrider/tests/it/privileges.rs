@@ -131,7 +131,8 @@ async fn lacking(client: &Client) -> BTreeSet<Privilege> {
     let (_, text, _) = statements.iter().find(|s| s.0 == "privileges_missing").unwrap();
     let rows = client.query(text, &[&"engine"]).await.unwrap();
     let of = |row: &tokio_postgres::Row| {
-        let (object, privileges): (String, String) = (row.get(0), row.get(1));
+        let object: String = row.get(0);
+        let privileges: String = row.get(1);
         privileges.split(", ").map(|p| format!("{p} on {object}")).collect::<Vec<_>>()
     };
     rows.iter().flat_map(of).collect()
@@ -232,7 +233,8 @@ fn engine_of(fixture: &Fixture, role: &str, seen: &Seen) -> EngineBuilder {
 async fn missing_privileges_are_named_and_losing_one_loses_no_event() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (role, seen) = (role(&fixture).await, Seen::default());
+    let role = role(&fixture).await;
+    let seen = Seen::default();
     let looks = "grant select on postrider.migration, postrider.function_set";
     fixture.sql(&format!("{looks} to {role}")).await;
     let refused = engine_of(&fixture, &role, &seen).start().await.err().unwrap();

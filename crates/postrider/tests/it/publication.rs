@@ -78,7 +78,8 @@ async fn upkeep_and_bulk_actions_go_on_beside_a_publication_for_all_tables() {
     fixture.declare(&["a.b"]).await;
     fixture.sql("select postrider.enqueue('mail') from generate_series(1, 3)").await;
     let admin = fixture.admin().await;
-    let (run_at, all) = (time::OffsetDateTime::now_utc(), JobSelection::default());
+    let run_at = time::OffsetDateTime::now_utc();
+    let all = JobSelection::default();
     for (action, jobs) in [
         (BulkAction::Move { run_at }, 3),
         (BulkAction::Cancel, 3),

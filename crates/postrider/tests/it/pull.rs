@@ -292,11 +292,14 @@ async fn a_receipt_affects_only_the_jobs_that_its_pull_holds() {
     let [one, other] = [admin.pull("out", &request(1)).await, admin.pull("out", &request(1)).await]
         .map(|pulled| parts(&pulled.unwrap()[0]));
     // A handler at work, whose session somebody may have read in a log.
-    let (started, wait) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(0)));
+    let started = Arc::new(Semaphore::new(0));
+    let wait = Arc::new(Semaphore::new(0));
     let handler = {
-        let (started, wait) = (Arc::clone(&started), Arc::clone(&wait));
+        let started = Arc::clone(&started);
+        let wait = Arc::clone(&wait);
         move |_: Delivery| {
-            let (started, wait) = (Arc::clone(&started), Arc::clone(&wait));
+            let started = Arc::clone(&started);
+            let wait = Arc::clone(&wait);
             async move {
                 started.add_permits(1);
                 wait.acquire().await.unwrap().forget();

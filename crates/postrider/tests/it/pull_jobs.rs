@@ -136,8 +136,8 @@ async fn a_waiting_pull_is_woken_by_the_notification_of_a_new_job() {
     let (fixture, admin) = with_jobs(Policy::default(), &[]).await;
     let engine = fixture.engine().poll_interval(crate::fixture::PATIENCE).start().await.unwrap();
     fixture.wait_count(crate::listener::ASLEEP, 1).await;
-    let (database, observer) =
-        (fixture.database().with_application_name("pull"), engine.observer());
+    let database = fixture.database().with_application_name("pull");
+    let observer = engine.observer();
     let (sender, pulled) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {
         let mut runtime = tokio::runtime::Builder::new_current_thread();

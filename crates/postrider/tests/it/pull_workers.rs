@@ -14,7 +14,8 @@ const AGE: &str = "update postrider.lease set claimed_at = claimed_at - interval
 
 fn new_worker(kind: &str) -> NewPullWorker {
     let mut new = NewPullWorker::new("host:7", "tests 1.0");
-    (new.kinds, new.lease) = (vec![kind.to_owned()], HOUR);
+    new.kinds = vec![kind.to_owned()];
+    new.lease = HOUR;
     new
 }
 
@@ -39,8 +40,8 @@ async fn one_session_holds_all_pulls_beyond_their_timeout_until_it_is_closed() {
     let (fixture, admin, id) = with_worker().await;
     let done = pull_one(&admin, id).await.unwrap();
     admin.acknowledge(&[done.receipt]).await.unwrap();
-    let (long, cancelled) =
-        (pull_one(&admin, id).await.unwrap(), pull_one(&admin, id).await.unwrap());
+    let long = pull_one(&admin, id).await.unwrap();
+    let cancelled = pull_one(&admin, id).await.unwrap();
     admin.cancel_job(cancelled.id).await.unwrap();
     fixture.sql(AGE).await;
     let receipts = [done.receipt, long.receipt, cancelled.receipt];

@@ -17,7 +17,8 @@ fn in_queue(name: &str, glob: &str, queue: &str) -> Subscription {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_process_never_runs_more_jobs_of_a_queue_at_once_than_its_limit() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .engine()
         .queue("narrow", 3)
@@ -46,7 +47,8 @@ async fn a_process_never_runs_more_jobs_of_a_queue_at_once_than_its_limit() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_queue_whose_handlers_hang_slows_no_other() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .engine()
         .queue("stuck", 2)
@@ -69,7 +71,8 @@ async fn a_queue_whose_handlers_hang_slows_no_other() {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_urgent_overtakes_what_waits_in_the_same_queue() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let mut builder = fixture.engine().queue("default", 1);
     for (name, priority) in
         [("bulk", Priority::Bulk), ("normal", Priority::Normal), ("high", Priority::High)]
@@ -97,7 +100,8 @@ async fn what_is_urgent_overtakes_what_waits_in_the_same_queue() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_claims_only_what_it_registered_a_handler_for() {
     let mut fixture = Fixture::new().await;
-    let (first, second) = (Seen::default(), Seen::default());
+    let first = Seen::default();
+    let second = Seen::default();
     let one = fixture
         .engine()
         .declare(event_type("a.b"))
@@ -154,7 +158,8 @@ async fn a_paused_subscription_keeps_its_jobs_and_gets_them_when_it_is_resumed()
 #[tokio::test(flavor = "multi_thread")]
 async fn the_jobs_of_a_deleted_subscription_are_cancelled_the_running_ones_too() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .engine()
         .lease(Duration::from_secs(3))
@@ -185,7 +190,8 @@ async fn the_jobs_of_a_deleted_subscription_are_cancelled_the_running_ones_too()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn claims_that_keep_failing_in_one_queue_hold_up_no_other() {
-    let (fixture, seen) = (Fixture::new().await, crate::support::Seen::default());
+    let fixture = Fixture::new().await;
+    let seen = crate::support::Seen::default();
     let broken = "create function public.refuse() returns trigger language plpgsql as $$
           begin raise 'no claim'; end $$;
         create trigger refuse before update on postrider.job for each row

@@ -14,7 +14,8 @@ async fn numbers_keep_their_digits_from_recording_to_the_handler() {
     let engine = fixture.engine().declare(event_type("a.b"));
     let engine = engine.subscribe(Subscription::new("s", ["**"]).unwrap(), handler);
     let engine = engine.start().await.unwrap();
-    let (huge, power) = ("1234567890".repeat(4), format!("1{}", "0".repeat(400)));
+    let huge = "1234567890".repeat(4);
+    let power = format!("1{}", "0".repeat(400));
     for (sent, expected) in [
         ("9007199254740993", "9007199254740993"),
         ("-9223372036854775809", "-9223372036854775809"),

@@ -230,7 +230,8 @@ async fn the_limit_of_data_is_a_setting_that_counts_the_stored_text() {
     fixture.client.batch_execute(set).await.unwrap();
     // What PostgreSQL stores has one space after a colon, whatever was sent: `{"a": "…"}`.
     let sent = |spaces: usize, letters: usize| {
-        let (spaces, letters) = (" ".repeat(spaces), "x".repeat(letters));
+        let spaces = " ".repeat(spaces);
+        let letters = "x".repeat(letters);
         format!("record('a.b', 's', '{{\"a\":{spaces}\"{letters}\"}}')")
     };
     for (spaces, letters) in [(0, 1991), (5_000, 1991), (0, 1990)] {

@@ -296,7 +296,8 @@ async fn the_jobs_of_a_batch_are_numbered_in_the_order_of_their_events_under_any
 #[tokio::test]
 async fn a_relay_keeps_the_declaration_of_a_type_that_it_was_about_to_declare() {
     let fixture = Fixture::new().await;
-    let (engine, other) = (fixture.engine().start().await.unwrap(), fixture.db.client().await);
+    let engine = fixture.engine().start().await.unwrap();
+    let other = fixture.db.client().await;
     let declare = "begin; select pg_advisory_xact_lock_shared(routing) from postrider.wake_keys();
         insert into postrider.event_type (type, exposure) values ('new', 'external')";
     other.batch_execute(declare).await.unwrap();

@@ -96,7 +96,13 @@ async fn a_replay_selects_what_was_asked_for_and_bad_requests_change_nothing() {
     for (new, field) in [
         (with(|new| new.since = Since::Time(between + DAY)), "since"),
         (with(|new| new.since = "999".parse().unwrap()), "since"),
-        (with(|new| (new.since, new.until) = (Since::Time(between), Some(between))), "until"),
+        (
+            with(|new| {
+                new.since = Since::Time(between);
+                new.until = Some(between);
+            }),
+            "until",
+        ),
         (with(|new| new.types = Globs::parse(["b.*"]).unwrap()), "types"),
         (with(|new| new.key = Some("\0".into())), "key"),
         (with(|new| new.rate = Some(0)), "rate"),
@@ -125,7 +131,10 @@ async fn a_replay_keeps_to_its_limits_and_can_be_paused_and_cancelled() {
     admin.create_subscription(&eager("s", &["a.*"], 1)).await.unwrap();
     fixture.record_many("a.b", "live", 1).await;
     fan_out(&fixture).await;
-    let new = with(|new| (new.rate, new.backlog_max) = (Some(1), 3));
+    let new = with(|new| {
+        new.rate = Some(1);
+        new.backlog_max = 3;
+    });
     let id = admin.start_replay(&new).await.unwrap().id;
     advance(&engine, 2).await;
     assert_eq!(fixture.count(JOBS).await, 1);
@@ -185,7 +194,8 @@ async fn the_inbox_applies_an_event_once_for_each_replay_when_asked() {
     let (mut fixture, admin, engine) = with_past(1).await;
     let new = eager("s", &["a.b"], 1).sink(SinkKind::Pull, Settings::default());
     admin.create_subscription(&new).await.unwrap();
-    let (inbox, mut applied) = (Inbox::new("ledger").unwrap(), Vec::new());
+    let inbox = Inbox::new("ledger").unwrap();
+    let mut applied = Vec::new();
     for _ in 0..2 {
         let id = admin.start_replay(&all()).await.unwrap().id;
         advance(&engine, 4).await;

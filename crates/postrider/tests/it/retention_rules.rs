@@ -116,7 +116,8 @@ async fn a_crash_at_any_step_loses_and_repeats_nothing() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_copy_includes_late_commits_late_fan_outs_and_new_rules() {
     let fixture = Fixture::new().await;
-    let (admin, slow) = (fixture.admin().await, fixture.db.client().await);
+    let admin = fixture.admin().await;
+    let slow = fixture.db.client().await;
     set(&admin, "kept.*", 90).await;
     fixture.sql(OLD_DAY).await;
     slow.batch_execute(&format!("begin; {}", events("kept.slow", 10))).await.unwrap();
@@ -175,7 +176,8 @@ async fn large_pinned_events_are_not_moved_while_writers_wait() {
 async fn rules_are_bounded_and_their_storage_is_estimated_before_they_are_set() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a", "b"]).await;
-    let (admin, a) = (fixture.admin().await, Glob::parse("a").unwrap());
+    let admin = fixture.admin().await;
+    let a = Glob::parse("a").unwrap();
     fixture.sql(&events("a a a b", 0)).await;
     let estimate = admin.estimate_retention(&[(a.clone(), 99 * DAY)]).await.unwrap();
     let [of_a, of_b] = &estimate.rules[..] else { panic!("{estimate:?}") };

@@ -39,7 +39,8 @@ async fn retry_after_delays_up_to_ten_hours_and_invalid_values_are_ignored() {
         where e.description = $1";
     for (text, seconds, attempts) in asked {
         let row = stage.fixture.client.query_one(sql, &[&text]).await.unwrap();
-        let (wait, attempt): (f64, i32) = (row.get(0), row.get(1));
+        let wait: f64 = row.get(0);
+        let attempt: i32 = row.get(1);
         let seconds = f64::from(seconds);
         assert!((seconds * 0.89..=seconds * 1.11).contains(&wait), "{text}: {wait}");
         assert_eq!(attempt, attempts, "{text}");

@@ -86,7 +86,8 @@ async fn a_writer_that_stays_open_is_waited_for_without_a_busy_loop_and_others_p
     // It asks for the wake lock for 25 ms and waits for 50, with one scan each time: 13 a second,
     // and 5 of its watermark. Counted from the start, a slow machine and late statistics can only
     // lower the number.
-    let (looks, spent) = (looks(&fixture).await, started.elapsed());
+    let looks = looks(&fixture).await;
+    let spent = started.elapsed();
     let paced = i64::try_from(spent.as_millis() / 40).unwrap();
     assert!(looks < LOOKS_FOR_WORK + paced, "{looks} looks in {spent:?}");
     open.commit().await.unwrap();

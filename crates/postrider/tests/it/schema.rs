@@ -195,7 +195,8 @@ async fn every_definer_function_has_a_fixed_search_path() {
     let rows = fixture.client.query(sql, &[]).await.unwrap();
     assert!(rows.len() >= 5, "only {} definer functions were looked at", rows.len());
     for row in &rows {
-        let (name, settings): (String, Option<Vec<String>>) = (row.get(0), row.get(1));
+        let name: String = row.get(0);
+        let settings: Option<Vec<String>> = row.get(1);
         let settings = settings.unwrap_or_default();
         let fixed = settings.iter().any(|set| set == "search_path=pg_catalog, pg_temp");
         assert!(fixed, "{name} runs under {settings:?}");

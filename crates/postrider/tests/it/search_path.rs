@@ -126,8 +126,10 @@ async fn everything_works_on_the_own_tables_whatever_the_search_path_is() {
 #[ignore = "full tier: takes long"]
 async fn data_that_pg_restore_puts_back_under_an_empty_path_is_whole() {
     let Some(programs) = programs() else { return };
-    let (from, to) = (TestDatabase::create().await, TestDatabase::create().await);
-    let (client, restored) = (installed(&from).await, installed(&to).await);
+    let from = TestDatabase::create().await;
+    let to = TestDatabase::create().await;
+    let client = installed(&from).await;
+    let restored = installed(&to).await;
     let declare = r#"insert into "Out-Box x".event_type (type) values ('a.b')"#;
     client.batch_execute(declare).await.unwrap();
     client
@@ -137,7 +139,8 @@ async fn data_that_pg_restore_puts_back_under_an_empty_path_is_whole() {
     let empty = r#"truncate "Out-Box x".setting, "Out-Box x".routing, "Out-Box x".migration,
         "Out-Box x".function_set, "Out-Box x".access_key"#;
     restored.batch_execute(empty).await.unwrap();
-    let (from_url, to_url) = (from.url(), to.url());
+    let from_url = from.url();
+    let to_url = to.url();
     tokio::task::spawn_blocking(move || {
         let mut dump = Command::new(programs.join("pg_dump"))
             .args(["--format=custom", "--data-only", "--schema=\"Out-Box x\"", "--dbname"])

@@ -18,7 +18,8 @@ async fn a_queue_keeps_its_limit_over_all_processes_and_the_share_of_one_that_en
     let fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     admin.limit_queue("default", Some(3)).await.unwrap();
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let start = async || {
         let builder = fixture.engine().declare(event_type("a.b"));
         builder.subscribe(eager("s", &["a.b"], 3), seen.then(gate.handler())).start().await.unwrap()
@@ -69,7 +70,8 @@ async fn two_services(fixture: &Fixture, seen: &Seen, gate: &Gate) -> [postrider
 async fn two_services_that_share_a_single_slot_both_get_their_turn() {
     let fixture = Fixture::new().await;
     fixture.admin().await.limit_queue("default", Some(1)).await.unwrap();
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engines = two_services(&fixture, &seen, &gate).await;
     // More than they can do: neither is ever without work.
     for event in ["a.b", "a.c"] {
@@ -94,7 +96,8 @@ async fn two_services_that_share_a_single_slot_both_get_their_turn() {
 async fn an_idle_service_leaves_the_only_slot_to_a_busy_one() {
     let fixture = Fixture::new().await;
     fixture.admin().await.limit_queue("default", Some(1)).await.unwrap();
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     gate.open();
     let engines = two_services(&fixture, &seen, &gate).await;
     for (done, event) in ["a.b", "a.c", "a.b"].into_iter().enumerate() {
@@ -117,7 +120,8 @@ async fn an_idle_service_leaves_the_only_slot_to_a_busy_one() {
 async fn a_service_whose_jobs_all_wait_behind_a_failed_one_takes_no_slot() {
     let fixture = Fixture::new().await;
     fixture.admin().await.limit_queue("default", Some(1)).await.unwrap();
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let fails = async |_: Delivery| Err::<(), _>(HandlerError::permanent("it fails"));
     let stuck = eager("stuck", &["a.b"], 1).in_order(OnFailure::Park);
     let stuck = fixture.engine().name("stuck").declare(event_type("a.b")).subscribe(stuck, fails);
@@ -228,7 +232,8 @@ async fn handlers_sinks_and_clients_that_pull_share_the_limit_of_their_queue() {
     fixture.record_many("a.b", "x", 8).await;
     gate.wait_for(2).await;
     let running = "select count(*) from postrider.job where state = 'running'";
-    let (mut held, mut pulled) = (Vec::new(), 0);
+    let mut held = Vec::new();
+    let mut pulled = 0;
     wait_until("all of it is done", PATIENCE, async || {
         let found = fixture.count(running).await;
         assert!(found <= 2, "{found} run at once");

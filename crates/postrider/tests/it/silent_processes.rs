@@ -107,7 +107,8 @@ async fn a_connection_whose_answer_nobody_reads_is_ended_when_others_wait_for_it
     let proxy = Proxy::to_database(&fixture.db.url()).await;
     // An administrator's, which has no session.
     let admin = Database::new(&proxy.url_through(&fixture.db.url())).unwrap();
-    let (client, text) = (admin.connect().await.unwrap(), for_tests::mark(&admin));
+    let client = admin.connect().await.unwrap();
+    let text = for_tests::mark(&admin);
     client.batch_execute(&text).await.unwrap();
     client.batch_execute("begin; lock table t").await.unwrap();
     proxy.blackhole_in_answer(100_000);

@@ -13,7 +13,8 @@ const EVENTS: usize = 5;
 async fn write_from_everywhere(fixture: &Fixture, before: &str) {
     let mut writers = tokio::task::JoinSet::new();
     for writer in 0..WRITERS {
-        let (mut client, recorder) = (fixture.db.client().await, fixture.recorder.clone());
+        let mut client = fixture.db.client().await;
+        let recorder = fixture.recorder.clone();
         client.batch_execute(before).await.unwrap();
         writers.spawn(async move {
             for n in 0..EVENTS {

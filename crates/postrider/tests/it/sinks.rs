@@ -95,7 +95,8 @@ async fn admin(fixture: &Fixture, taken: &Taken) -> Admin {
 
 #[track_caller]
 fn wait_taken(taken: &Taken, place: &str, count: usize) -> impl Future<Output = ()> {
-    let (taken, place) = (Arc::clone(taken), place.to_owned());
+    let taken = Arc::clone(taken);
+    let place = place.to_owned();
     wait_until("the sink has taken what it should", PATIENCE, async move || {
         let found = taken.lock().unwrap().iter().filter(|(at, _)| *at == place).count();
         (found == count).then_some(()).ok_or(format!("{found} of {count} at {place}"))
@@ -260,7 +261,8 @@ async fn secrets_are_encrypted_at_rest_and_rejected_without_a_key() {
 #[tokio::test(flavor = "multi_thread")]
 async fn sink_secrets_are_rewrapped_with_endpoint_secrets_and_the_old_key_can_be_removed() {
     let fixture = Fixture::new().await;
-    let (old, new) = (MasterKeys::generate(), MasterKeys::generate());
+    let old = MasterKeys::generate();
+    let new = MasterKeys::generate();
     let keys = |text: &str| MasterKeys::parse(text).unwrap();
     let before = admin(&fixture, &Taken::default()).await.with_master_keys(Some(keys(&old)));
     before.create_subscription(&to("out", "here")).await.unwrap();
@@ -279,7 +281,9 @@ async fn sink_secrets_are_rewrapped_with_endpoint_secrets_and_the_old_key_can_be
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_handler_gets_its_subscription_back_after_a_sink_had_it() {
-    let (fixture, taken, seen) = (Fixture::new().await, Taken::default(), Seen::default());
+    let fixture = Fixture::new().await;
+    let taken = Taken::default();
+    let seen = Seen::default();
     admin(&fixture, &taken).await;
     let engine = fixture.engine().without_relay().sink(obedient(&taken));
     let engine = engine.subscribe(eager("s", &["a.b"], 3), seen.handler()).start().await.unwrap();

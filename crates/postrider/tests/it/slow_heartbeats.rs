@@ -55,9 +55,11 @@ impl Drop for Leaving {
 }
 
 async fn engine(fixture: &Fixture, url: &str, seen: &Seen, gate: &Gate, inside: &Inside) -> Handle {
-    let (gate, inside) = (gate.clone(), inside.clone());
+    let gate = gate.clone();
+    let inside = inside.clone();
     let handler = seen.then(move |delivery: Delivery| {
-        let (gate, leaving) = (gate.clone(), inside.enter(&delivery.event.subject));
+        let gate = gate.clone();
+        let leaving = inside.enter(&delivery.event.subject);
         async move {
             gate.pass().await;
             drop(leaving);
@@ -79,7 +81,9 @@ async fn a_slow_database_does_not_make_a_healthy_process_lose_its_lease() {
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
     let url = proxy.url_through(&fixture.db.url());
-    let (seen, gate, inside) = (Seen::default(), Gate::closed(), Inside::default());
+    let seen = Seen::default();
+    let gate = Gate::closed();
+    let inside = Inside::default();
     let one = engine(&fixture, &url, &seen, &gate, &inside).await;
     let two = engine(&fixture, &url, &seen, &gate, &inside).await;
     fixture.record_many("a.b", "x", 50).await;
@@ -115,12 +119,16 @@ async fn a_process_that_is_cut_off_alone_runs_on_until_it_hears_that_others_took
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
     let url = proxy.url_through(&fixture.db.url());
-    let (seen, gate, inside) = (Seen::default(), Gate::closed(), Inside::default());
+    let seen = Seen::default();
+    let gate = Gate::closed();
+    let inside = Inside::default();
     let cut_off = engine(&fixture, &url, &seen, &gate, &inside).await;
     fixture.record_many("a.b", "x", 5).await;
     seen.wait_for(5).await;
     proxy.blackhole();
-    let (other_seen, open, other_inside) = (Seen::default(), Gate::closed(), Inside::default());
+    let other_seen = Seen::default();
+    let open = Gate::closed();
+    let other_inside = Inside::default();
     open.open();
     let url = fixture.db.url();
     let other = engine(&fixture, &url, &other_seen, &open, &other_inside).await;

@@ -100,7 +100,8 @@ fn codes(sql: &str) -> impl Iterator<Item = &str> {
 
 /// Returns whether a function, or one that it calls, raises a code that is not caught on the way.
 fn raises(name: &str, code: &str, all: &[Function<'_>]) -> bool {
-    let (mut open, mut seen) = (vec![name], BTreeSet::new());
+    let mut open = vec![name];
+    let mut seen = BTreeSet::new();
     let handler = format!("sqlstate '{code}'");
     while let Some(name) = open.pop() {
         for function in all.iter().filter(|it| it.name == name && !it.definition.contains(&handler))
@@ -159,7 +160,8 @@ fn describe_codes(page: &mut Page, all: &[Function<'_>]) {
 fn the_page_describes_every_function_for_users_and_every_error_code() {
     let [sql, of_library] =
         ["functions", "calls"].map(|it| sources(&format!("crates/postrider/sql/{it}")));
-    let (all, known) = (functions(&sql), BTreeSet::from_iter(codes(&sql)));
+    let all = functions(&sql);
+    let known = BTreeSet::from_iter(codes(&sql));
     let marked = all.iter().filter(|it| it.comment.starts_with(PUBLIC)).map(|it| it.name);
     let for_users =
         marked.chain(calls(&of_library)).chain(granted("producer")).chain(granted("consumer"));

@@ -18,7 +18,8 @@ pub(crate) const LEADERSHIP: &str = "select count(*) from pg_locks l, postrider.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stop_ends_the_relay_first_and_waits_for_handlers_while_the_lease_is_renewed() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .whole_engine()
         .drain_limit(PATIENCE)
@@ -50,7 +51,8 @@ async fn a_stop_ends_the_relay_first_and_waits_for_handlers_while_the_lease_is_r
 #[tokio::test(flavor = "multi_thread")]
 async fn a_blocked_relay_does_not_delay_the_drain_and_its_late_jobs_keep_their_attempts() {
     let mut fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     // Coalescing leaves every event to a batch, which waits for the database without a limit.
     let engine = fixture
         .whole_engine()
@@ -79,7 +81,8 @@ async fn a_blocked_relay_does_not_delay_the_drain_and_its_late_jobs_keep_their_a
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_unfinished_after_the_drain_limit_goes_back_not_failed_and_not_lost() {
     let fixture = Fixture::new().await;
-    let (seen, gate) = (Seen::default(), Gate::closed());
+    let seen = Seen::default();
+    let gate = Gate::closed();
     let engine = fixture
         .whole_engine()
         .drain_limit(Duration::from_millis(50))
@@ -193,7 +196,8 @@ const GLOBS: &str = "select version || ' ' || declared_globs::text || ' ' || glo
 #[tokio::test(flavor = "multi_thread")]
 async fn two_versions_of_the_code_side_by_side_lose_nothing() {
     let mut fixture = Fixture::new().await;
-    let (old_seen, new_seen) = (Seen::default(), Seen::default());
+    let old_seen = Seen::default();
+    let new_seen = Seen::default();
     let old_code = || Subscription::new("s", ["a.*", "b.*"]).unwrap();
     let new_code = || Subscription::new("s", ["b.*", "c.*"]).unwrap().version(2);
     let start_old = || {

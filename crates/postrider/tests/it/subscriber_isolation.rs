@@ -23,9 +23,11 @@ struct Pairs {
 async fn process(fixture: &Fixture, seen: &Seen, gate: &Gate, pairs: &Pairs) -> Handle {
     let mut builder = fixture.engine().declare(event_type("a.b"));
     for name in ["s1", "s2", "s3", "s4"] {
-        let (gate, pairs) = (gate.clone(), pairs.clone());
+        let gate = gate.clone();
+        let pairs = pairs.clone();
         let handler = seen.then(move |delivery: Delivery| {
-            let (gate, pairs) = (gate.clone(), pairs.clone());
+            let gate = gate.clone();
+            let pairs = pairs.clone();
             async move {
                 let pair = (delivery.event.id, delivery.subscription.to_string());
                 let fresh = pairs.running.lock().unwrap().insert(pair.clone());
@@ -43,7 +45,9 @@ async fn process(fixture: &Fixture, seen: &Seen, gate: &Gate, pairs: &Pairs) -> 
 async fn each_subscriber_handles_each_event_once_with_two_processes_and_never_twice_at_once() {
     for events in [1, 10] {
         let fixture = Fixture::new().await;
-        let (seen, gate, pairs) = (Seen::default(), Gate::closed(), Pairs::default());
+        let seen = Seen::default();
+        let gate = Gate::closed();
+        let pairs = Pairs::default();
         let one = process(&fixture, &seen, &gate, &pairs).await;
         let two = process(&fixture, &seen, &gate, &pairs).await;
         let mut writer = fixture.db.client().await;

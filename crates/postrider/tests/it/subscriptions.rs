@@ -224,7 +224,8 @@ async fn a_new_subscription_gets_what_was_still_owed_and_all_that_came_later_and
     let stop = Arc::new(AtomicBool::new(false));
     let mut writers = tokio::task::JoinSet::new();
     for _ in 0..3 {
-        let (client, stop) = (fixture.db.client().await, Arc::clone(&stop));
+        let client = fixture.db.client().await;
+        let stop = Arc::clone(&stop);
         writers.spawn(async move {
             while !stop.load(Ordering::Acquire) {
                 let sql = "select postrider.record('a.b', 's' || n) from generate_series(1, 3) n";

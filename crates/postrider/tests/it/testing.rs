@@ -105,7 +105,8 @@ async fn clearing_leaves_only_declarations_and_sessions() {
 #[tokio::test]
 async fn nothing_changes_in_a_database_that_is_not_named_for_tests() {
     let db = TestDatabase::create().await;
-    let (client, name) = (db.client().await, format!("latest_{}", db.name()));
+    let client = db.client().await;
+    let name = format!("latest_{}", db.name());
     client.batch_execute(&format!("create database {name}")).await.unwrap();
     let database = Database::new(&db.url().replace(db.name(), &name)).unwrap();
     migrate::apply(&mut database.connect().await.unwrap(), &Schema::default()).await.unwrap();

@@ -23,7 +23,8 @@ fn is_new(enqueued: Enqueued) -> bool {
 async fn a_job_is_unique_by_the_arguments_that_were_named_within_kind_and_tenant() {
     let mut fixture = Fixture::new().await;
     fixture.kinds(&["refresh", "other"]).await;
-    let (one, two) = (json!({"doc": 1, "by": "ada"}), json!({"by": "bob", "doc": 1}));
+    let one = json!({"doc": 1, "by": "ada"});
+    let two = json!({"by": "bob", "doc": 1});
     let first = fixture.enqueue(&refresh(&one, Unique::by(["doc"]))).await;
     assert!(is_new(first));
     let second = fixture.enqueue(&refresh(&two, Unique::by(["doc"]))).await;
@@ -197,7 +198,8 @@ async fn a_uniqueness_period_outlasts_deleted_job_history() {
     let engine = fixture.engine().handle(kind("refresh"), ends).start().await.unwrap();
     let stands = [JobState::Pending, JobState::Running, JobState::Completed];
     let month = Unique::by_arguments().within(3 * LONG_AGO).in_states(stands);
-    let (done, failed) = (json!({"fails": false}), json!({"fails": true}));
+    let done = json!({"fails": false});
+    let failed = json!({"fails": true});
     let mut first = Vec::new();
     for arguments in [&done, &failed] {
         first.push(fixture.enqueue(&refresh(arguments, month.clone())).await.job_id());
@@ -220,9 +222,11 @@ async fn a_uniqueness_period_outlasts_deleted_job_history() {
 async fn a_job_awaiting_a_retry_deduplicates_even_if_another_took_its_key_meanwhile() {
     let mut fixture = Fixture::new().await;
     let gate = Gate::closed();
-    let (inside, runs) = (gate.clone(), Arc::new(AtomicUsize::new(0)));
+    let inside = gate.clone();
+    let runs = Arc::new(AtomicUsize::new(0));
     let handler = move |_: Job<Value>| {
-        let (gate, is_first) = (inside.clone(), runs.fetch_add(1, Ordering::Relaxed) == 0);
+        let gate = inside.clone();
+        let is_first = runs.fetch_add(1, Ordering::Relaxed) == 0;
         async move {
             gate.pass().await;
             if is_first { Outcome::Snooze(LONG_AGO) } else { Outcome::Done(None) }

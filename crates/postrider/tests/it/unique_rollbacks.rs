@@ -18,7 +18,8 @@ fn job() -> NewJob {
 async fn race(level: IsolationLevel, first_commits: bool) -> (Result<Enqueued, Error>, i64, i64) {
     let fixture = Fixture::new().await;
     fixture.kinds(&["k"]).await;
-    let (mut one, mut two) = (fixture.db.client().await, fixture.db.client().await);
+    let mut one = fixture.db.client().await;
+    let mut two = fixture.db.client().await;
     let mut first = one.build_transaction().isolation_level(level).start().await.unwrap();
     let id = fixture.recorder.enqueue(&mut first, &job()).await.unwrap().job_id();
     let recorder = fixture.recorder.clone();
@@ -64,7 +65,8 @@ async fn of_sixteen_that_enqueue_at_once_one_inserts_and_all_name_its_job() {
     fixture.kinds(&["k"]).await;
     let mut tasks = tokio::task::JoinSet::new();
     for _ in 0..16 {
-        let (mut client, recorder) = (fixture.db.client().await, fixture.recorder.clone());
+        let mut client = fixture.db.client().await;
+        let recorder = fixture.recorder.clone();
         tasks.spawn(async move { recorder.enqueue(&mut client, &job()).await.unwrap() });
     }
     let answers = tasks.join_all().await;

@@ -63,7 +63,8 @@ struct Stage {
 
 impl Stage {
     async fn new(change: impl FnOnce(Subscription) -> Subscription) -> Self {
-        let (fixture, broker) = (Fixture::new().await, Broker::default());
+        let fixture = Fixture::new().await;
+        let broker = Broker::default();
         fixture.declare(&["a.b"]).await;
         fixture.sql("update postrider.event_type set exposure = 'external'").await;
         let out = eager("out", &["a.b"], 1).sink(SinkKind::Mqtt, postrider::Settings::default());

@@ -47,7 +47,8 @@ async fn silent_engine(
     subscription: Subscription,
     runs_relay: bool,
 ) -> (Handle, Seen) {
-    let (seen, url) = (Seen::default(), proxy.url_through(&fixture.db.url()));
+    let seen = Seen::default();
+    let url = proxy.url_through(&fixture.db.url());
     let engine = postrider::Engine::builder(Database::new(&url).unwrap().pool_size(16))
         .poll_interval(Duration::from_millis(100))
         .name("silent")

@@ -135,7 +135,8 @@ fn expected(shape: &Shape, line: &str) -> Option<Change> {
         "TRUNCATE" => Some(("truncated".to_owned(), Vec::new(), None, none())),
         _ => {
             let (old, new) = rest.split_once(" new-tuple: ").unwrap();
-            let (old, new) = (row(old.trim_start_matches("old-key: ")), row(new));
+            let old = row(old.trim_start_matches("old-key: "));
+            let new = row(new);
             let keys = shape.columns[..shape.keys].iter().map(|one| &one.0);
             let differs = |name: &&String| old.get(*name) != new.get(*name);
             let changed: BTreeSet<String> =

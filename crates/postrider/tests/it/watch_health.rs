@@ -31,7 +31,8 @@ async fn doctor(fixture: &Fixture) -> (Level, String) {
 #[tokio::test(flavor = "multi_thread")]
 async fn whatever_stops_capture_is_reported_alike_and_rewatch_mends_it() {
     let fixture = watched().await;
-    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    let admin = fixture.admin().await;
+    let engine = keeper(&fixture).await;
     let alerts = async || {
         engine.advance_clock(Duration::from_secs(61));
         engine.maintain().await.unwrap();
@@ -111,7 +112,8 @@ async fn a_view_under_the_old_name_is_no_fault_but_a_writer_that_fires_no_trigge
     let rename = "alter table orders rename to purchases; create view orders as table purchases";
     fixture.sql(rename).await;
     assert_eq!(doctor(&fixture).await.0, Level::Ok);
-    let (database, role) = (fixture.db.name(), format!("loader_{}", fixture.db.name()));
+    let database = fixture.db.name();
+    let role = format!("loader_{}", fixture.db.name());
     let loader = format!(
         "create role {role};
          alter role {role} in database {database} set session_replication_role = replica"

@@ -30,7 +30,8 @@ async fn wait_for(what: &str, fixture: &Fixture, sql: &str, expected: &[&str]) {
 #[ignore = "full tier: takes long"]
 async fn rows_that_a_subscription_applies_are_events_of_the_copy_only_when_that_is_asked_for() {
     let server = TestServer::own().await;
-    let (source, copy) = (watched(&server).await, watched(&server).await);
+    let source = watched(&server).await;
+    let copy = watched(&server).await;
     source
         .sql(
             "insert into public.orders values (1, 'copied at first');

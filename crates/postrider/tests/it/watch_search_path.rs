@@ -45,7 +45,8 @@ async fn copy(
     restoring: &'static [&'static str],
 ) {
     let programs = programs().unwrap();
-    let (from, to) = (from.url(), to.url());
+    let from = from.url();
+    let to = to.url();
     tokio::task::spawn_blocking(move || {
         let mut dump = Command::new(programs.join("pg_dump"))
             .args(["--format=custom", "--dbname", &from])
@@ -73,7 +74,8 @@ async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_ser
         return;
     }
     let server = TestServer::own().await;
-    let (from, to) = (TestDatabase::create().await, TestDatabase::create_on(&server.url()).await);
+    let from = TestDatabase::create().await;
+    let to = TestDatabase::create_on(&server.url()).await;
     let client = watched(&from).await;
     client.batch_execute(WRITTEN).await.unwrap();
     let recorded = events(&client).await;
@@ -98,8 +100,10 @@ async fn a_data_only_restore_records_events_unless_triggers_are_disabled() {
     if programs().is_none() {
         return;
     }
-    let (from, to) = (TestDatabase::create().await, TestDatabase::create().await);
-    let (client, restored) = (watched(&from).await, watched(&to).await);
+    let from = TestDatabase::create().await;
+    let to = TestDatabase::create().await;
+    let client = watched(&from).await;
+    let restored = watched(&to).await;
     let rows = r#"insert into app."Order" values (1, 'new'), (2, 'paid')"#;
     client.batch_execute(rows).await.unwrap();
     let only_rows: &[&str] = &["--data-only", "--schema=app"];

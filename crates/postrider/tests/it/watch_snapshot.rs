@@ -22,7 +22,8 @@ async fn finish(fixture: &Fixture) -> Result<i64, String> {
 
 /// Runs the snapshot until it is held up, and stops it.
 async fn held_up(fixture: &Fixture) -> (i64, SnapshotWait) {
-    let (admin, (tell, mut told)) = (fixture.admin().await, tokio::sync::mpsc::unbounded_channel());
+    let admin = fixture.admin().await;
+    let (tell, mut told) = tokio::sync::mpsc::unbounded_channel();
     let snapshot = admin
         .snapshot("public.t", "a", |now| _ = now.waits_for.map(|why| tell.send((now.rows, why))));
     tokio::select! {

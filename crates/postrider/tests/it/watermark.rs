@@ -66,8 +66,10 @@ async fn the_watermark_waits_for_the_newest_transaction_too() {
     for _ in 0..20 {
         fixture.client.batch_execute("begin; select postrider.record('a.b', 's')").await.unwrap();
         let row = watcher.query_one(&look, &[&0_i64]).await.unwrap();
-        let (next, oldest): (i64, i64) = (row.get("next_id"), row.get("oldest_id"));
-        let (named, ended): (Vec<i64>, i64) = (row.get("running"), row.get("ended_before"));
+        let next: i64 = row.get("next_id");
+        let oldest: i64 = row.get("oldest_id");
+        let named: Vec<i64> = row.get("running");
+        let ended: i64 = row.get("ended_before");
         let writer = fixture.count("select pg_current_xact_id()::text::bigint").await;
         assert!(oldest <= writer, "{writer} is open, and {oldest} is said to be the oldest");
         assert!(writer < next, "{writer} is open, and {next} is said to come next");
@@ -176,7 +178,8 @@ async fn a_later_event_of_a_key_waits_for_one_that_was_committed_below_the_water
     transaction.query(&share, &[&true]).await.unwrap();
     let known = vec![watermark, watermark, id, 0];
     let row = transaction.query_one(&claim, &[&known, &200_i32, &0_i64]).await.unwrap();
-    let (events, held_back): (i64, i64) = (row.get("events"), row.get("held_back"));
+    let events: i64 = row.get("events");
+    let held_back: i64 = row.get("held_back");
     assert_eq!((events, held_back), (0, 1));
 }
 

@@ -104,7 +104,8 @@ impl Config {
         if let Some(value) = variables::value_of(arg) {
             return Some((arg.get_env()?.display().to_string(), value));
         }
-        let (key, file) = (arg.get_id().as_str(), self.file.as_ref()?.display());
+        let key = arg.get_id().as_str();
+        let file = self.file.as_ref()?.display();
         Some((format!("`{key}` in {file}"), self.value(key)?.to_owned()))
     }
 }

@@ -62,11 +62,13 @@ pub(super) async fn outlook(endpoint: &Endpoint, endpoints: &Endpoints) -> Resul
     if endpoint.state != EndpointState::Failing {
         return Ok(String::new());
     }
-    let (id, health) = (endpoint.id, endpoints.health(endpoint.id).await?);
+    let id = endpoint.id;
+    let health = endpoints.health(endpoint.id).await?;
     let next = match health.next_attempt_at {
         Some(at) => format!("next attempt: {}; to try now: postrider endpoints retry", time(at)),
         None => "to check the receiver: postrider endpoints test".to_owned(),
     };
-    let (failures, waiting) = (health.failures, health.waiting);
+    let failures = health.failures;
+    let waiting = health.waiting;
     Ok(format!("\nfailures in a row: {failures}; waiting deliveries: {waiting}\n{next} {id}\n"))
 }

@@ -52,7 +52,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         admin = context.in_database(listed).admin().await?;
     }
     let address = args.addresses.portal(args.listen.as_ref());
-    let (name, address) = (listed.as_ref().map(FleetDatabase::name), address.as_str());
+    let name = listed.as_ref().map(FleetDatabase::name);
+    let address = address.as_str();
     let admin = admin.into();
     let link = PortalLink::in_database(name, &admin, &keys, address, &args.tenant, args.lifetime);
     let link = link.await.map_err(|problem| Failure::usage(problem.detail()))?;

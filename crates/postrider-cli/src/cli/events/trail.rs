@@ -11,7 +11,8 @@ pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
         (&trail.subscriptions, ["SUBSCRIPTION", "URL", "STATE", "JOB", "TRIES", "FINISHED"]),
         (&trail.endpoints, ["ENDPOINT", "URL", "STATE", "DELIVERY", "TRIES", "FINISHED"]),
     ];
-    let (mut text, mut omitted) = (String::new(), 0);
+    let mut text = String::new();
+    let mut omitted = 0;
     for (recipients, head) in sections {
         let listed: Vec<&Recipient> = recipients.iter().filter(is_listed).collect();
         omitted += recipients.len() - listed.len();
@@ -89,7 +90,8 @@ pub(in crate::cli) fn answer(one: &Recipient) -> String {
     use NoJobReason::{CreatedLater, Disabled, Internal};
     let mut lines = details(one);
     if let Some(job) = &one.job {
-        let (id, state) = (job.id, job.state);
+        let id = job.id;
+        let state = job.state;
         lines.insert(0, format!("delivery {id} is {state}; see: postrider deliveries show {id}"));
     } else if let Some(id) = one.endpoint_id
         && matches!(one.reason(), Some(CreatedLater | Disabled | Internal))

@@ -71,7 +71,8 @@ impl<T> Entry<T> {
     }
 
     pub(super) fn finish(&mut self, result: Result<Outcome<T>, Failure>, notes: Vec<String>) {
-        (self.result, self.notes) = (result, notes);
+        self.result = result;
+        self.notes = notes;
     }
 
     pub(super) fn code(&self) -> u8 {
@@ -151,7 +152,8 @@ impl<T: Serialize> Report<T> {
         let names = Vec::from_iter(failed.map(|entry| entry.name.clone()));
         let mut reasons = Vec::new();
         if !names.is_empty() {
-            let (count, total) = (names.len(), counted(self.entries.len(), "database"));
+            let count = names.len();
+            let total = counted(self.entries.len(), "database");
             reasons.push(format!("not finished in {count} of {total}: {}", name_list(&names)));
         }
         if !self.list_problems.is_empty() {

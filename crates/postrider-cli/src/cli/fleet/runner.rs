@@ -184,7 +184,8 @@ impl Progress {
         loop {
             let before = self.bar.position();
             tokio::time::sleep(PROGRESS_EVERY).await;
-            let (done, total) = (self.bar.position(), &self.total);
+            let done = self.bar.position();
+            let total = &self.total;
             if self.bar.is_hidden() || done == before {
                 let names = safe(&name_list(&Vec::from_iter(self.running.borrow().clone())));
                 self.bar.suspend(|| eprintln!("{done} of {total} done; waiting for {names}"));

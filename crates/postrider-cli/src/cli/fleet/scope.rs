@@ -54,7 +54,8 @@ pub(in crate::cli) struct Scope {
 
 impl Scope {
     pub(in crate::cli) fn of(matches: &ArgMatches) -> Self {
-        let (mut path, mut leaf) = (Vec::new(), matches);
+        let mut path = Vec::new();
+        let mut leaf = matches;
         while let Some((name, inner)) = leaf.subcommand() {
             path.push(name);
             leaf = inner;
@@ -97,7 +98,8 @@ impl Scope {
 
     /// Rejects flags that the command would not honour.
     pub(in crate::cli) fn check(&self) -> Result<(), Failure> {
-        let (command, names) = (&self.command, Vec::from_iter(self.names.iter().cloned()));
+        let command = &self.command;
+        let names = Vec::from_iter(self.names.iter().cloned());
         if names.len() > 1 {
             let message = format!("the command names several databases: {}", name_list(&names));
             return Err(Failure::usage(message).hint("run it once for each"));

@@ -127,7 +127,9 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
             ("move", BulkAction::Move { run_at }, selection)
         }
     };
-    let (dry_run, all, ids) = (selection.dry_run, selection.all, selection.ids);
+    let dry_run = selection.dry_run;
+    let all = selection.all;
+    let ids = selection.ids;
     let selection = JobSelection {
         subscription: selection.subscription,
         states: selection.states,

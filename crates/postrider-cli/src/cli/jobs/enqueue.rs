@@ -142,7 +142,8 @@ async fn wait_for(
     match admin.await_job(id, wait).await {
         Ok(Awaited::Done(end)) => {
             waited.ended = Some(end.state);
-            (waited.output, waited.error) = (end.output, end.last_error);
+            waited.output = end.output;
+            waited.error = end.last_error;
         }
         Ok(Awaited::TimedOut) => {}
         Err(error) => {

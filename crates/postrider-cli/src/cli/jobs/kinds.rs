@@ -57,7 +57,8 @@ pub(super) async fn declare(args: DeclareArgs, context: &Context) -> Result<Exit
 
 pub(super) async fn list(context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
-    let (kinds, attention) = (admin.kinds().await?, admin.subscription_attention(None).await?);
+    let kinds = admin.kinds().await?;
+    let attention = admin.subscription_attention(None).await?;
     context.output.print(&kinds, |kinds| {
         let head = ["NAME", "STATE", "WAITING", "OLDEST", "DISCARDED", "QUEUE", "TRIES", "VERSION"];
         let mut table = Table::new(context.output, &head);

@@ -112,7 +112,8 @@ async fn check_name(admin: &Admin, name: Option<&str>) -> Result<(), Failure> {
 }
 
 pub(super) async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let ((filter, search), admin) = (args.read(), context.admin().await?);
+    let (filter, search) = args.read();
+    let admin = context.admin().await?;
     let Page { items, next } = admin.search_jobs(&filter, &search).await?;
     let JobFilter { state, subscription, queue, tenant, before, .. } = &filter;
     if items.is_empty() {
@@ -174,7 +175,8 @@ fn when(job: &JobSummary) -> String {
 }
 
 pub(super) async fn errors(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let ((filter, search), admin) = (args.read(), context.admin().await?);
+    let (filter, search) = args.read();
+    let admin = context.admin().await?;
     let filter = JobFilter { look_max: Some(SCAN_MAX), ..filter };
     let groups = admin.job_errors(&filter, &search).await?;
     if groups.items.is_empty() {
@@ -184,7 +186,8 @@ pub(super) async fn errors(args: ListArgs, context: &Context) -> Result<ExitCode
         let mut table =
             Table::new(context.output, &["JOBS", "SUBSCRIPTION", "LATEST JOB", "ERROR"]);
         for group in &groups.items {
-            let (jobs, latest) = (group.jobs.to_string(), group.job_id.to_string());
+            let jobs = group.jobs.to_string();
+            let latest = group.job_id.to_string();
             table.row([jobs, group.subscription.clone(), latest, group.error.clone()]);
         }
         let state = filter.state.unwrap_or(JobView::Discarded);
@@ -199,7 +202,8 @@ pub(super) async fn errors(args: ListArgs, context: &Context) -> Result<ExitCode
 }
 
 pub(super) async fn counts(args: CountArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let (admin, subscription) = (context.admin().await?, args.subscription.as_deref());
+    let admin = context.admin().await?;
+    let subscription = args.subscription.as_deref();
     let counts = admin.job_counts(subscription, args.queue.as_deref()).await?;
     if counts.iter().all(|count| count.jobs.at_least == 0) {
         check_name(&admin, subscription).await?;

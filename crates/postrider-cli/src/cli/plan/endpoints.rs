@@ -44,7 +44,8 @@ async fn compared<'a>(
     section: &'a Section<Entry>,
     instance: &Instance,
 ) -> Result<Vec<Compared<'a>>, Failure> {
-    let (endpoints, mut all) = (&instance.endpoints, Vec::new());
+    let endpoints = &instance.endpoints;
+    let mut all = Vec::new();
     for (name, entry) in section {
         let reject = |problem: String| invalid_entry(SECTION, name, problem);
         let owned = instance.owned(SECTION).find(|owned| owned.name == *name);

@@ -31,7 +31,8 @@ impl Instance {
     ) -> Result<Self, Failure> {
         let admin = context.admin().await?;
         let webhooks = webhooks.webhooks()?;
-        let (endpoints, sources) = (admin.endpoints(&webhooks), admin.sources(&webhooks));
+        let endpoints = admin.endpoints(&webhooks);
+        let sources = admin.sources(&webhooks);
         let owned = admin.applied(file).await?;
         let is_main_of_fleet = context.is_in_fleet() && context.listed().is_none();
         Ok(Self { admin, endpoints, sources, file: file.to_owned(), is_main_of_fleet, owned })

@@ -46,7 +46,8 @@ impl Step {
     /// Adds a value that applies only when the resource is created.
     pub(super) fn at_creation(mut self, field: &str, value: Option<String>) -> Self {
         if let (Change::Create, Some(value)) = (self.change, value) {
-            let (field, then) = (field.to_owned(), Value::String(value));
+            let field = field.to_owned();
+            let then = Value::String(value);
             self.fields.push(Difference { field, now: Value::Null, then });
         }
         self
@@ -60,7 +61,8 @@ impl Step {
         now: Option<&impl Serialize>,
         then: &impl Serialize,
     ) -> Option<Self> {
-        let (is_new, now) = (now.is_none(), now.map(flatten).unwrap_or_default());
+        let is_new = now.is_none();
+        let now = now.map(flatten).unwrap_or_default();
         let then = flatten(then);
         let mut fields: Vec<Difference> = then
             .iter()
@@ -105,7 +107,8 @@ impl Step {
         let mut text = format!("{} {} {name}\n", output.paint(tone, sign), self.section);
         let width = self.fields.iter().map(|one| one.field.len()).max().unwrap_or(0);
         for Difference { field, now, then } in &self.fields {
-            let (now, then) = (safe(&now.to_string()), safe(&then.to_string()));
+            let now = safe(&now.to_string());
+            let then = safe(&then.to_string());
             text.push_str(&match self.change == Change::Create {
                 true => format!("    {field:<width$}  {then}\n"),
                 false => format!("    {field:<width$}  {now} -> {then}\n"),
@@ -157,7 +160,8 @@ mod tests {
 
     #[test]
     fn a_removed_field_is_a_difference() {
-        let (now, then) = (json!({"waits": {"list": [1]}}), json!({"waits": {"base": 2}}));
+        let now = json!({"waits": {"list": [1]}});
+        let then = json!({"waits": {"base": 2}});
         let step = Step::between("x", "a", Some(&now), &then).expect("they differ");
         assert_eq!(step.fields.len(), 2, "{step:?}");
     }

@@ -77,7 +77,8 @@ fn is_missing_table(error: &postrider::Error) -> bool {
 /// Gives the file the existing watches that it created in `main`. Until then, a database in which
 /// they were made by hand could not join the fleet.
 pub(super) async fn adopt(file: &File, main: &Admin, instance: &Instance) -> Result<(), Failure> {
-    let (known, of_main) = (instance.admin.watch_reports().await?, main.applied(&file.name).await?);
+    let known = instance.admin.watch_reports().await?;
+    let of_main = main.applied(&file.name).await?;
     for desired in &file.watches {
         let name = name(&desired.table, &desired.event_type);
         if of_main.iter().any(|owned| owned.section == SECTION && owned.name == name)

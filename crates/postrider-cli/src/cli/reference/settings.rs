@@ -7,7 +7,8 @@ use super::{by_heading, meaning};
 use crate::cli::{Cli, config};
 
 fn row(arg: &Arg) -> [String; 2] {
-    let (variable, flag) = (arg.get_env().unwrap().display(), arg.get_long().unwrap());
+    let variable = arg.get_env().unwrap().display();
+    let flag = arg.get_long().unwrap();
     [format!("**`{}`**<br>`{variable}`<br>`--{flag}`", arg.get_id()), meaning(arg)]
 }
 

@@ -118,7 +118,8 @@ async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, 
     if let Some(group) = group.0 {
         guard::register(group)?;
     }
-    let (stdin, stderr) = (child.stdin.take(), child.stderr.take());
+    let stdin = child.stdin.take();
+    let stderr = child.stderr.take();
     let writing = async {
         if let Some(mut stdin) = stdin {
             let _ = stdin.write_all(b"go\n").await;

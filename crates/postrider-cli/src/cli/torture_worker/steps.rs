@@ -35,7 +35,8 @@ pub(super) async fn handle(
     database: Database,
 ) -> Result<EngineBuilder, Failure> {
     let jobs = Arc::new(Application { database, idle: Mutex::default() });
-    let (deliveries, members) = (Arc::clone(&jobs), Arc::clone(&jobs));
+    let deliveries = Arc::clone(&jobs);
+    let members = Arc::clone(&jobs);
     Ok(builder
         .queue("steps", CONCURRENCY)
         .handle(kind(declaration(admin, "process").await?)?, move |job: Job<i64>| {
@@ -96,7 +97,8 @@ impl Application {
                 None => self.database.connect().await?,
             };
             client.batch_execute(BEGIN).await?;
-            let (step, input) = (name.to_owned(), input.to_string());
+            let step = name.to_owned();
+            let input = input.to_string();
             steps
                 .run_in(name, &mut client, |client| Box::pin(write(client, id, step, input)))
                 .await?;

@@ -50,7 +50,9 @@ pub(in crate::cli) async fn run(args: &Args, context: &Context) -> Result<ExitCo
 
 /// Builds an AsyncAPI document with a channel, a message and an operation for each type.
 fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
-    let (mut channels, mut operations, mut messages) = (Map::new(), Map::new(), Map::new());
+    let mut channels = Map::new();
+    let mut operations = Map::new();
+    let mut messages = Map::new();
     let mut schemas = Map::new();
     for info in types {
         let name = &info.name;

@@ -31,7 +31,8 @@ pub(super) async fn run(
     if mode != Mode::Once {
         admin.forget_snapshot(table, event_type).await?;
     }
-    let (started_at, mut due) = (admin.now().await?, Instant::now());
+    let started_at = admin.now().await?;
+    let mut due = Instant::now();
     let progress = |snapshot: &WatchSnapshot| {
         if Instant::now() >= due {
             eprintln!("snapshot: {}", describe(snapshot));

@@ -110,7 +110,8 @@ impl Compiler<'_> {
                 "`{keyword}` is not checked within alternatives such as `anyOf` or `not`"
             )));
         };
-        let (at, path) = (loc.pointer.clone(), selector.clone());
+        let at = loc.pointer.clone();
+        let path = selector.clone();
         self.push(Rule { at, must, path, length: Some(length), of });
         Ok(())
     }
@@ -153,7 +154,8 @@ impl Compiler<'_> {
             _ => ((0, count), format!("be at most {count} characters long")),
         };
         if let Some(selector) = &loc.selector {
-            let (pointer, path) = (loc.pointer.clone(), selector.clone());
+            let pointer = loc.pointer.clone();
+            let path = selector.clone();
             let length = Some(length);
             self.push(Rule { at: pointer, must, path, length, of: Measured::Text });
             return Ok(());

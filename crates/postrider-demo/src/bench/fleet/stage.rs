@@ -33,9 +33,11 @@ impl Stage {
         let ((first, mut client), (second, other)) = tokio::try_join!(server(), server())?;
         migrate::apply(&mut client, &Schema::default()).await?;
         client.batch_execute("create table registry (name text, url text, is_listed bool)").await?;
-        let (servers, clients) = ([first, second], [client, other]);
+        let servers = [first, second];
+        let clients = [client, other];
         for number in 0..databases {
-            let (name, on) = (format!("d{number:04}"), number % 2);
+            let name = format!("d{number:04}");
+            let on = number % 2;
             clients[on].batch_execute(&format!("create database {name} template model")).await?;
             let url = url_of(&servers[on], &name);
             clients[0].execute("insert into registry values ($1, $2)", &[&name, &url]).await?;

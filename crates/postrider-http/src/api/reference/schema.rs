@@ -67,7 +67,8 @@ pub(super) fn name(schema: &Value) -> String {
         return codes(items(&schema["enum"]).map(Value::to_string));
     }
     let types = items(&schema["type"]).map(text).chain(schema["type"].as_str());
-    let (values, format) = (&schema["additionalProperties"], text(&schema["format"]));
+    let values = &schema["additionalProperties"];
+    let format = text(&schema["format"]);
     let names = types.map(|simple| match simple {
         "array" => format!("array of {}", name(&schema["items"])),
         "object" if values.is_object() => format!("map of {}", name(values)),

@@ -43,7 +43,8 @@ impl Cluster {
         let trusted = "host all all 127.0.0.1/32 trust";
         std::fs::write(server.data_dir().join("pg_hba.conf"), trusted).unwrap();
         server.restart().await.unwrap();
-        let (node, port) = (self.0.len(), server.port());
+        let node = self.0.len();
+        let port = server.port();
         self.0.push(server);
         self.sql(node, "create extension citus").await;
         let add = if node == 0 { "citus_set_coordinator_host" } else { "citus_add_node" };

@@ -11,10 +11,12 @@ use crate::incoming::{outcome, signature};
 #[tokio::test]
 async fn the_tokens_and_sessions_of_the_main_database_hold_everywhere() {
     let stage = Stage::new(&["--redact", "email", "--base-path", "/ops"]).await;
-    let (served, acme) = (&stage.served, &stage.acme);
+    let served = &stage.served;
+    let acme = &stage.acme;
     stage.post("/db/acme/v1/events", order("o:1")).await;
     let root = stage.post("/db/acme/v1/tokens", json!({ "name": "root", "role": "admin" })).await;
-    let (root, viewer) = (root["token"].as_str().unwrap(), served.token("eve", "viewer").await);
+    let root = root["token"].as_str().unwrap();
+    let viewer = served.token("eve", "viewer").await;
     assert_eq!(acme.count("select count(*) from postrider.access_token").await, 0);
     let own = stage.bolt.ok(&["tokens", "create", "own", "--role", "admin", "--json"]).await.json();
     assert_eq!(stage.status("/db/bolt/v1/jobs", own["token"].as_str().unwrap()).await, 401);

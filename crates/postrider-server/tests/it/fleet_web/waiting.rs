@@ -19,7 +19,8 @@ async fn waiting_pulls_leave_room_for_the_requests_that_they_wait_for() {
         ("subscriptions/out", "events?handled_by=out", order("o:1"), "handled"),
         ("kinds/mail", "jobs?wait=30", json!({ "kind": "mail" }), "ended"),
     ] {
-        let (pull, path) = (format!("/db/acme/v1/{pull}/pull"), format!("/db/acme/v1/{path}"));
+        let pull = format!("/db/acme/v1/{pull}/pull");
+        let path = format!("/db/acme/v1/{path}");
         let mut pulls = many(&stage, &pull, &json!({ "wait_ms": 30_000 }));
         assert_eq!(stage.post(&pull, json!({ "wait_ms": 300 })).await, json!([]));
         let consume = async {
@@ -50,14 +51,15 @@ async fn a_database_that_hangs_takes_two_connections_and_holds_up_no_other() {
 async fn slow_uploads_take_no_turns() {
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     let stage = Stage::new(&[]).await;
-    let (address, mut uploads) = (stage.served.url.trim_start_matches("http://"), Vec::new());
+    let address = stage.served.url.trim_start_matches("http://");
+    let mut uploads = Vec::new();
     let head = format!(
         "POST /db/acme/v1/events HTTP/1.1\r\nhost: {address}\r\ncontent-length: 9\r\n\
          content-type: application/json\r\nexpect: 100-continue\r\n\r\n"
     );
     for _ in 0..4 {
-        let (mut upload, mut status) =
-            (tokio::net::TcpStream::connect(address).await.unwrap(), [0; 12]);
+        let mut upload = tokio::net::TcpStream::connect(address).await.unwrap();
+        let mut status = [0; 12];
         upload.write_all(head.as_bytes()).await.unwrap();
         upload.read_exact(&mut status).await.unwrap();
         assert_eq!(&status, b"HTTP/1.1 100");

@@ -31,8 +31,9 @@ async fn passes(suite: &str) {
 async fn follow_readme(client: &str, language: &str, create: &str, activate: &str) {
     let readme = page(&format!("clients/{client}/README.md"));
     let section = readme.split("\n## ").nth(1).unwrap();
-    let ([install], [code], [console]) =
-        (blocks(section, "sh"), blocks(section, language), blocks(section, "console"));
+    let [install] = blocks(section, "sh");
+    let [code] = blocks(section, language);
+    let [console] = blocks(section, "console");
     let (command, output) = console.strip_prefix("$ ").unwrap().split_once('\n').unwrap();
     let (_, file) = command.split_once(' ').unwrap();
 

@@ -9,7 +9,8 @@ use crate::program::Program;
 
 /// Returns the database that `customers.sh` describes, with no engine running.
 async fn customers() -> (Program, Shell) {
-    let (url, secret) = (receiver().await, format!("whsec_{MASTER_KEY}"));
+    let url = receiver().await;
+    let secret = format!("whsec_{MASTER_KEY}");
     let alerts = ["--alert-webhook", &url, "--alert-webhook-secret", &secret];
     let Served { program, running, .. } = Served::serve(Program::migrated().await, &alerts).await;
     let shell = Shell::on(&program.db.url()).with("RECEIVER", &url);
@@ -103,8 +104,8 @@ async fn the_api_and_the_panel_erase_and_an_erased_webhook_is_not_sent_again() {
 
 #[test]
 fn the_page_accounts_for_every_table() {
-    let (schema, text) =
-        (page("crates/postrider/sql/schema.sql"), page("docs/operating/erasure.md"));
+    let schema = page("crates/postrider/sql/schema.sql");
+    let text = page("docs/operating/erasure.md");
     let tables = schema.split("CREATE TABLE ").skip(1).filter_map(|rest| rest.split(' ').next());
     let (listed, missing): (Vec<_>, Vec<_>) =
         tables.partition(|table| text.contains(&format!("`{table}`")));

@@ -8,7 +8,8 @@ use crate::program::{PATIENCE, Program, Running};
 #[tokio::test]
 async fn a_database_that_is_added_to_the_list_takes_events_for_the_declared_subscribers() {
     let [prepare, serve, add, record] = blocks(&page("docs/operating/fleet.md"), "sh");
-    let (main, acme) = (Program::empty().await, Program::empty().await);
+    let main = Program::empty().await;
+    let acme = Program::empty().await;
     let globex = Program::empty().await;
     let shell = Shell::on(&main.db.url()).with("ACME_URL", &acme.db.url());
     shell.ok(&prepare).await;

@@ -20,7 +20,8 @@ async fn pod() -> Value {
     python.current_dir(ROOT);
     let manifests = end(python).await.code(0).json();
     let template = &manifests["Deployment"]["spec"]["template"];
-    let (labels, service) = (&template["metadata"]["labels"], &manifests["Service"]["spec"]);
+    let labels = &template["metadata"]["labels"];
+    let service = &manifests["Service"]["spec"];
     assert_eq!(&service["selector"], labels);
     for kind in ["Deployment", "PodDisruptionBudget"] {
         assert_eq!(&manifests[kind]["spec"]["selector"]["matchLabels"], labels);
@@ -35,7 +36,8 @@ fn container(container: &Value, calls: &str) -> (Shell, String) {
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let mut shell = Shell::new();
     for variable in container["env"].as_array().unwrap() {
-        let (name, secret) = (text(&variable["name"]), &variable["valueFrom"]["secretKeyRef"]);
+        let name = text(&variable["name"]);
+        let secret = &variable["valueFrom"]["secretKeyRef"];
         assert!(page("docs/reference/settings.md").contains(&format!("`{name}`")), "{name}");
         let value = if secret.is_null() {
             // A free local port stands in for the pod's port.
@@ -71,7 +73,8 @@ async fn the_pod_starts_with_least_privileges_and_outlives_its_database() {
     let ready: Value = serde_json::from_str(&running.wait_for("http_url").await).unwrap();
 
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let (client, url) = (reqwest::Client::new(), ready["http_url"].as_str().unwrap());
+    let client = reqwest::Client::new();
+    let url = ready["http_url"].as_str().unwrap();
     // Requests inside a cluster are not addressed to localhost.
     let get = |path: &str| client.get(format!("{url}{path}")).header("host", "postrider:8340");
     let probe = async |name: &str, expected: u16| {

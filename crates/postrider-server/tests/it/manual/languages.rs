@@ -27,10 +27,13 @@ async fn each_snippet_commits_an_order_with_its_event_and_its_job() {
         eprintln!("not run: the drivers come from Debian's packages");
         return;
     }
-    let (program, text) = (Program::migrated().await, page("docs/application/languages.md"));
+    let program = Program::migrated().await;
+    let text = page("docs/application/languages.md");
     let url = reqwest::Url::parse(&program.db.url()).unwrap();
-    let (host, port) = (url.host_str().unwrap(), url.port().unwrap_or(5432).to_string());
-    let (user, password) = (url.username(), url.password().unwrap_or_default());
+    let host = url.host_str().unwrap();
+    let port = url.port().unwrap_or(5432).to_string();
+    let user = url.username();
+    let password = url.password().unwrap_or_default();
     let database = url.path().trim_start_matches('/');
     let jdbc =
         format!("jdbc:postgresql://{host}:{port}/{database}?user={user}&password={password}");

@@ -7,9 +7,10 @@ use crate::program::{Program, Running};
 
 #[tokio::test]
 async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
-    let (program, text) = (Program::migrated().await, page("docs/start/migrating/outbox.md"));
-    let ([table], [subscribe, adopt, consume, finish, undo]) =
-        (blocks(&text, "sql"), blocks(&text, "sh"));
+    let program = Program::migrated().await;
+    let text = page("docs/start/migrating/outbox.md");
+    let [table] = blocks(&text, "sql");
+    let [subscribe, adopt, consume, finish, undo] = blocks(&text, "sh");
     let shell = Shell::on(&program.db.url());
     program.client.batch_execute(&table).await.unwrap();
     let insert = async |payload: &str, age: i32| {
@@ -19,7 +20,8 @@ async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
         program.client.query_one(sql, &[&payload, &age]).await.unwrap().get::<_, String>(0)
     };
     insert("sent", 30).await;
-    let (second, first) = (insert("second", 10).await, insert("first", 20).await);
+    let second = insert("second", 10).await;
+    let first = insert("first", 20).await;
     let early = shell.run(&adopt).await.code(1);
     early.says("create or replace trigger").complains("postrider types declare OrderCreated");
     assert_eq!(program.count("select count(*) from postrider.adoption").await, 0);
@@ -53,11 +55,11 @@ async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
 async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() {
     use postrider_embedded::{BrokerKind, PrivateBroker};
 
-    let (served, text) =
-        (crate::http::Served::start().await, page("docs/start/migrating/debezium.md"));
+    let served = crate::http::Served::start().await;
+    let text = page("docs/start/migrating/debezium.md");
     let shell = super::old_queues::shell(&served);
-    let ([table, position, drop_slot], [adopt, resume, finish]) =
-        (blocks(&text, "sql"), blocks(&text, "sh"));
+    let [table, position, drop_slot] = blocks(&text, "sql");
+    let [adopt, resume, finish] = blocks(&text, "sh");
     let broker = PrivateBroker::start(BrokerKind::Kafka).await.unwrap();
     let shell = shell.with("BROKER", &broker.url()).with("READER", include_str!("topic.py"));
     let topic = Running::spawn(shell.command(r#"exec python3 -c "$READER""#));

@@ -81,7 +81,8 @@ async fn each_role_can_do_its_work_and_no_more() {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
-    let (source, target) = (Program::migrated().await, Program::empty().await);
+    let source = Program::migrated().await;
+    let target = Program::empty().await;
     let shell = Shell::on(&source.db.url())
         .with("RESTORE_URL", &target.db.url())
         .with("RECEIVER", &receiver().await);
@@ -117,11 +118,13 @@ async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
 
 #[tokio::test]
 async fn the_retention_defaults_are_as_documented_and_can_be_changed() {
-    let (program, text) = (Program::migrated().await, page("docs/operating/retention.md"));
+    let program = Program::migrated().await;
+    let text = page("docs/operating/retention.md");
     let defaults = "select key, extract(day from justify_hours(value::interval))::text
         from postrider.setting s, jsonb_each_text(to_jsonb(s)) where key ~ '_(retention|window)$'";
     for row in program.client.query(defaults, &[]).await.unwrap() {
-        let (column, days): (&str, &str) = (row.get(0), row.get(1));
+        let column: &str = row.get(0);
+        let days: &str = row.get(1);
         let line = text.lines().find(|line| line.ends_with(&format!("`{column}` |")));
         assert!(line.is_some_and(|line| line.contains(&format!("| {days} day"))), "{column}");
     }
@@ -132,7 +135,8 @@ async fn the_retention_defaults_are_as_documented_and_can_be_changed() {
 #[tokio::test]
 async fn a_late_subscriber_gets_past_events_once_and_in_order() {
     let served = Served::start().await;
-    let (program, shell) = (&served.program, Shell::on(&served.program.db.url()));
+    let program = &served.program;
+    let shell = Shell::on(&served.program.db.url());
     let declare = "postrider types declare order.placed user.created
         postrider subscriptions create mail --type '**'";
     shell.ok(declare).await;
@@ -160,7 +164,8 @@ async fn a_late_subscriber_gets_past_events_once_and_in_order() {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn the_troubleshooting_commands_run() {
-    let (served, text) = (Served::start().await, page("docs/operating/troubleshooting.md"));
+    let served = Served::start().await;
+    let text = page("docs/operating/troubleshooting.md");
     let shell = Shell::on(&served.program.db.url()).with("RECEIVER", &receiver().await);
     let fill = r#"postrider types declare order.placed --external
         psql "$DATABASE_URL" -c "create function public.handle(jsonb) returns int return 1"

@@ -110,7 +110,8 @@ fn commands<const N: usize>(block: &str) -> [&str; N] {
 async fn a_shell_command_handles_events_without_exports() {
     let text = section("Without a library");
     let [first, second, third] = blocks(&text, "console");
-    let ([up], [declare, tail]) = (commands(&first), commands(&second));
+    let [up] = commands(&first);
+    let [declare, tail] = commands(&second);
     let [record, list, repair, retry] = commands(&third);
     let shell = Shell::new();
     let mut up = Running::spawn(shell.command(&format!("exec {up}")));

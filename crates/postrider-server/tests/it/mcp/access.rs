@@ -20,14 +20,16 @@ async fn status(served: &Served, headers: &[(&str, &str)]) -> StatusCode {
 async fn a_viewer_is_offered_no_change_can_make_none_and_sees_redacted_payloads() {
     let redact = ["--redact", "email"];
     let served = Served::serve(with_jobs(1).await, &redact).await;
-    let (viewer, admin) = (served.token("eve", "viewer").await, served.token("al", "admin").await);
+    let viewer = served.token("eve", "viewer").await;
+    let admin = served.token("al", "admin").await;
     let admin = Assistant::http(&served.url, &admin, Start::Discovery, User::default()).await;
     assert_eq!(
         admin.call("show_job", json!({ "id": 1 })).await["arguments"]["email"],
         "a@b.example"
     );
     let tools = admin.client.list_all_tools().await.unwrap();
-    let (mut reads, mut changes) = (Vec::new(), Vec::new());
+    let mut reads = Vec::new();
+    let mut changes = Vec::new();
     for tool in tools {
         let is_read = tool.annotations.unwrap().read_only_hint.unwrap();
         if is_read { &mut reads } else { &mut changes }.push(tool.name.into_owned());

@@ -72,7 +72,8 @@ async fn a_bulk_change_is_refused_if_its_filters_differ_or_it_has_grown() {
 #[tokio::test]
 async fn a_client_that_can_ask_the_user_makes_the_change_only_if_they_agree() {
     let served = Served::serve(with_jobs(3).await, &[]).await;
-    let (program, flags) = (&served.program, ["--role", "operator"]);
+    let program = &served.program;
+    let flags = ["--role", "operator"];
     for id in 1..=3 {
         let user =
             User::answering(&[(Decline, true), (Cancel, true), (Accept, false), (Accept, true)]);

@@ -9,7 +9,8 @@ use crate::program::OPERATOR;
 
 #[tokio::test]
 async fn tools_work_in_the_named_database_and_a_confirmation_holds_only_there() {
-    let (main, acme) = (with_jobs(2).await, with_jobs(2).await);
+    let main = with_jobs(2).await;
+    let acme = with_jobs(2).await;
     let list = List::of(&main, &[("acme", &acme)]);
     let flags = ["--fleet", list.path(), "--role", "operator"];
     let ai = Assistant::stdio(&main, &flags, Start::Handshake, User::default()).await;
@@ -28,7 +29,8 @@ async fn tools_work_in_the_named_database_and_a_confirmation_holds_only_there() 
     acme.wait_for_count("an idle database has no connection", &open, 0).await;
 
     let served = Served::serve(main, &flags[..2]).await;
-    let (url, token) = (format!("{}/db/acme", served.url), served.token("ann", "operator").await);
+    let url = format!("{}/db/acme", served.url);
+    let token = served.token("ann", "operator").await;
     let ai = Assistant::http(&url, &token, Start::Discovery, User::default()).await;
     assert!(ai.tool_names().await.contains(&"show_fleet".to_owned()));
     assert!(ai.call("show_fleet", json!({})).await["databases"].is_array());

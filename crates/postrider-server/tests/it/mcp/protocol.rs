@@ -39,7 +39,8 @@ async fn tools_have_the_descriptions_of_the_api_and_annotations_for_their_effect
     let tools = ai.client.list_all_tools().await.unwrap();
     let tool = |name: &str| json!(tools.iter().find(|tool| tool.name == name).unwrap());
     let (_, api) = read_json(served.get("/v1/openapi.json", "").await).await;
-    let (listed, operation) = (tool("list_events"), &api["paths"]["/v1/events"]["get"]);
+    let listed = tool("list_events");
+    let operation = &api["paths"]["/v1/events"]["get"];
     assert_eq!(listed["title"], operation["summary"]);
     for parameter in operation["parameters"].as_array().unwrap() {
         let argument = &listed["inputSchema"]["properties"][parameter["name"].as_str().unwrap()];

@@ -79,7 +79,8 @@ async fn an_assistant_manages_jobs_and_each_change_is_audited_under_its_token() 
         .unwrap();
     let token = served.token("bob", "operator").await;
     let ai = Assistant::http(&served.url, &token, Start::Discovery, User::default()).await;
-    let (job, mail) = (json!({ "id": 1 }), json!({ "name": "mail" }));
+    let job = json!({ "id": 1 });
+    let mail = json!({ "name": "mail" });
 
     ai.confirm("pause_subscription", mail.clone(), "Pause `mail`").await;
     let cancelled = ai.confirm("cancel_job", job.clone(), "Cancel job 1 of `mail`").await;
@@ -162,14 +163,17 @@ async fn results_are_bounded_and_paging_skips_nothing() {
     assert_eq!(ai.call("list_jobs", json!({})).await["items"].as_array().unwrap().len(), 20);
     let fail = "update postrider.job set last_error = repeat('e', 2000)";
     program.client.execute(fail, &[]).await.unwrap();
-    let (mut ids, mut pages, mut before) = (Vec::new(), 0, Value::Null);
+    let mut ids = Vec::new();
+    let mut pages = 0;
+    let mut before = Value::Null;
     while pages == 0 || !before.is_null() {
         let page = ai.call("list_jobs", json!({ "limit": 100, "before": before })).await;
         for job in page["items"].as_array().unwrap() {
             assert_eq!(job["last_error"], "e".repeat(2000));
             ids.push(job["id"].as_i64().unwrap());
         }
-        (pages, before) = (pages + 1, page["next"].clone());
+        pages += 1;
+        before = page["next"].clone();
     }
     assert_eq!(ids, (1..=25).rev().collect::<Vec<_>>());
     assert!(pages > 1, "the errors do not fit on one page");

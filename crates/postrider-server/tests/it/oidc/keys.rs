@@ -83,14 +83,16 @@ impl Key {
             }
             Pair::Hmac(_) => json!({ "kty": "oct", "k": encode(super::provider::SECRET) }),
         };
-        (jwk["kid"], jwk["alg"], jwk["use"]) =
-            (json!(self.id), json!(self.algorithm), json!("sig"));
+        jwk["kid"] = json!(self.id);
+        jwk["alg"] = json!(self.algorithm);
+        jwk["use"] = json!("sig");
         jwk
     }
 
     pub(super) fn sign(&self, header: &Value, claims: &Value) -> String {
         let message = format!("{}.{}", encode(header.to_string()), encode(claims.to_string()));
-        let (bytes, random) = (message.as_bytes(), SystemRandom::new());
+        let bytes = message.as_bytes();
+        let random = SystemRandom::new();
         let signature = match &self.pair {
             _ if header["alg"] == "none" => String::new(),
             Pair::Rsa(padding) => {

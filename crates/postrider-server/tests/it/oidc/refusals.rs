@@ -27,7 +27,8 @@ pub(super) fn with(url: &Url, name: &str, value: &str) -> Url {
 #[tokio::test]
 async fn an_id_token_with_a_wrong_or_missing_claim_signs_nobody_in() {
     let (provider, served) = start(&[]).await;
-    let (mut visitor, later) = (Visitor::of(&served), now() + 7200);
+    let mut visitor = Visitor::of(&served);
+    let later = now() + 7200;
     for (claims, words) in [
         (json!({ "iss": "https://other.example" }), "another issuer"),
         (json!({ "iss": [provider.issuer] }), "another issuer"),
@@ -64,7 +65,8 @@ async fn only_a_published_asymmetric_key_can_sign() {
     let mut visitor = Visitor::of(&served);
     let algorithms = "RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 EdDSA".split(' ');
     let keys: Vec<Key> = algorithms.map(|name| Key::generate(name, name)).collect();
-    let (shared, sealing) = (Key::generate("HS256", "shared"), Key::generate("ES256", "sealing"));
+    let shared = Key::generate("HS256", "shared");
+    let sealing = Key::generate("ES256", "sealing");
     let mut for_encryption = sealing.jwk();
     for_encryption["use"] = json!("enc");
     let unusable = [shared.jwk(), for_encryption, json!({ "kty": "new" })];
@@ -107,7 +109,8 @@ async fn a_new_key_is_fetched_at_once_and_unknown_keys_do_not_cause_a_fetch_each
     Visitor::signed_in(&served, &provider).await;
     let mut visitor = Visitor::signed_in(&served, &provider).await;
     assert_eq!(provider.requests("/keys"), 1);
-    let (second, rotated_at) = (Key::generate("ES256", "second"), Instant::now());
+    let second = Key::generate("ES256", "second");
+    let rotated_at = Instant::now();
     provider.behavior().published = vec![second.jwk()];
     let first = std::mem::replace(&mut provider.behavior().signer, second);
     Visitor::signed_in(&served, &provider).await;
@@ -124,7 +127,8 @@ async fn a_new_key_is_fetched_at_once_and_unknown_keys_do_not_cause_a_fetch_each
 #[tokio::test]
 async fn a_sign_in_is_finished_once_and_only_by_the_browser_that_began_it() {
     let (provider, served) = start(&[]).await;
-    let (mut alice, mut other) = (Visitor::of(&served), Visitor::of(&served));
+    let mut alice = Visitor::of(&served);
+    let mut other = Visitor::of(&served);
     let back = alice.begin(&provider, "/events").await;
     other.finish(&back).await.refuses(400, UNKNOWN);
     let own = other.begin(&provider, "/").await;

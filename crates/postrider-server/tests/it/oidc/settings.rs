@@ -51,7 +51,8 @@ async fn a_public_client_and_one_that_must_post_its_secret_sign_in() {
 #[tokio::test]
 async fn a_private_authority_and_the_secret_come_from_files_and_are_reloaded() {
     let (provider, certificate) = Provider::start_with_tls().await;
-    let (ca, secret) = (File::with(&certificate), File::with(&format!("{SECRET}\r\n")));
+    let ca = File::with(&certificate);
+    let secret = File::with(&format!("{SECRET}\r\n"));
     let base =
         format!("oidc_viewer_groups = ['staff']\noidc_client_secret_file = {:?}\n", secret.0);
     let file = File::with(&config(&provider, &base));
@@ -105,7 +106,8 @@ async fn invalid_settings_stop_the_server_before_it_connects_to_anything() {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn the_doctor_tries_the_provider_and_the_client_and_hides_the_secret() {
-    let (provider, program) = (Provider::start().await, Program::migrated().await);
+    let provider = Provider::start().await;
+    let program = Program::migrated().await;
     let more = format!("oidc_admin_groups = 'owners'\noidc_client_secret = '{SECRET}'");
     let file = File::with(&config(&provider, &more));
     let finds = async |listen: &str, level: &str, words: &str| {

@@ -46,7 +46,8 @@ impl Visitor {
             let values = response.headers().get_all(name).iter();
             values.map(|value| value.to_str().unwrap().to_owned()).collect()
         };
-        let (cookies, location) = (all("set-cookie"), all("location").concat());
+        let cookies = all("set-cookie");
+        let location = all("location").concat();
         for cookie in &cookies {
             let (name, value) = cookie.split(';').next().unwrap().split_once('=').unwrap();
             self.cookies.insert(name.to_owned(), value.to_owned());

@@ -81,7 +81,8 @@ impl Writer {
             Some(client) => client,
             None => Database::new(url)?.connect().await?,
         };
-        let (recorder, key) = (Recorder::new(&Schema::default()), format!("key {}", position % 3));
+        let recorder = Recorder::new(&Schema::default());
+        let key = format!("key {}", position % 3);
         let mut transaction = client.transaction().await?;
         for tenant in &self.tenants {
             let item = format!("{tenant} {position}");

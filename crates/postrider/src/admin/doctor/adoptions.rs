@@ -36,7 +36,8 @@ fn finding(adoption: &Adoption) -> Finding {
     let command = |verb: &str| format!("postrider adopt {verb} '{table}'");
     let Some(obstacle) = adoption.obstacle() else { return replaced(adoption) };
     let found = format!("{table}: {obstacle}");
-    let (resume, undo) = (command("resume"), command("undo"));
+    let resume = command("resume");
+    let undo = command("undo");
     match adoption.state {
         AdoptionState::Gone => Finding::warning(CHECK, found, format!("run: {undo}")),
         AdoptionState::Broken if adoption.fault == Some(Fault::Bypassed) => {

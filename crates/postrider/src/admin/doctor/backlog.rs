@@ -212,7 +212,8 @@ pub(super) fn sinks(outages: &[Outage]) -> Finding {
         return Finding::ok("sinks", "no sink is known to be unreachable");
     }
     let describe = |outage: &Outage| {
-        let (name, error) = (&outage.subscription, outage.error.as_deref().unwrap_or_default());
+        let name = &outage.subscription;
+        let error = outage.error.as_deref().unwrap_or_default();
         format!("{name} has been unreachable for {}: {error}", duration(outage.lasts_ms))
     };
     let names: Vec<String> = outages.iter().map(describe).collect();

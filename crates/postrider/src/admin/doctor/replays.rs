@@ -12,12 +12,14 @@ const STALLED_AFTER: Duration = Duration::from_secs(5 * 60);
 /// Returns a warning for each stalled replay.
 pub(super) async fn stalled(admin: &Admin) -> Result<Vec<Finding>, Error> {
     let filter = ReplayFilter { unfinished: true, ..ReplayFilter::of(None) };
-    let (replays, now) = (admin.replays(&filter).await?.items, admin.now().await?);
+    let replays = admin.replays(&filter).await?.items;
+    let now = admin.now().await?;
     Ok(replays.iter().filter(|one| one.advanced_at + STALLED_AFTER < now).map(warning).collect())
 }
 
 fn warning(replay: &Replay) -> Finding {
-    let (id, name) = (replay.id, &replay.subscription);
+    let id = replay.id;
+    let name = &replay.subscription;
     let why = replay.waiting.clone().unwrap_or_else(|| format!("it is {}", replay.state));
     let effect = match replay.is_backfill {
         true => format!("`{name}` delivers nothing"),

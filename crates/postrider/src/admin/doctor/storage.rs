@@ -6,7 +6,8 @@ use crate::model::retention::{Retention, RetentionRule, format_bytes};
 
 pub(super) fn retention(retention: &Retention) -> Finding {
     let describe = |rule: &RetentionRule| {
-        let (time, size) = (duration(rule.retention_ms), format_bytes(rule.projected_bytes));
+        let time = duration(rule.retention_ms);
+        let size = format_bytes(rule.projected_bytes);
         let name = if rule.is_default() { "default" } else { rule.glob.as_str() };
         format!("{name} {time}: {size}")
     };

@@ -63,7 +63,8 @@ pub(super) fn autovacuum(tables: &[Vacuumed], schema: &Schema) -> Vec<Finding> {
 
 fn neglected(table: &Vacuumed, schema: &Schema) -> Option<Finding> {
     let qualified = format!("{}.{}", schema.quoted(), table.table);
-    let (name, dead) = (&table.table, table.dead);
+    let name = &table.table;
+    let dead = table.dead;
     let threshold = table.threshold.max(DEAD_ROWS_HARMLESS / LATE_FACTOR);
     let is_recent = table.vacuumed_ms.is_some_and(|ms| ms < RECENT_MS);
     let last = ago(table.vacuumed_ms);
@@ -138,7 +139,9 @@ mod tests {
     use crate::admin::Level;
 
     fn table(dead: i64, vacuumed_ms: Option<i64>) -> Vacuumed {
-        let (enabled, server_enabled, threshold) = (true, true, 20_000);
+        let enabled = true;
+        let server_enabled = true;
+        let threshold = 20_000;
         Vacuumed { table: "job".into(), dead, vacuumed_ms, enabled, server_enabled, threshold }
     }
 

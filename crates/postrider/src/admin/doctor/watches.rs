@@ -21,7 +21,8 @@ pub(super) fn watches(watches: &[WatchReport]) -> Vec<Finding> {
 
 fn finding(report: &WatchReport) -> Option<Finding> {
     let Watch { table, event_type, .. } = &report.info.declared;
-    let (problem, advice) = (report.problem.as_ref()?, report.advice.as_ref()?);
+    let problem = report.problem.as_ref()?;
+    let advice = report.advice.as_ref()?;
     let watch = format!("watch on {table} for {event_type}");
     Some(match report.loses_changes() {
         true => Finding::problem(CHECK, format!("{watch} misses changes: {problem}"), advice),

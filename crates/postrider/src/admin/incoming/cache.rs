@@ -34,10 +34,12 @@ pub(super) struct Cached {
 impl Cached {
     fn new(mut stored: StoredSource, webhooks: &Webhooks) -> Self {
         stored.values = stored.values.with_defaults();
-        let (values, now) = (&stored.values, Instant::now());
+        let values = &stored.values;
+        let now = Instant::now();
         let open =
             || Ok((Reader::new(values)?, stored.secrets(webhooks.keys()?)?, values.typed("rate")?));
-        let (opened, body_bytes_max) = (open(), values.typed("body_bytes_max").unwrap_or(0));
+        let opened = open();
+        let body_bytes_max = values.typed("body_bytes_max").unwrap_or(0);
         Self { stored, body_bytes_max, read_at: now, opened, full_at: Mutex::new(now) }
     }
 
@@ -165,7 +167,8 @@ mod tests {
 
     #[test]
     fn a_rate_allows_one_period_at_once_and_refills_evenly() {
-        let (start, rate) = (Instant::now(), Rate { jobs: 10, per_ms: 1000 });
+        let start = Instant::now();
+        let rate = Rate { jobs: 10, per_ms: 1000 };
         let mut full_at = start;
         for (ms, allowed) in [(0, 10), (300, 3), (60_000, 10)] {
             let now = start + Duration::from_millis(ms);

@@ -56,7 +56,8 @@ impl Counts {
 
     fn take(&self) -> Option<Value> {
         let mut unwritten = lock(&self.unwritten);
-        let (counts, now) = (unwritten.take().filter(|counts| !counts.is_empty())?, Instant::now());
+        let counts = unwritten.take().filter(|counts| !counts.is_empty())?;
+        let now = Instant::now();
         *unwritten = Some(HashMap::new());
         let rows = counts.into_iter().map(|((source, outcome), count)| {
             json!({

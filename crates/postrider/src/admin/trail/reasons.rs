@@ -60,7 +60,8 @@ impl Fanout<'_> {
     /// Explains why a candidate has no job.
     pub(super) fn explain(&self, candidate: &Candidate) -> Explanation {
         let reason = self.reason(candidate);
-        let (sentence, doubt) = (self.sentence(reason, candidate), self.doubt(reason, candidate));
+        let sentence = self.sentence(reason, candidate);
+        let doubt = self.doubt(reason, candidate);
         Explanation {
             reason,
             is_certain: doubt.is_none() && !matches!(reason, Reason::NoRecord | Reason::Unknown),

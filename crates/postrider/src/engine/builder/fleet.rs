@@ -27,13 +27,16 @@ impl EngineBuilder {
     }
 
     pub(super) async fn start_fleet(self, fleet: Fleet) -> Result<Handle, Error> {
-        let (main, list) = (self.database.clone(), fleet.list(&self.database).await?);
-        let (template, pool_size) = (self.copy_for(main.clone()), self.check_pool()?.0);
+        let main = self.database.clone();
+        let list = fleet.list(&self.database).await?;
+        let template = self.copy_for(main.clone());
+        let pool_size = self.check_pool()?.0;
         let mut parts = self.prepare(None).await?;
         parts.config.process_limits = ProcessLimits::of_fleet();
         let store = parts.store.clone();
         let prepare: fleet::Prepare = Box::new(move |database| {
-            let (builder, main) = (template.copy_for(database.pool_size(pool_size)), store.clone());
+            let builder = template.copy_for(database.pool_size(pool_size));
+            let main = store.clone();
             Box::pin(async move { builder.prepare(Some(&main)).await })
         });
         let mut handle = lifecycle::start(parts.clone()).await?;

@@ -29,7 +29,8 @@ impl EngineBuilder {
         let limit = |queue: &String| self.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
         let handlers: usize = holding.iter().map(limit).sum();
         let calls = usize::from(self.sinks.iter().any(|sink| sink.kind == SinkKind::Sql));
-        let (needed, size) = (OWN_CONNECTIONS + handlers + calls, self.database.pool_size_max());
+        let needed = OWN_CONNECTIONS + handlers + calls;
+        let size = self.database.pool_size_max();
         if needed <= size {
             return Ok((needed, (size - needed + calls).min(CALLS_MAX)));
         }

@@ -203,7 +203,8 @@ impl EngineBuilder {
                 Some(sessions) => (sessions, sessions.connect_when_free().await?),
                 None => (&self.database, client),
             };
-            let (pooling, place) = (direct.pooling(&client).await?, direct.place());
+            let pooling = direct.pooling(&client).await?;
+            let place = direct.place();
             self.poll_only = match pooling {
                 Pooling::Session => false,
                 Pooling::Transaction => {

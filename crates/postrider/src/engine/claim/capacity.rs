@@ -218,8 +218,13 @@ impl Capacity {
         queue: Arc<QueueSlots>,
         permits: Option<Arc<Permits>>,
     ) -> Arc<Self> {
-        let (is_drained, prefetch) = Default::default();
-        Arc::new(Self { own: Slots::new(limit), queue, is_drained, prefetch, permits })
+        Arc::new(Self {
+            own: Slots::new(limit),
+            queue,
+            is_drained: Default::default(),
+            prefetch: Default::default(),
+            permits,
+        })
     }
 
     /// Takes up to `most` of the free slots.
@@ -306,11 +311,12 @@ mod tests {
     fn the_capacities_of_a_queue_share_its_slots() {
         let mut queues = Queues::default();
         let queue = queues.of("mail");
-        let (handlers, sink) =
-            (Capacity::new(50, queues.of("mail")), Capacity::new(10, Arc::clone(&queue)));
+        let handlers = Capacity::new(50, queues.of("mail"));
+        let sink = Capacity::new(10, Arc::clone(&queue));
         assert_eq!((handlers.free(), sink.reserve(99).count()), (0, 0), "nothing is known yet");
         queue.set(None);
-        let (handling, sending) = (handlers.reserve(4), sink.reserve(99));
+        let handling = handlers.reserve(4);
+        let sending = sink.reserve(99);
         assert_eq!((handling.count(), sending.count()), (4, 10), "without a limit");
         assert_eq!(queue.set(Some(15)), 14, "what is taken says how much this process needs");
         assert_eq!((handlers.reserve(9).count(), sink.free()), (1, 0));

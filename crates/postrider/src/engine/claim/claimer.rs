@@ -37,11 +37,13 @@ pub(crate) async fn claim(
     request: &ClaimRequest<'_>,
 ) -> Result<Claim, Error> {
     let mut bounds = known.of(request.scope);
-    let (from, sent_at) = (bounds.next(), Instant::now());
+    let from = bounds.next();
+    let sent_at = Instant::now();
     let answer = store.claim(request, &from).await.inspect_err(|_| known.forget())?;
     let first_due_at = answer.taken.as_ref().and_then(|taken| taken.first_due_at);
     let jobs = store.read_taken(answer.taken, request).await?;
-    let (lanes, took) = (answer.lanes, sent_at.elapsed());
+    let lanes = answer.lanes;
+    let took = sent_at.elapsed();
     // Under a backlog, jobs that commit out of order can wait for a full scan.
     let has_backlog = request.is_repeated && jobs.len() >= request.most;
     let slack = if has_backlog { Duration::ZERO } else { SLACK };

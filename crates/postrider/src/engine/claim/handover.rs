@@ -76,7 +76,8 @@ impl Handover {
     fn offer_of(&self, takes_part: impl Fn(&Capacity, &[i32]) -> bool) -> Option<Offer> {
         let recipient = self.recipient().clone()?;
         let admitted = recipient.holdings.admit()?;
-        let (mut reserved, mut subscriptions) = (Vec::new(), Vec::new());
+        let mut reserved = Vec::new();
+        let mut subscriptions = Vec::new();
         let is_full = |id: &i32| matches!(recipient.takers[id].room(), Room::NoneFor(_));
         for (capacity, served) in &recipient.queues {
             let takes_part = takes_part(capacity, served) && !served.iter().any(is_full);
@@ -183,7 +184,8 @@ mod tests {
     fn open(capacities: &[&Arc<Capacity>]) -> (Handover, Arc<Holdings>) {
         let database = Database::new("postgres://nobody@127.0.0.1:1/none").expect("a URL");
         let store = Store::new(&database, &Schema::default()).expect("nothing is connected yet");
-        let (handover, holdings) = (Handover::default(), Holdings::new(store, Uuid::nil()));
+        let handover = Handover::default();
+        let holdings = Holdings::new(store, Uuid::nil());
         let taker = |capacity: &&Arc<Capacity>| Arc::new(Arc::clone(capacity)) as Arc<dyn Taker>;
         handover.open(Arc::clone(&holdings), (1..).zip(capacities.iter().map(taker)).collect());
         (handover, holdings)
@@ -191,7 +193,9 @@ mod tests {
 
     #[test]
     fn an_offer_takes_half_of_each_waiting_queue_and_gives_back_what_is_not_used() {
-        let (wide, narrow, busy) = (queue(100, true), queue(7, true), queue(9, false));
+        let wide = queue(100, true);
+        let narrow = queue(7, true);
+        let busy = queue(9, false);
         let (handover, holdings) = open(&[&wide, &wide, &narrow, &busy]);
         let offer = handover.offer().expect("two queues wait");
         assert_eq!(offer.subscriptions(), [1, 2, 3]);
@@ -218,7 +222,8 @@ mod tests {
     #[test]
     #[cfg(feature = "webhook")]
     fn a_claim_is_offered_slots_beside_the_relay_but_not_of_a_busy_queue() {
-        let (plain, lanes) = (queue(10, true), queue(20, false));
+        let plain = queue(10, true);
+        let lanes = queue(20, false);
         let (handover, _) = open(&[&plain, &lanes]);
         let offers = (handover.offer(), handover.offer_to_claim(2));
         assert_eq!((plain.free(), lanes.free()), (5, 10));

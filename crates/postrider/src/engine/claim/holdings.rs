@@ -36,8 +36,15 @@ pub(crate) struct Holdings {
 
 impl Holdings {
     pub(crate) fn new(store: Store, session: Uuid) -> Arc<Self> {
-        let (bounds, known, is_in_doubt, order, is_awaited) = Default::default();
-        Arc::new(Self { store, session, bounds, known, is_in_doubt, order, is_awaited })
+        Arc::new(Self {
+            store,
+            session,
+            bounds: Default::default(),
+            known: Default::default(),
+            is_in_doubt: Default::default(),
+            order: Default::default(),
+            is_awaited: Default::default(),
+        })
     }
 
     /// Gives the jobs of one lease to their takers. `reserved` are the slots set aside for them.

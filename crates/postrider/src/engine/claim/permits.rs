@@ -59,14 +59,16 @@ impl Drop for Task {
 
 impl Permits {
     pub(crate) fn new(limit: &Arc<Semaphore>, signals: &Arc<Signals>) -> Arc<Self> {
-        let (limit, signals) = (Arc::clone(limit), Arc::clone(signals));
+        let limit = Arc::clone(limit);
+        let signals = Arc::clone(signals);
         Arc::new(Self { limit, signals, stock: Mutex::default() })
     }
 
     /// Gathers up to `most` permits, and returns their number. If there is none, the worker is
     /// woken when this engine's turn has come.
     pub(super) fn gather(self: &Arc<Self>, most: usize) -> usize {
-        let (mut stock, this) = (self.stock(), Arc::downgrade(self));
+        let mut stock = self.stock();
+        let this = Arc::downgrade(self);
         let free = std::iter::from_fn(|| Arc::clone(&self.limit).try_acquire_owned().ok());
         let lacking = most.saturating_sub(stock.permits.len());
         stock.permits.extend(free.take(lacking));
@@ -111,7 +113,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn the_permits_of_a_claim_that_hangs_go_to_the_next_in_line() {
-        let (limit, signals) = (Arc::new(Semaphore::new(2)), Arc::default());
+        let limit = Arc::new(Semaphore::new(2));
+        let signals = Arc::default();
         let [hanging, next, late] = [(); 3].map(|()| Permits::new(&limit, &signals));
         assert_eq!((hanging.gather(5), next.gather(5)), (2, 0));
         let _running = hanging.take();

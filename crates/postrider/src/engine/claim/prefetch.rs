@@ -65,7 +65,8 @@ impl Prefetch {
 
     /// Starts again with single jobs.
     pub(super) fn forget(&mut self) {
-        (self.longest, self.usual) = (1, 1);
+        self.longest = 1;
+        self.usual = 1;
     }
 
     /// The limits of the next claim: jobs per key, and keys.

@@ -65,9 +65,15 @@ struct Group {
 
 impl Scheduler {
     pub(crate) fn new(holdings: Arc<Holdings>, poll: Duration) -> Self {
-        let (rules, recent, turns) = Default::default();
         let check_every = poll.min(POLL_MAX) * POLLS_PER_CHECK;
-        Self { holdings, rules, recent, turns, check_every, checked_at: Instant::now() }
+        Self {
+            holdings,
+            rules: Default::default(),
+            recent: Default::default(),
+            turns: Default::default(),
+            check_every,
+            checked_at: Instant::now(),
+        }
     }
 
     /// The queues from which takers draw their slots.
@@ -139,7 +145,10 @@ impl Scheduler {
             (request.depth, request.most) = capacity.prefetch().limits(slots);
         }
         match kind.room {
-            Room::OneSlot(jobs) => (request.depth, request.most) = (1, jobs),
+            Room::OneSlot(jobs) => {
+                request.depth = 1;
+                request.most = jobs;
+            }
             Room::FreeSlots => request.surplus = BATCH_MAX.unsigned_abs() as usize,
             _ => {}
         }
@@ -185,9 +194,11 @@ async fn claim_for(
 
 /// Groups the takers that have room. Also returns when the first of the others may have some.
 fn groups(takers: &Takers, with_lanes: &HashSet<i32>) -> (BTreeMap<Kind, Group>, Duration) {
-    let (mut groups, mut again_in) = (BTreeMap::new(), Duration::MAX);
+    let mut groups = BTreeMap::new();
+    let mut again_in = Duration::MAX;
     for (id, taker) in takers {
-        let (capacity, room) = (taker.capacity(), taker.room());
+        let capacity = taker.capacity();
+        let room = taker.room();
         let slots = match room {
             Room::FreeSlots | Room::OneSlot(_) => Arc::as_ptr(capacity).addr(),
             Room::OwnSlots(_) => capacity.bounded_queue().unwrap_or(0),

@@ -83,13 +83,15 @@ pub(crate) fn kind() -> Kind<()> {
 /// Creates the handler that sends alerts to `listener`.
 pub(crate) fn handler(webhooks: Webhooks, listener: Arc<Listener>) -> Handler {
     Handler::job(move |job: Job<Transition>| {
-        let (webhooks, listener) = (webhooks.clone(), Arc::clone(&listener));
+        let webhooks = webhooks.clone();
+        let listener = Arc::clone(&listener);
         async move { send(&webhooks, &listener, &job).await }
     })
 }
 
 async fn send(webhooks: &Webhooks, listener: &Listener, job: &Job<Transition>) -> Outcome {
-    let (transition, listed) = (&job.arguments, job.database());
+    let transition = &job.arguments;
+    let listed = job.database();
     let Some(cause) = AlertCause::parse(&transition.cause) else {
         // A newer program may know the cause.
         return Outcome::Retry(format!("unknown alert cause `{}`", transition.cause));
@@ -115,7 +117,9 @@ async fn send(webhooks: &Webhooks, listener: &Listener, job: &Job<Transition>) -
     let at = transition.cleared_at.unwrap_or(transition.raised_at);
     let content = Content::plain(transition.id(), &name, at, &data);
     let headers = content.signed(std::slice::from_ref(&listener.secret), &HeaderMap::new());
-    let (method, body, deadline) = (Method::POST, content.body, webhooks.deadline);
+    let method = Method::POST;
+    let body = content.body;
+    let deadline = webhooks.deadline;
     let called = webhooks.client.send(&listener.target, method, headers, body, deadline).await;
     match judge(&called, &[], Duration::ZERO, SystemTime::now()) {
         Verdict::Delivered => Outcome::Done(None),

@@ -45,7 +45,8 @@ impl Concurrent {
 
     /// Divides the jobs of a claim into attempts, and starts them.
     fn take_together(&self, jobs: Vec<Held>) {
-        let (mut attempts, mut slots) = (VecDeque::with_capacity(jobs.len()), Vec::new());
+        let mut attempts = VecDeque::with_capacity(jobs.len());
+        let mut slots = Vec::new();
         let mut call = Vec::new();
         for Held { job, slot, unsettled, .. } in jobs {
             slots.extend(slot);
@@ -56,7 +57,8 @@ impl Concurrent {
         if !call.is_empty() {
             attempts.push_front(call);
         }
-        let (supervisor, capacity) = (Arc::clone(&self.supervisor), Arc::clone(&self.capacity));
+        let supervisor = Arc::clone(&self.supervisor);
+        let capacity = Arc::clone(&self.capacity);
         tokio::spawn(together::run(supervisor, capacity, attempts, slots));
     }
 }
@@ -84,7 +86,8 @@ impl Taker for Concurrent {
         for Held { job, prefetched, slot, unsettled } in jobs {
             let charge = |job, slot| self.supervisor.charge(job, &unsettled, slot);
             let rest = prefetched.into_iter().map(|job| charge(job, None)).collect();
-            let (supervisor, capacity) = (Arc::clone(&self.supervisor), Arc::clone(&self.capacity));
+            let supervisor = Arc::clone(&self.supervisor);
+            let capacity = Arc::clone(&self.capacity);
             tokio::spawn(run(supervisor, capacity, charge(job, slot), rest));
         }
     }

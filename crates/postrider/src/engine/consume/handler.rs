@@ -110,7 +110,8 @@ impl Handling {
             Work::Delivery(delivery) => Some(delivery),
             _ => None,
         });
-        let (recorder, running) = (Arc::clone(&self.recorder), Arc::clone(attempt));
+        let recorder = Arc::clone(&self.recorder);
+        let running = Arc::clone(attempt);
         Some(Work::Batch(Batch {
             deliveries: deliveries.collect::<Option<_>>()?,
             recorder,
@@ -287,7 +288,8 @@ impl Handler {
 
     /// Makes the handler a consumer of the engine that has this store and recorder.
     pub(crate) fn consumer(self, store: &Store, recorder: &Arc<Recorder>) -> Arc<dyn Consumer> {
-        let (takes_batches, store) = (self.takes_batches(), Arc::new(store.clone()));
+        let takes_batches = self.takes_batches();
+        let store = Arc::new(store.clone());
         match self {
             Self::Function(function) | Self::OfBatches(function) => Arc::new(Handling {
                 function,

@@ -82,7 +82,8 @@ impl Piped {
 impl Piping {
     /// Sends jobs, once the worker has ended any attempt at them from a session that was lost.
     async fn send(&self, jobs: &[Input], attempt: &Attempt) -> Option<Sent> {
-        let (first, origin) = (jobs.first()?, self.origin.as_ref());
+        let first = jobs.first()?;
+        let origin = self.origin.as_ref();
         let line = match self.takes_batches() {
             true => ToWorker::batch(first, jobs, origin),
             false => ToWorker::single(first, origin),

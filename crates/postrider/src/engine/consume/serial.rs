@@ -105,7 +105,8 @@ impl Taker for Serial {
 
 impl Line {
     async fn run(self: Arc<Self>, mut waiting: mpsc::UnboundedReceiver<Charge>) {
-        let (supervisor, mut jobs) = (&self.supervisor, Vec::new());
+        let supervisor = &self.supervisor;
+        let mut jobs = Vec::new();
         while waiting.recv_many(&mut jobs, self.intake.attempt).await > 0 {
             let is_over =
                 |status: &Status| jobs.iter().all(|job| Supervisor::holds_back(job, status));
@@ -134,7 +135,8 @@ impl Line {
         let has_failed =
             |end: &End| is_unreached(end) || matches!(end, End::Outcome(Outcome::Retry(_)));
         self.cooldown.note(!ends().all(has_failed));
-        let (subscription, is_outage) = (&*self.supervisor.name, ends().all(is_unreached));
+        let subscription = &*self.supervisor.name;
+        let is_outage = ends().all(is_unreached);
         match (self.cooldown.note_outage(is_outage), first) {
             (true, End::Unreached(reason)) if is_outage => {
                 let error = &reason.error;

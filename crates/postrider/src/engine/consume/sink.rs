@@ -19,7 +19,8 @@ pub(super) struct Broker {
 impl Consumer for Broker {
     fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let (mut batch, mut indexes) = (Vec::new(), Vec::new());
+            let mut batch = Vec::new();
+            let mut indexes = Vec::new();
             for (index, job) in jobs.into_iter().enumerate() {
                 match job.into_outgoing() {
                     Ok(outgoing) => {

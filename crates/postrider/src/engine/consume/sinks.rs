@@ -48,7 +48,8 @@ impl Sinks {
         types: Vec<SinkType>,
         connections: usize,
     ) -> Self {
-        let (connections, open) = (Arc::new(Semaphore::new(connections)), HashMap::new());
+        let connections = Arc::new(Semaphore::new(connections));
+        let open = HashMap::new();
         Self {
             store,
             session,
@@ -88,7 +89,8 @@ impl Sinks {
     /// Opens, closes and replaces sinks to match the subscriptions. Returns whether all opened.
     async fn reload(&mut self, takers: &mut Takers, queues: &mut Queues) -> Result<bool, Error> {
         let stored = self.store.subscriptions().await?;
-        let (mut before, mut is_all_open) = (std::mem::take(&mut self.open), true);
+        let mut before = std::mem::take(&mut self.open);
+        let mut is_all_open = true;
         takers.retain(|id, _| !before.contains_key(id));
         takers.append(&mut self.displaced);
         for (id, declared) in stored.into_iter().map(|stored| (stored.id, stored.declared)) {
@@ -129,7 +131,8 @@ impl Sinks {
         of: &SinkType,
         declared: &Subscription,
     ) -> Result<(Arc<dyn Consumer>, Intake), Invalid> {
-        let (sink, claim) = (of.open(&declared.settings)?, of.batch_max);
+        let sink = of.open(&declared.settings)?;
+        let claim = of.batch_max;
         Ok(match sink.function().cloned() {
             Some(function) => {
                 let intake = Intake { claim, attempt: 1, permits: Some(self.connections.clone()) };

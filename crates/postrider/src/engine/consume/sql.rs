@@ -70,7 +70,8 @@ impl Caller {
         attempt: &Attempt,
         is_called: &mut bool,
     ) -> Result<Outcome, HandlerError> {
-        let (lease, timeout) = (job.lease, job.policy.timeout);
+        let lease = job.lease;
+        let timeout = job.policy.timeout;
         let outgoing = match job.into_outgoing() {
             Ok(outgoing) => outgoing,
             Err(error) => return Ok(Outcome::Discard(error)),

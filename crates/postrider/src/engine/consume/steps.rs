@@ -26,7 +26,8 @@ use crate::{Recorder, Transaction};
 /// # async fn charge(_: i64, _: Uuid) -> Result<String, HandlerError> { Ok(String::new()) }
 /// # async fn refund(_: String) -> Result<(), HandlerError> { Ok(()) }
 /// async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
-///     let (order, hour) = (job.arguments, Duration::from_secs(3600));
+///     let order = job.arguments;
+///     let hour = Duration::from_secs(3600);
 ///     let key = job.steps().idempotency_key("charge");
 ///     let payment = job.steps().run("charge", charge(order, key)).await?;
 ///     let packed = Wait::new("parcel.packed", format!("order:{order}"), hour);
@@ -81,7 +82,8 @@ impl Steps {
     /// ```no_run
     /// # async fn example(job: postrider::Job<i64>, client: &mut tokio_postgres::Client)
     /// # -> Result<(), postrider::HandlerError> {
-    /// let (order, mut tx) = (job.arguments, client.transaction().await?);
+    /// let order = job.arguments;
+    /// let mut tx = client.transaction().await?;
     /// job.steps().run_in("reserve", &mut tx, |tx| Box::pin(async move {
     ///     Ok(tx.execute("insert into reservation values ($1)", &[&order]).await?)
     /// })).await?;
@@ -99,7 +101,8 @@ impl Steps {
         if let Some(stored) = call.begin().await.map_err(halted)? {
             return read(name, &stored.result);
         }
-        let (began, lease) = (Instant::now(), self.checkpoints.lease().map_err(halted)?);
+        let began = Instant::now();
+        let lease = self.checkpoints.lease().map_err(halted)?;
         let result = write(name, &call.work(pin!(work(transaction))).await?)?;
         let saved = self.recorder.save_step(transaction, lease, name, &result, began.elapsed());
         call.work(pin!(saved)).await.map_err(|error| halted(Halt::of(name, &error)))?;

@@ -121,7 +121,8 @@ impl Supervisor {
         slot: Option<Reserved>,
     ) -> Charge {
         let mut ending = Ending::of(&job, End::Unstarted);
-        let (is_replay, subscription) = (job.is_replay(), Arc::clone(&self.name));
+        let is_replay = job.is_replay();
+        let subscription = Arc::clone(&self.name);
         let Claimed { found, subscription_id, attempt, policy, replay_id, key, lease, .. } = job;
         let blocks = job.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
         let unreadable = |error: crate::Error| {
@@ -207,8 +208,9 @@ impl Supervisor {
             },
             None => None,
         };
-        let (mut started, mut inputs, began) =
-            (Vec::new(), Vec::with_capacity(jobs.len()), Instant::now());
+        let mut started = Vec::new();
+        let mut inputs = Vec::with_capacity(jobs.len());
+        let began = Instant::now();
         let is_shared = jobs.iter().any(Charge::is_in_shared_queue);
         for job in jobs.iter_mut() {
             let Some(input) = job.input.take() else { continue };
@@ -226,7 +228,8 @@ impl Supervisor {
         let took = began.elapsed();
         for job in jobs {
             job.ending.took = Some(took);
-            let (end, span) = (&job.ending.end, std::mem::replace(&mut job.span, Span::none()));
+            let end = &job.ending.end;
+            let span = std::mem::replace(&mut job.span, Span::none());
             span.record("outcome", end.outcome().trace_name());
             self.session.signals.counters.ended(end.outcome(), matches!(end, End::Duplicate), took);
         }
@@ -241,8 +244,10 @@ impl Supervisor {
             job.span = trace::enter(input);
         }
 
-        let (attempt, terms) = (Attempt::new(jobs.len()), &jobs[0].ending.terms);
-        let (lane, timeout) = (terms.lane, terms.policy.timeout);
+        let attempt = Attempt::new(jobs.len());
+        let terms = &jobs[0].ending.terms;
+        let lane = terms.lane;
+        let timeout = terms.policy.timeout;
         let span = if self.is_serial { Span::none() } else { jobs[0].span.clone() };
         let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&attempt));
         #[cfg(feature = "opentelemetry")]
@@ -294,7 +299,8 @@ impl Supervisor {
             attempt.set_rest(End::Outcome(Outcome::Retry(self.consumer.explain(silence))));
         }
         for (job, (reported, is_settled)) in jobs.iter_mut().zip(attempt.close()) {
-            (job.ending.report, job.ending.may_be_settled) = (reported.report, is_settled);
+            job.ending.report = reported.report;
+            job.ending.may_be_settled = is_settled;
             if is_settled {
                 self.is_transactional.store(true, Ordering::Relaxed);
             }

@@ -83,8 +83,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_stall_counts_only_against_the_attempt_that_caused_it() {
-        let (healthy, guilty) = (Timeout::new(LIMIT), Timeout::new(LIMIT));
-        let (mut of_healthy, mut of_guilty) = (pin!(healthy.elapsed()), pin!(guilty.elapsed()));
+        let healthy = Timeout::new(LIMIT);
+        let guilty = Timeout::new(LIMIT);
+        let mut of_healthy = pin!(healthy.elapsed());
+        let mut of_guilty = pin!(guilty.elapsed());
         assert_eq!([(&mut of_healthy).now_or_never(), (&mut of_guilty).now_or_never()], [None; 2]);
 
         // The clock jumps within one poll, as it does for a blocking call.

@@ -29,8 +29,10 @@ pub(super) async fn run(
     mut waiting: VecDeque<Vec<Charge>>,
     mut slots: Vec<Reserved>,
 ) {
-    let (supervisor, began) = (&*supervisor, Instant::now());
-    let (mut running, mut ended) = (FuturesUnordered::new(), Vec::new());
+    let supervisor = &*supervisor;
+    let began = Instant::now();
+    let mut running = FuturesUnordered::new();
+    let mut ended = Vec::new();
     let mut gathered = interval_at(began + GATHER, GATHER);
     let free_slot = || Some(capacity.reserve(1)).filter(|slot| slot.count() > 0);
     loop {

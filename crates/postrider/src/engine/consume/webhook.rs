@@ -88,7 +88,8 @@ impl Deliverer {
     /// failure, to make it visible, but not as an attempt, because nothing was sent.
     async fn put_off(&self, delivery: &Input, id: i64, error: &Error) -> Outcome {
         tracing::warn!(endpoint = id, %error, "an endpoint cannot be called");
-        let (kind, error) = (delivery.subscription_id, format!("not sent: {error}"));
+        let kind = delivery.subscription_id;
+        let error = format!("not sent: {error}");
         match self.failed(kind, id, &error, SLOW_DOWN, false).await {
             Ok(true) => Outcome::Discard(error),
             Ok(false) => Outcome::Snooze(AGAIN),
@@ -104,7 +105,8 @@ impl Deliverer {
             return ended(Outcome::Discard("the job has no event to send".into()));
         };
         let envelopes = &self.webhooks.envelopes;
-        let (format, is_replay) = (endpoint.format, delivery.is_replay);
+        let format = endpoint.format;
+        let is_replay = delivery.is_replay;
         let content = Content::of(event, format, envelopes, is_replay);
         let sent = self.webhooks.send(endpoint, &content).await;
         // The scheduled delay with maximum jitter, which overrides a shorter requested delay.
@@ -179,7 +181,8 @@ impl Deliverer {
         verdict: &Verdict,
         is_requested: bool,
     ) -> Result<bool, Error> {
-        let (kind, id) = (delivery.subscription_id, endpoint.id);
+        let kind = delivery.subscription_id;
+        let id = endpoint.id;
         let (error, pause) = match verdict {
             Verdict::Delivered => {
                 self.store.endpoint_recovered(kind, id).await?;

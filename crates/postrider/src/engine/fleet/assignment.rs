@@ -51,9 +51,11 @@ mod tests {
     use super::*;
 
     fn view(ids: &[u128]) -> Assignment {
-        let peer = |id: &u128| {
-            let (service, list, failing) = Default::default();
-            Peer { id: uuid::Uuid::from_u128(*id), service, list, failing }
+        let peer = |id: &u128| Peer {
+            id: uuid::Uuid::from_u128(*id),
+            service: Default::default(),
+            list: Default::default(),
+            failing: Default::default(),
         };
         Assignment { peers: ids.iter().map(peer).collect(), processes: ids.len() }
     }

@@ -39,7 +39,8 @@ impl Budget {
     pub(super) fn request(&self) -> Reservation {
         let mut ticket = 0;
         self.0.send_modify(|state| {
-            (ticket, state.tickets) = (state.tickets, state.tickets + 1);
+            ticket = state.tickets;
+            state.tickets += 1;
             state.waiting.push_back(ticket);
         });
         Reservation { budget: self.clone(), ticket, connections: 0, is_awake: false }
@@ -75,8 +76,10 @@ impl Reservation {
                 return false;
             }
             state.waiting.pop_front();
-            (state.used, state.awake) = (state.used + connections, state.awake + 1);
-            (self.connections, self.is_awake) = (connections, true);
+            state.used += connections;
+            state.awake += 1;
+            self.connections = connections;
+            self.is_awake = true;
             true
         });
         self.is_awake

@@ -71,8 +71,16 @@ impl<'a> Engines<'a> {
         parts: &'a Parts,
         retired: &'a mut JoinSet<()>,
     ) -> Self {
-        let (request, awake, finishing, last_trouble) = Default::default();
-        Self { service, budget, parts, retired, request, awake, finishing, last_trouble }
+        Self {
+            service,
+            budget,
+            parts,
+            retired,
+            request: Default::default(),
+            awake: Default::default(),
+            finishing: Default::default(),
+            last_trouble: Default::default(),
+        }
     }
 
     /// Whether the database has connections of its own.
@@ -160,7 +168,8 @@ impl<'a> Engines<'a> {
 
     pub(super) async fn retire(&mut self) {
         let Some(Awake { mut engine, mut reservation, .. }) = self.awake.take() else { return };
-        let (service, kept) = (Arc::clone(self.service), self.service.pool_size - GIVEN_UP);
+        let service = Arc::clone(self.service);
+        let kept = self.service.pool_size - GIVEN_UP;
         engine.retire().await;
         self.finishing.retain(|signals| signals.strong_count() > 0);
         self.finishing.push(Arc::downgrade(&engine.signals));

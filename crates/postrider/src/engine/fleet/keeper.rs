@@ -124,12 +124,15 @@ impl Keeper {
     }
 
     async fn open(&self) -> Result<Option<Box<Lease>>, Error> {
-        let (service, database) = (&*self.service, self.listed.database());
+        let service = &*self.service;
+        let database = self.listed.database();
         let mut parts = (service.prepare)(database.clone()).await?;
         parts.config.process_limits.clone_from(&service.main.config.process_limits);
         parts.config.isolation.clone_from(&service.main.config.isolation);
         parts.counters = Arc::clone(&service.main.counters);
-        let (store, session, lifetime) = (&parts.store, Uuid::new_v4(), service.timing.lease);
+        let store = &parts.store;
+        let session = Uuid::new_v4();
+        let lifetime = service.timing.lease;
         let presence = Presence::of(session);
         store.open_session(session, &parts.config.new_session(), lifetime).await?;
         parts.config.ids = Some(parts.config.register(store, session).await?);
@@ -150,7 +153,8 @@ impl Keeper {
         retired: &mut JoinSet<()>,
         is_listed: &mut watch::Receiver<()>,
     ) {
-        let (store, upkeep) = (&lease.parts.store, Upkeep::default());
+        let store = &lease.parts.store;
+        let upkeep = Upkeep::default();
         let mut engines = Engines::new(&self.service, &self.server.budget, &lease.parts, retired);
         tokio::select! {
             () = self.serve(lease, &mut engines, &upkeep, is_listed) => {}
@@ -221,7 +225,8 @@ impl Keeper {
     }
 
     async fn visit(&self, lease: &Lease, has_connections: bool) -> Result<Option<Visit>, Error> {
-        let (store, Service { timing, duties, main, .. }) = (&lease.parts.store, &*self.service);
+        let store = &lease.parts.store;
+        let Service { timing, duties, main, .. } = &*self.service;
         let visit = store.visit((lease.session, timing.lease), duties, main.lease / 3);
         if has_connections { visit.await } else { self.briefly(visit).await }
     }

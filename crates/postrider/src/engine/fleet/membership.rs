@@ -42,10 +42,17 @@ pub(super) async fn run(
     signals: Arc<Signals>,
 ) {
     let own = Peer { id: Uuid::new_v4(), service: service.id.clone(), list: 0, failing: vec![] };
-    let (timing, (stored, list_problem)) = (&service.timing, (None, None));
-    let mut this =
-        Membership { service: Arc::clone(&service), listing, signals, own, stored, list_problem };
-    let (mut trusted_from, mut renewed_at) = (Instant::now(), Instant::now());
+    let timing = &service.timing;
+    let mut this = Membership {
+        service: Arc::clone(&service),
+        listing,
+        signals,
+        own,
+        stored: None,
+        list_problem: None,
+    };
+    let mut trusted_from = Instant::now();
+    let mut renewed_at = Instant::now();
     while !*service.stop.borrow() {
         let others = this.renew(timing.process_lifetime).await;
         if others.is_err() || renewed_at.elapsed() > timing.process_lifetime {
@@ -62,7 +69,8 @@ pub(super) async fn run(
 impl Membership {
     /// Returns the other live processes.
     async fn renew(&mut self, lifetime: Duration) -> Result<Vec<Peer>, Error> {
-        let (reports, main) = (self.gather(), &self.service.main);
+        let reports = self.gather();
+        let main = &self.service.main;
         let changed = (self.stored.take().as_ref() != Some(&reports)).then_some(&reports[..]);
         let own = (&self.own, main.config.name.as_str());
         let beat = main.store.beat(own, lifetime, self.list_problem.as_deref(), changed);
@@ -79,7 +87,8 @@ impl Membership {
     }
 
     fn gather(&mut self) -> Vec<Report> {
-        let (listing, assignment) = (self.listing.borrow(), self.service.assignment.borrow());
+        let listing = self.listing.borrow();
+        let assignment = self.service.assignment.borrow();
         if let Some(problem) = &listing.problem
             && self.list_problem != listing.problem
         {
@@ -87,7 +96,8 @@ impl Membership {
         }
         self.list_problem.clone_from(&listing.problem);
         let shift = Duration::from_micros(self.service.main.store.clock.shift().unsigned_abs());
-        let (mut reports, mut names) = (Vec::new(), Vec::new());
+        let mut reports = Vec::new();
+        let mut names = Vec::new();
         for (listed, reporting) in &listing.databases {
             if assignment.role(listed.name()) == Role::Owner {
                 reporting.begin();

@@ -41,9 +41,15 @@ struct Held {
 
 impl Server {
     pub(super) fn new() -> Self {
-        let (budget, held) = Default::default();
         let [visits, taking, upkeep, failing] = [VISITS_MAX, 1, 1, 1].map(Semaphore::new);
-        Self { budget, visits, taking, upkeep, failing, held }
+        Self {
+            budget: Default::default(),
+            visits,
+            taking,
+            upkeep,
+            failing,
+            held: Default::default(),
+        }
     }
 
     /// Returns the hints for a database. They end when the value is dropped.

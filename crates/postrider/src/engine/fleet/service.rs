@@ -66,7 +66,8 @@ impl Service {
     ) -> Self {
         let kinds = main.config.sinks.iter().map(|sink| sink.kind);
         let kinds = kinds.chain(main.delivery_kind.map(|_| SinkKind::Webhook));
-        let (relays, maintains) = (main.relay.is_some(), main.maintains);
+        let relays = main.relay.is_some();
+        let maintains = main.maintains;
         let duties = Duties { sinks: kinds.map(SinkKind::as_str).collect(), relays, maintains };
         let names = main.config.declared.iter().map(|own| own.subscription.name.clone());
         let mut work = Vec::from_iter(names);
@@ -79,8 +80,17 @@ impl Service {
         let retry = retry.min(RETRY_MAX);
         let timing = Timing { beat, process_lifetime, list, retry, visit, lease, turn };
         let id = format!("{:016x}", fnv1a(work.as_bytes()));
-        let (assignment, stop) = Default::default();
-        Self { id, fleet, main, prepare, pool_size, duties, timing, assignment, stop }
+        Self {
+            id,
+            fleet,
+            main,
+            prepare,
+            pool_size,
+            duties,
+            timing,
+            assignment: Default::default(),
+            stop: Default::default(),
+        }
     }
 
     /// Resolves when the process stops.
@@ -106,7 +116,8 @@ impl Reporting {
         if report.state.is_served() {
             *since = Instant::now();
         }
-        (report.problem, report.load) = (problem, load.unwrap_or(report.load));
+        report.problem = problem;
+        report.load = load.unwrap_or(report.load);
         std::mem::replace(&mut report.state, state) != state
     }
 
@@ -131,7 +142,8 @@ impl Reporting {
             true => 0,
             false => i64::try_from((since.elapsed() + shift).as_millis()).unwrap_or(i64::MAX),
         };
-        let (name, place) = (of.name().to_owned(), of.database().place());
+        let name = of.name().to_owned();
+        let place = of.database().place();
         Some(Report { name, place, unserved_ms, ..report })
     }
 

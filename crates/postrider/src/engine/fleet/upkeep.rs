@@ -37,11 +37,14 @@ impl Upkeep {
         // Spread out, because a process takes all its databases at once.
         let every = service.timing.lease;
         let mut next = Instant::now() + every.mul_f64(1.0 + chance() / 2.0);
-        let (mut unchecked, mut unkept, mut failures) = (0, HOUSEKEEPING_EVERY, 0_u32);
+        let mut unchecked = 0;
+        let mut unkept = HOUSEKEEPING_EVERY;
+        let mut failures = 0_u32;
         loop {
             sleep_until(next).await;
             next = Instant::now() + every;
-            (unchecked, unkept) = (unchecked + 1, unkept + 1);
+            unchecked += 1;
+            unkept += 1;
             let keeps_house = unkept >= HOUSEKEEPING_EVERY;
             let is_due = unchecked >= CHECK_EVERY || keeps_house || failures > 0;
             if !self.is_eventful.send_replace(false) && !is_due {
@@ -57,7 +60,10 @@ impl Upkeep {
             failures = if has_failed { failures + 1 } else { 0 };
             self.is_failing.send_replace(failures > 1);
             match done {
-                Ok(true) => (unchecked, unkept) = (0, 0),
+                Ok(true) => {
+                    unchecked = 0;
+                    unkept = 0;
+                }
                 Ok(false) => unchecked = 0,
                 Err(error) => tracing::warn!(%error, "upkeep failed; will retry"),
             }

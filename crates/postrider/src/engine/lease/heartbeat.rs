@@ -58,7 +58,8 @@ impl Heartbeat {
         let lease = self.connectivity.lease();
         // Three chances within a lease.
         let every = lease / 3;
-        let (mut renewed_at, mut next) = (self.opened_at, self.opened_at + every);
+        let mut renewed_at = self.opened_at;
+        let mut next = self.opened_at + every;
         let mut open = FuturesUnordered::new();
         loop {
             let is_valid = self.status.read(|status| !status.is_expired);

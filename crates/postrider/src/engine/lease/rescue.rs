@@ -75,7 +75,8 @@ pub(crate) async fn rescue(
         Ok(connections) => tracing::warn!(connections, "terminated unresponsive connections"),
         Err(error) => tracing::warn!(%error, "could not terminate unresponsive connections"),
     }
-    let (lately, mut rescued) = (if for_all { EVER } else { ENDED_LATELY }, 0);
+    let lately = if for_all { EVER } else { ENDED_LATELY };
+    let mut rescued = 0;
     loop {
         let (leases, jobs) = store.rescue_jobs(RESCUE_LEASES_MAX, lately).await?;
         rescued += jobs;

@@ -87,7 +87,8 @@ impl Start {
         let subscription = |given: Given<Subscription>| given.values.into_subscription();
         let kind = |given: Given<Kind<()>>| given.values.into_kind().map(Kind::into_subscription);
         let periodic = |given: Given<Periodic>| given.values.into_periodic();
-        let (mut handled, mut queues) = (Vec::new(), BTreeMap::new());
+        let mut handled = Vec::new();
+        let mut queues = BTreeMap::new();
         let subscriptions = each("subscription", &line.subscriptions, subscription)?;
         let is_declared = |name: &str| subscriptions.iter().any(|own| own.name == name);
         let named = line.backfills.keys().map(|name| ("backfills", name));

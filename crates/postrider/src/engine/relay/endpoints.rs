@@ -70,7 +70,9 @@ impl Expander {
     /// Expands until `stop` turns true.
     pub(crate) async fn run(mut self, poll: Duration, mut stop: watch::Receiver<bool>) {
         let mut fanned = self.signals.wakes.on_fanned();
-        let (mut size, mut wait, mut is_woken) = (MANY, AGAIN_MIN, false);
+        let mut size = MANY;
+        let mut wait = AGAIN_MIN;
+        let mut is_woken = false;
         let mut claims_left = VAIN_CLAIMS_MAX;
         while !*stop.borrow() {
             fanned.mark_unchanged();
@@ -114,7 +116,8 @@ impl Expander {
     /// Expands one batch, and also claims if `may_claim` and the local worker has room.
     async fn pass(&mut self, size: (i64, i64), may_claim: bool) -> Result<Pass, Error> {
         let offer = may_claim.then(|| self.handover.offer_to_claim(self.kind)).flatten();
-        let (from, sent_at) = (self.bounds.next(), Instant::now());
+        let from = self.bounds.next();
+        let sent_at = Instant::now();
         let (rows, has_more) = match offer {
             Some(offer) => offer.claim_after(self.store.expansion(FEW, from)).await?,
             None => (self.store.call(&self.store.expansion(size, from)).await?, false),

@@ -35,7 +35,9 @@ impl Relay {
     pub(super) async fn try_suspects(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
         self.watermark.begin(&self.store).await?;
         let mut round = Round::new();
-        let (mut in_a_row, mut probes, mut all_tried) = (0, 0, false);
+        let mut in_a_row = 0;
+        let mut probes = 0;
+        let mut all_tried = false;
         let mut tried_up_to = self.watermark.base();
         for _ in 0..self.config.batch_max {
             if *stop.borrow() || in_a_row >= self.suspects {
@@ -107,7 +109,8 @@ impl Relay {
         &mut self,
         stop: &watch::Receiver<bool>,
     ) -> Result<bool, Error> {
-        let (mut round, mut may_have_behind) = (Round::new(), true);
+        let mut round = Round::new();
+        let mut may_have_behind = true;
         for _ in 0..self.config.batch_max {
             if *stop.borrow() {
                 break;

@@ -16,7 +16,8 @@ impl Relay {
             return Ok(false);
         }
         let Some(offer) = self.handover.offer() else { return Ok(false) };
-        let (session, subscriptions) = (offer.session(), offer.subscriptions());
+        let session = offer.session();
+        let subscriptions = offer.subscriptions();
         let shift = self.store.clock.shift();
         let params: [Param<'_>; 4] = [&bound, &shift, &session, &subscriptions];
         let rows = match self.wake_lock.fan_out(&params).await {

@@ -124,7 +124,8 @@ impl WakeLock {
         let statement = &self.statements.fanout_single;
         let prepared = async {
             let single = client.prepare_typed(&statement.text, statement.types).await?;
-            let (session, subscriptions) = (Uuid::nil(), Vec::<i32>::new());
+            let session = Uuid::nil();
+            let subscriptions = Vec::<i32>::new();
             client.query(&single, &[&i64::MAX, &0_i64, &session, &subscriptions]).await?;
             Ok::<_, Error>(single)
         };
@@ -184,7 +185,8 @@ impl WakeLock {
             }
             Err(error) => {
                 // The statement may still be running and must not start jobs later.
-                let (database, token) = (self.database.clone(), client.cancel_token());
+                let database = self.database.clone();
+                let token = client.cancel_token();
                 tokio::spawn(async move { database.cancel(token).await });
                 self.forget();
                 Err(error)

@@ -49,7 +49,8 @@ impl Decisions {
     /// Adds a job whose lane is taken care of.
     pub(super) fn decide(&mut self, ending: &Ending, outage: Outage) {
         let Ending { lease, may_be_settled, .. } = *ending;
-        let (report, lane) = (ending.report.clone(), ending.terms.lane.map(|lane| lane.id));
+        let report = ending.report.clone();
+        let lane = ending.terms.lane.map(|lane| lane.id);
         self.in_batches |= ending.terms.is_batched;
         // A random number costs a system call.
         let has_no_delay = ending.end.outcome() == AttemptOutcome::Completed && !may_be_settled;
@@ -59,7 +60,8 @@ impl Decisions {
             Next::Pending { outcome, .. } => outcome,
             Next::Discarded { .. } => AttemptOutcome::Discarded,
         };
-        let (subscription_id, took) = (ending.terms.subscription_id, ending.took);
+        let subscription_id = ending.terms.subscription_id;
+        let took = ending.took;
         self.attempts.push((lease.job_id, CountedAttempt { subscription_id, outcome, took }));
         match next {
             Next::Completed(output) => match ending.batch.filter(|_| output.is_none()) {
@@ -67,7 +69,8 @@ impl Decisions {
                 None => self.completed.push((lease, output)),
             },
             Next::Pending { delay, outcome, error, blocks_lane } => {
-                let (delay_us, blocks) = (micros(delay), lane.filter(|_| blocks_lane));
+                let delay_us = micros(delay);
+                let blocks = lane.filter(|_| blocks_lane);
                 let job = PendingAgain {
                     lease,
                     delay_us,
@@ -81,7 +84,8 @@ impl Decisions {
                 self.pending.push(job);
             }
             Next::Discarded { error, parks_lane } => {
-                let (error, parks) = (Some(error), lane.filter(|_| parks_lane));
+                let error = Some(error);
+                let parks = lane.filter(|_| parks_lane);
                 self.ended.push(Ended { lease, outcome, error, may_be_settled, report, parks });
             }
         }
@@ -105,7 +109,10 @@ impl Decisions {
     pub(super) fn undecide(&mut self) -> Vec<i64> {
         let jobs: Vec<i64> = self.jobs().collect();
         self.attempts.retain(|(job, _)| !jobs.contains(job));
-        (self.completed, self.by_batch, self.pending, self.ended) = Default::default();
+        self.completed = Default::default();
+        self.by_batch = Default::default();
+        self.pending = Default::default();
+        self.ended = Default::default();
         jobs
     }
 
@@ -179,7 +186,8 @@ mod tests {
 
     #[test]
     fn the_decisions_for_a_batch_are_taken_back_like_any_other() {
-        let (row, job) = (BatchRow { id: 1, token: 7, size: 2 }, JobLease { job_id: 2, token: 7 });
+        let row = BatchRow { id: 1, token: 7, size: 2 };
+        let job = JobLease { job_id: 2, token: 7 };
         let by_batch = BTreeMap::from([(row, vec![job])]);
         let mut decisions = Decisions { by_batch, ..Decisions::default() };
         assert_eq!(decisions.undecide(), [2]);

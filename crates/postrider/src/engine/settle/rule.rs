@@ -94,7 +94,8 @@ fn pending(delay: Duration, outcome: AttemptOutcome, error: Option<&str>) -> Nex
 /// Discards a permanently failed job, unless its ordered lane is set to block on failure. It then
 /// waits for `delay`, or for the longest delay of its backoff.
 fn failed(terms: &Terms, error: &str, delay: Option<Duration>, chance: f64) -> Next {
-    let (error, on_failure) = (storable(error), terms.lane.and_then(|lane| lane.on_failure));
+    let error = storable(error);
+    let on_failure = terms.lane.and_then(|lane| lane.on_failure);
     // A lane is parked by one job, so those that failed side by side fail again, one at a time.
     if on_failure == Some(OnFailure::Park) && terms.lane.is_some_and(|lane| lane.is_crowded) {
         return pending(Duration::ZERO, AttemptOutcome::Released, Some(&error));
@@ -136,7 +137,8 @@ mod tests {
         match next(&Ending::new(JobLease { job_id: 1, token: 1 }, terms, end), outage, 0.0) {
             Next::Completed(output) => format!("completed {}", output.unwrap_or_default()),
             Next::Pending { delay, outcome, blocks_lane, .. } => {
-                let (outcome, hours) = (outcome.as_str(), delay.as_secs() / 3600);
+                let outcome = outcome.as_str();
+                let hours = delay.as_secs() / 3600;
                 format!("{outcome} in {hours} h{}", if blocks_lane { ", blocks" } else { "" })
             }
             Next::Discarded { error, parks_lane } => {

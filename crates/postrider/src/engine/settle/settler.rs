@@ -131,8 +131,9 @@ impl Settler {
         let job_of = |attempt: &Finished| attempt.ending.lease.job_id;
         // Jobs that leave a lane are written separately, so other jobs do not pay for freeing lane
         // slots. A lease with jobs in both batches is released with the one written last.
-        let (mut loose, mut in_lanes, mut tokens) =
-            (Decisions::default(), Decisions::default(), HashSet::new());
+        let mut loose = Decisions::default();
+        let mut in_lanes = Decisions::default();
+        let mut tokens = HashSet::new();
         let outages = self.outages(attempts).await;
         for (Finished { ending, then, .. }, outage) in attempts.iter().zip(outages) {
             if ending.terms.lane.is_some() && matches!(then, Then::Release(_)) {
@@ -144,7 +145,8 @@ impl Settler {
         }
         (in_lanes.over, loose.over) =
             leases_that_end(attempts).into_iter().partition(|token| tokens.contains(token));
-        let (mut batches, mut wait) = ([loose, in_lanes], AGAIN_MIN);
+        let mut batches = [loose, in_lanes];
+        let mut wait = AGAIN_MIN;
         while let Err(error) = self.write_both(&mut batches).await {
             if matches!(self.store.session_is_live(self.session).await, Ok(false)) {
                 let jobs = attempts.len();
@@ -172,7 +174,9 @@ impl Settler {
                 }
             }
         }
-        let (mut stale, mut refused, mut over) = (Vec::new(), Vec::new(), Vec::new());
+        let mut stale = Vec::new();
+        let mut refused = Vec::new();
+        let mut over = Vec::new();
         for batch in batches {
             stale.extend(batch.stale);
             over.extend(batch.over);

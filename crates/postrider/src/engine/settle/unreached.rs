@@ -52,7 +52,8 @@ impl Unreached {
         chance: f64,
     ) -> Option<Duration> {
         let left = LIMIT.checked_sub(so_far).filter(|left| !left.is_zero())?;
-        let (mut step, mut waited) = (attempt, Duration::ZERO);
+        let mut step = attempt;
+        let mut waited = Duration::ZERO;
         for _ in 0..STEPS_MAX {
             waited += backoff.delay(step, 0.0).min(self.wait_max);
             // Jitter may have shortened each delay by a tenth.
@@ -73,7 +74,8 @@ mod tests {
 
     /// The delays during an endless outage, and their total.
     fn waits(unreached: &Unreached, backoff: &Backoff, chance: f64) -> (Vec<f64>, Duration) {
-        let (mut waits, mut so_far) = (Vec::new(), Duration::ZERO);
+        let mut waits = Vec::new();
+        let mut so_far = Duration::ZERO;
         while let Some(wait) = unreached.wait(backoff, 1, so_far, chance) {
             waits.push(wait.as_secs_f64());
             so_far += wait;

@@ -93,7 +93,8 @@ async fn write_singly(store: &Store, session: Uuid, batch: &mut Decisions) -> Re
             tracing::warn!(job, error = %refusal, "cannot store the handler's result");
             let mut noted = single.noted(refusal);
             written = write_together(store, session, &mut noted).await;
-            (single.stale, single.committed) = (noted.stale, noted.committed);
+            single.stale = noted.stale;
+            single.committed = noted.committed;
         }
         batch.committed.append(&mut single.committed);
         match written {

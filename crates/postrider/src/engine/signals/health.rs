@@ -194,7 +194,8 @@ mod tests {
 
     #[test]
     fn it_is_known_when_the_database_was_away() {
-        let (health, before) = (HealthRegistry::default(), Instant::now());
+        let health = HealthRegistry::default();
+        let before = Instant::now();
         health.failed(Part::Relay, &Error::new(ErrorKind::Database, "refused"));
         assert!(!health.was_away_since(before));
         let gone = Error::new(ErrorKind::Unreachable, "gone");

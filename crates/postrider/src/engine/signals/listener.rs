@@ -41,7 +41,8 @@ pub(crate) async fn run(
     is_leader: Arc<AtomicBool>,
     mut stop: watch::Receiver<bool>,
 ) {
-    let (wakes, mut wait) = (&signals.wakes, RECONNECT_MIN);
+    let wakes = &signals.wakes;
+    let mut wait = RECONNECT_MIN;
     while !*stop.borrow() {
         let ended = tokio::select! {
             ended = listen(&database, &store, &signals, &is_leader, &mut wait) => ended,
@@ -73,7 +74,8 @@ async fn listen(
     is_leader: &Arc<AtomicBool>,
     wait: &mut Duration,
 ) -> Result<(), Error> {
-    let (shared, leader) = (Arc::clone(signals), Arc::clone(is_leader));
+    let shared = Arc::clone(signals);
+    let leader = Arc::clone(is_leader);
     let database = database.clone().with_purpose("listen");
     let connect =
         database.connect_with(move |notice: Notice| on_notification(&notice, &shared, &leader));

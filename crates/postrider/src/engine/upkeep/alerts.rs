@@ -52,7 +52,8 @@ pub(crate) async fn check(store: &Store, always: bool) -> Result<(), Error> {
     }
     let concerns = attention::examine(store, &backlog).await?.items;
     for turn in store.note_alerts(&concerns, shift).await? {
-        let (cause, about) = (turn.cause, turn.about);
+        let cause = turn.cause;
+        let about = turn.about;
         if turn.raised {
             tracing::warn!(cause, about, "an alert was raised; see: postrider alerts list");
         } else {

@@ -18,7 +18,9 @@ const LAST_WITHIN: Duration = Duration::from_millis(500);
 
 /// Measures periodically until `stop` turns true.
 pub(crate) async fn run(store: Store, mut stop: watch::Receiver<bool>) {
-    let (store, mut has_limits, mut wait) = (store.patient(), true, MEASURE_EVERY);
+    let store = store.patient();
+    let mut has_limits = true;
+    let mut wait = MEASURE_EVERY;
     while !*stop.borrow() {
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;

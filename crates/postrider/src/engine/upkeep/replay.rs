@@ -21,8 +21,10 @@ const YIELD_FOR: Duration = Duration::from_millis(100);
 
 /// Advances replays until `stop` turns true.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
-    let (mut pause, mut is_failing) = (CHECK_FIRST, false);
-    let (mut fanouts, mut yields_until) = (signals.wakes.on_fanned(), Instant::now());
+    let mut pause = CHECK_FIRST;
+    let mut is_failing = false;
+    let mut fanouts = signals.wakes.on_fanned();
+    let mut yields_until = Instant::now();
     loop {
         tokio::select! {
             biased;

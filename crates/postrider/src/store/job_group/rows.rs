@@ -59,10 +59,13 @@ pub struct GroupDetail {
 
 pub(super) fn summary(row: &Row) -> Result<GroupSummary, Error> {
     let count = |name: &str| row.try_get::<_, i64>(name);
-    let (total, completed) = (count("total")?, count("completed")?);
-    let (discarded, cancelled) = (count("discarded")?, count("cancelled")?);
+    let total = count("total")?;
+    let completed = count("completed")?;
+    let discarded = count("discarded")?;
+    let cancelled = count("cancelled")?;
     let unfinished = total - completed - discarded - cancelled;
-    let (closed_at, finished_at) = (row.try_get("closed_at")?, row.try_get("finished_at")?);
+    let closed_at = row.try_get("closed_at")?;
+    let finished_at = row.try_get("finished_at")?;
     let state = match (closed_at, finished_at) {
         (_, Some(_)) => GroupState::Finished,
         (Some(_), None) => GroupState::Closed,

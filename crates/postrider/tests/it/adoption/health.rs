@@ -11,7 +11,8 @@ use crate::webhooks::receiver::Receiver;
 #[tokio::test(flavor = "multi_thread")]
 async fn an_adoption_moves_to_the_table_that_replaced_its_own() {
     let fixture = outbox().await;
-    let (admin, table) = (fixture.admin().await, Outbox::new("outbox"));
+    let admin = fixture.admin().await;
+    let table = Outbox::new("outbox");
     admin.adopt(&table).await.unwrap();
     admin.finish_adoption("outbox").await.unwrap();
     let swap = "insert into outbox values (1);

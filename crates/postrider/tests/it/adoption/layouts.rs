@@ -7,7 +7,8 @@ use crate::fixture::Fixture;
 
 /// Each layout, how many of its rows are set aside, and fields of its only event.
 fn cases() -> [(&'static str, i64, Value); 5] {
-    let (at, data) = ("2020-01-01T00:00:00+00:00", json!({"n": 1}));
+    let at = "2020-01-01T00:00:00+00:00";
+    let data = json!({"n": 1});
     let debezium = json!({"occurred_at": "2020-01-01T00:00:00.123+00:00", "subject": "Shop:7",
         "key": "7", "body": "\\x00ff", "content_type": "application/octet-stream"});
     let wolverine = json!({"occurred_at": at, "data": data, "tenant": "acme", "key": "7",

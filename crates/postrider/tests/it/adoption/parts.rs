@@ -13,7 +13,8 @@ async fn stops(fixture: &Fixture, table: &Outbox, step: AdoptionStep) -> Vec<Str
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_would_be_misread_stops_the_takeover_and_what_would_be_lost_stops_the_end() {
-    let (fixture, mut table) = (outbox().await, Outbox::new("outbox"));
+    let fixture = outbox().await;
+    let mut table = Outbox::new("outbox");
     let more = r#"alter table outbox add status text, add cancelled_at date, add send_at bigint,
           add attempts int, add routing text, add once text constraint once_only unique;
         insert into outbox (payload, status) values ('1', 'new')"#;
@@ -41,8 +42,10 @@ async fn what_would_be_misread_stops_the_takeover_and_what_would_be_lost_stops_t
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_payload_can_keep_its_bytes_and_a_trace_is_carried_over() {
-    let (fixture, mut table) = (outbox().await, Outbox::new("outbox"));
-    let (json, trace) = (r#"{"$type":"card","id":3}"#, format!("00-{:032}-{:016}-01", 1, 2));
+    let fixture = outbox().await;
+    let mut table = Outbox::new("outbox");
+    let json = r#"{"$type":"card","id":3}"#;
+    let trace = format!("00-{:032}-{:016}-01", 1, 2);
     fixture.sql("alter table outbox add tracingspancontext text").await;
     table.verbatim = true;
     fixture.admin().await.adopt(&table).await.unwrap();
@@ -59,7 +62,8 @@ async fn a_payload_can_keep_its_bytes_and_a_trace_is_carried_over() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_number_of_a_large_object_is_not_taken_for_a_payload() {
-    let (fixture, table) = (outbox().await, Outbox::new("outbox"));
+    let fixture = outbox().await;
+    let table = Outbox::new("outbox");
     fixture.sql("insert into outbox values (lo_from_bytea(0, '{}'))").await;
     assert_eq!(stops(&fixture, &table, AdoptionStep::Apply).await, ["payload"]);
     fixture.sql("alter table outbox alter payload type oid using payload::oid").await;
@@ -69,7 +73,8 @@ async fn the_number_of_a_large_object_is_not_taken_for_a_payload() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_partition_key_that_the_old_relay_updates_stops_the_takeover() {
-    let (fixture, mut table) = (outbox().await, Outbox::new("moving"));
+    let fixture = outbox().await;
+    let mut table = Outbox::new("moving");
     let partitioned = "create table public.moving (like outbox including defaults, state text)
           partition by list (state);
         create table public.moving_new partition of moving for values in ('new');
@@ -114,7 +119,8 @@ async fn a_writer_can_prepare_its_transaction_while_a_relay_sleeps() {
         return eprintln!("not run: the server has max_prepared_transactions = 0");
     }
     fixture.admin().await.adopt(&Outbox::new("outbox")).await.unwrap();
-    let (sleeper, name) = (fixture.db.client().await, fixture.db.name());
+    let sleeper = fixture.db.client().await;
+    let name = fixture.db.name();
     let wake_lock = "select pg_advisory_lock(bell) from postrider.wake_keys()";
     sleeper.batch_execute(wake_lock).await.unwrap();
     fixture

@@ -75,7 +75,8 @@ async fn same_jobs(admin: &Admin) -> String {
 async fn lists_and_counts_show_each_job() {
     let (_fixture, admin) = half_done().await;
     assert_eq!(same_jobs(&admin).await, "completed 14, discarded 6, pending 20");
-    let (any, by_subject) = (JobFilter::default, JobSearch::default().subject(Some("x15".into())));
+    let any = JobFilter::default;
+    let by_subject = JobSearch::default().subject(Some("x15".into()));
     for (filter, search, count) in [
         (JobFilter { state: Some(JobView::Completed), ..any() }, JobSearch::default(), 14),
         (JobFilter { state: Some(JobView::Pending), ..any() }, JobSearch::default(), 20),
@@ -209,7 +210,8 @@ async fn retention_keeps_every_event_of_a_waiting_batch() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replay_knows_which_events_a_batch_had() {
     let fixture = declared(&[]).await;
-    let (admin, seen) = (fixture.admin().await, Seen::default());
+    let admin = fixture.admin().await;
+    let seen = Seen::default();
     fixture.record_many("a.b", "missed", 2).await;
     fan_out(&fixture).await;
     fixture.record_many("a.b", "x", 3).await;
@@ -231,10 +233,12 @@ async fn an_erasure_says_that_it_waits_for_a_locked_batch() {
     let fixture = with_backlog(&[batched(10, 1)], 3).await;
     let admin = fixture.admin().await;
     fixture.sql("begin; select from postrider.job for update").await;
-    let (mut erasure, mut waits_for) = (Erasure::of_subject("x2"), None);
+    let mut erasure = Erasure::of_subject("x2");
+    let mut waits_for = None;
     for _ in 0..10 {
         let erased = admin.erase(&erasure, Default::default()).await.unwrap();
-        (erasure.after, waits_for) = (erased.next, erased.waits_for);
+        erasure.after = erased.next;
+        waits_for = erased.waits_for;
     }
     assert_eq!(waits_for.unwrap(), "job 1, which an open transaction holds");
 }

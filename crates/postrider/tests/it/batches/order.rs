@@ -108,7 +108,8 @@ async fn an_event_that_commits_late_takes_no_other_ahead() {
 #[tokio::test(flavor = "multi_thread")]
 async fn events_that_fail_side_by_side_each_park_their_lane_and_are_retried_first() {
     static IS_MENDED: [AtomicBool; 2] = [const { AtomicBool::new(false) }; 2];
-    let (fixture, seen) = (declared(&[ordered(1)]).await, Seen::default());
+    let fixture = declared(&[ordered(1)]).await;
+    let seen = Seen::default();
     let keys = neighbours(&fixture).await;
     record(&fixture, (0..6).map(|n| format!("{}:{n}", keys[n % 3])).collect::<Vec<_>>()).await;
     let handler = seen.then(async |delivery: Delivery| {
@@ -160,7 +161,8 @@ async fn a_key_that_is_parked_while_batching_is_switched_stays_parked() {
     let fixture = declared(&[pulled(eager("s", &["a.b"], 1).in_order(OnFailure::Park))]).await;
     record(&fixture, ["k:1".into(), "k:2".into()]).await;
     fan_out(&fixture).await;
-    let (admin, request) = (fixture.admin().await, PullRequest::default());
+    let admin = fixture.admin().await;
+    let request = PullRequest::default();
     let first = admin.pull("s", &request).await.unwrap()[0].receipt;
     admin.declare_subscriptions(&[pulled(ordered(1))]).await.unwrap();
     admin.refuse(&[first], &Default::default()).await.unwrap();

@@ -184,13 +184,14 @@ impl Sink for Scripted {
 }
 
 async fn sink(fixture: &Fixture, consumer: Consumer, script: Script) -> SinkType {
-    let (mut kind, mut function) = (SinkKind::Mqtt, None);
+    let mut kind = SinkKind::Mqtt;
+    let mut function = None;
     if consumer == Consumer::Sql {
         fixture.sql(&FUNCTION.replace("{output}", OUTPUT)).await;
         tokio::spawn(watch_calls(Arc::new(fixture.db.client().await), script.clone()));
         let envelope = Envelope::new(Format::Structured, "/test").unwrap();
-        (kind, function) =
-            (SinkKind::Sql, Some(SqlFunction { name: "public.take".into(), envelope }));
+        kind = SinkKind::Sql;
+        function = Some(SqlFunction { name: "public.take".into(), envelope });
     }
     SinkType::new(kind, "Does as it is told.", Vec::new(), 10, move |_| {
         Ok(Arc::new(Scripted(script.clone(), function.clone())))
@@ -220,14 +221,16 @@ async fn watch_calls(client: Arc<Client>, script: Script) {
             where datname = current_database() and application_name like 'call %'";
         client.query(sql, &[]).await.unwrap_or_default().iter().map(|row| row.get(0)).collect()
     }
-    let (mut running, mut ticks) = (HashMap::new(), tokio::time::interval(LOOK_EVERY));
+    let mut running = HashMap::new();
+    let mut ticks = tokio::time::interval(LOOK_EVERY);
     loop {
         ticks.tick().await;
         let calls = calls(&client).await;
         // Dropping the set aborts the task, and with it the run.
         running.retain(|call, _| calls.contains(call));
         for call in calls {
-            let (client, script) = (Arc::clone(&client), script.clone());
+            let client = Arc::clone(&client);
+            let script = script.clone();
             running.entry(call.clone()).or_insert_with(|| {
                 JoinSet::from_iter([async move {
                     let reply = script.ask(call.rsplit(' ').next().unwrap()).await;
@@ -263,7 +266,8 @@ async fn webhook(
         }
     })
     .await;
-    let (webhooks, admin) = (webhooks(), fixture.admin().await);
+    let webhooks = webhooks();
+    let admin = fixture.admin().await;
     let mut settings = EndpointSettings::new(receiver.url(), ["**"]).unwrap();
     settings.running_max = policy.lanes.map_or(10, |lanes| lanes.running_max);
     admin.endpoints(&webhooks).create("", &settings, Signing::Hmac, None).await.unwrap();

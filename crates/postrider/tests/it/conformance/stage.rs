@@ -52,7 +52,8 @@ impl Stage {
             consumer.name()
         );
         fixture.sql(&added).await;
-        let ((script, runs), (pulled, pulls)) = (Script::new(), watch::channel(()));
+        let (script, runs) = Script::new();
+        let (pulled, pulls) = watch::channel(());
         let apart = Policy { queue: WITNESS.into(), ..Policy::default() };
         let witness = Kind::<serde_json::Value>::named(WITNESS).unwrap().policy(apart);
         let engine = fixture.engine().drain_limit(limit).handle(witness, async |_: Job<_>| ());

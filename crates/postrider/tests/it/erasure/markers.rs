@@ -87,7 +87,8 @@ async fn markers_are_gone_even_from_what_outlived_their_jobs_and_events() {
         assert!(admin.preview_erasure(&of_acme(), PATIENCE).await.unwrap().is_clean());
 
         let mut everywhere = Erasure::of_subject("customer:7");
-        (everywhere.all_tenants, everywhere.delete) = (true, true);
+        everywhere.all_tenants = true;
+        everywhere.delete = true;
         admin.erase(&everywhere, PATIENCE).await.unwrap();
         assert_eq!(tables_with(&fixture, "secret").await, [""; 0], "{expiry}");
         assert_eq!(tables_with(&fixture, "customer:7").await, [""; 0], "{expiry}");

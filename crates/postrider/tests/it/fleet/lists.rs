@@ -40,7 +40,8 @@ async fn an_invalid_line_is_named_without_its_password_and_holds_up_no_other() {
 
 #[tokio::test]
 async fn a_query_may_give_only_what_differs_from_the_main_database_and_cannot_write() {
-    let (main, other) = (Fixture::new().await, TestDatabase::create().await.temporary());
+    let main = Fixture::new().await;
+    let other = TestDatabase::create().await.temporary();
     let list = async |query: &str| Fleet::query(query).list(&main.database()).await;
     let found = list(&format!("select 7 as name, '{}' as dbname -- one", other.name())).await;
     let client = found.unwrap().databases[0].database().connect().await.unwrap();
@@ -61,7 +62,8 @@ async fn a_query_may_give_only_what_differs_from_the_main_database_and_cannot_wr
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unreachable_or_unmigrated_database_blocks_nothing_and_raises_an_alert() {
     let stage = Stage::new(1).await;
-    let (away, new) = (Fixture::new().await, TestDatabase::create().await.temporary());
+    let away = Fixture::new().await;
+    let new = TestDatabase::create().await.temporary();
     let proxy = Proxy::to_database(&away.db.url()).await;
     proxy.cut();
     stage.list("away", &proxy.url_through(&away.db.url())).await;

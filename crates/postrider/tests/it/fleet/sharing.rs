@@ -55,10 +55,12 @@ async fn a_transactional_handler_works_in_the_database_of_its_event() {
 async fn a_process_that_joins_takes_its_share_and_inherits_that_of_one_that_dies() {
     let stage = Stage::new(1).await;
     let start = async |name: &str| stage.engine().name(name).start().await.unwrap();
-    let (mut holder, database) = (start("<0>").await, &stage.listed[0]);
+    let mut holder = start("<0>").await;
+    let database = &stage.listed[0];
     held_by(database, "<0>").await;
     // Each newcomer is the owner by chance. If it is not, it inherits.
-    let (mut was_taken, mut was_inherited) = (false, false);
+    let mut was_taken = false;
+    let mut was_inherited = false;
     for round in 1_usize.. {
         assert!(round < 40, "taken: {was_taken}, inherited: {was_inherited}");
         let name = format!("<{round}>");
@@ -69,7 +71,8 @@ async fn a_process_that_joins_takes_its_share_and_inherits_that_of_one_that_dies
         drop(std::mem::replace(&mut holder, newcomer));
         held_by(database, &name).await;
         stage.until(|fleet| fleet.processes.len() == 1 && fleet.processes[0].databases == 1).await;
-        (was_taken, was_inherited) = (was_taken || is_taken, was_inherited || !is_taken);
+        was_taken = was_taken || is_taken;
+        was_inherited = was_inherited || !is_taken;
         if was_taken && was_inherited {
             break;
         }
@@ -91,14 +94,16 @@ async fn renewals(stage: &Stage, name: &str, count: usize) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dead_process_is_replaced_even_while_the_main_database_is_down() {
     let stage = Stage::new(1).await;
-    let (proxy, database) = (Proxy::to_database(&stage.main.db.url()).await, &stage.listed[0]);
+    let proxy = Proxy::to_database(&stage.main.db.url()).await;
+    let database = &stage.listed[0];
     let start = async |name: &str| {
         let main = Database::new(&proxy.url_through(&stage.main.db.url())).unwrap();
         let engine = Engine::builder(main).fleet(fleet()).lease(LEASE).name(name);
         let engine = engine.declare(event_type("order.placed"));
         engine.subscribe(mail(), async |_: Delivery| ()).start().await.unwrap()
     };
-    let (first, second) = (start("a").await, start("b").await);
+    let first = start("a").await;
+    let second = start("b").await;
     stage.until(|fleet| fleet.processes.len() == 2).await;
     stage.until_asleep().await;
     proxy.cut();
@@ -147,7 +152,8 @@ async fn the_limit_of_a_queue_holds_for_all_databases_together() {
 #[tokio::test(flavor = "multi_thread")]
 async fn databases_take_turns_within_the_budget_and_a_long_job_goes_on_meanwhile() {
     let stage = Stage::new(2).await;
-    let (gate, seen) = (Arc::new(Semaphore::new(0)), Seen::default());
+    let gate = Arc::new(Semaphore::new(0));
+    let seen = Seen::default();
     let of_handler = Arc::clone(&gate);
     let handler = seen.then(move |delivery| {
         let gate = Arc::clone(&of_handler);
@@ -176,7 +182,8 @@ async fn databases_take_turns_within_the_budget_and_a_long_job_goes_on_meanwhile
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_permit_reaches_every_kind_of_subscription_in_every_database() {
-    let (stage, seen) = (Stage::new(2).await, Seen::default());
+    let stage = Stage::new(2).await;
+    let seen = Seen::default();
     let named = |name: &str| Subscription::new(name, ["order.*"]).unwrap();
     let all = [mail(), named("a").lanes(Lanes::in_order(OnFailure::Block)), named("b").batch(5)];
     let engine = stage.engine().queue("default", 1);

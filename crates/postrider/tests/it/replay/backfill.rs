@@ -26,13 +26,15 @@ async fn late_commits_and_owed_events_arrive_once_and_each_key_stays_in_order() 
     let (fixture, admin, _engine) = with_past(6).await;
     let record = |key: &str| format!("select postrider.record('a.b', '{key}')");
     // Events 7 and 8 commit during and after the backfill; 9 is past, 10 is owed, and 11 is live.
-    let (during, after) = (fixture.db.client().await, fixture.db.client().await);
+    let during = fixture.db.client().await;
+    let after = fixture.db.client().await;
     during.batch_execute(&format!("begin; {}", record("during"))).await.unwrap();
     after.batch_execute(&format!("begin; {}", record("after"))).await.unwrap();
     fixture.sql(&record("k0")).await;
     fan_out(&fixture).await;
     fixture.sql(&record("k0")).await;
-    let (log, new) = (Log::default(), eager("s", &["a.*"], 1).in_order(OnFailure::Park));
+    let log = Log::default();
+    let new = eager("s", &["a.*"], 1).in_order(OnFailure::Park);
     admin.create_subscription_from(&new, Some(Since::Event(EventRef::Seq(3)))).await.unwrap();
     admin.change_replay(1, ReplayAction::Pause).await.unwrap();
     admin.resume_subscription("s").await.unwrap();
@@ -85,9 +87,11 @@ async fn beside_live_traffic(lanes: fn(Subscription) -> Subscription) -> (Vec<i6
     assert_eq!(admin.replay(1).await.unwrap().state, ReplayState::Completed);
     fixture.sql("select postrider.record('a.b', 'k0')").await;
     fan_out(&fixture).await;
-    let (backfilled, live) = (Log::default(), Arc::new(Mutex::new(None)));
+    let backfilled = Log::default();
+    let live = Arc::new(Mutex::new(None));
     let builder = logging(fixture.engine().queue("default", 1), s, &backfilled);
-    let (log, position) = (Arc::clone(&backfilled), Arc::clone(&live));
+    let log = Arc::clone(&backfilled);
+    let position = Arc::clone(&live);
     let builder = builder.subscribe(other, move |_: Delivery| {
         *position.lock().unwrap() = Some(log.lock().unwrap().len());
         std::future::ready(())

@@ -17,8 +17,10 @@ async fn a_job_is_read_and_cancelled_only_with_its_tenant_and_kind() {
     let mut fixture = declared().await;
     fixture.subscription("s", &["a"]).await;
     fixture.after("select enqueue('k', tenant => 't'), record('a', 'x')", handler).await;
-    let (recorder, client) = (&fixture.recorder, &mut fixture.client);
-    let (own, delivery) = (JobRef::new(1).tenant("t").kind("k"), JobRef::new(2));
+    let recorder = &fixture.recorder;
+    let client = &mut fixture.client;
+    let own = JobRef::new(1).tenant("t").kind("k");
+    let delivery = JobRef::new(2);
     for other in [own.tenant(""), own.kind("j"), delivery] {
         assert!(recorder.job_status(client, other).await.unwrap().is_none());
         assert_eq!(recorder.cancel_job(client, other).await.unwrap(), Cancellation::NotFound);

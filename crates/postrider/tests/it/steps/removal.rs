@@ -50,8 +50,10 @@ async fn an_erasure_removes_steps_and_the_copies_in_other_jobs_and_ends_groups_s
         fixture.after(work, handler).await;
         let secrets = "select count(*) from job_step s where s::text ~ 'secret'";
         assert_eq!(fixture.count(secrets).await, 3);
-        let (admin, mut erasure) = (fixture.admin().await, Erasure::default());
-        (erasure.subject, erasure.delete) = (Some("x".into()), delete);
+        let admin = fixture.admin().await;
+        let mut erasure = Erasure::default();
+        erasure.subject = Some("x".into());
+        erasure.delete = delete;
         admin.erase(&erasure, PATIENCE).await.unwrap();
         assert_eq!(fixture.count(secrets).await, 0);
         let names = r"select count(*) from (select s::text from job_step s

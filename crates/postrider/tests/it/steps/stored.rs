@@ -166,7 +166,8 @@ async fn a_result_has_the_same_text_in_every_run_also_if_a_transaction_stored_it
     let database = postrider::Database::new(&fixture.db.url()).unwrap();
 
     let handler = move |job: Job<Value>| {
-        let (texts, database) = (texts.clone(), database.clone());
+        let texts = texts.clone();
+        let database = database.clone();
         async move {
             let mut client = database.connect().await?;
             for (number, text) in texts.into_iter().enumerate() {

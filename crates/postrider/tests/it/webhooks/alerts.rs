@@ -57,7 +57,8 @@ async fn a_lost_endpoint_alert_is_sent_to_the_operators_webhook_until_accepted()
     assert!(seen.iter().all(|request| request.verifies(SECRET)));
     assert_eq!(seen[0].header("webhook-id"), seen[1].header("webhook-id"));
     assert_eq!(seen[0].body, seen[1].body);
-    let (raised, about) = (body(&seen[0]), lost.endpoint.id.to_string());
+    let raised = body(&seen[0]);
+    let about = lost.endpoint.id.to_string();
     assert_eq!((&raised["type"], &raised["data"]["about"]), (&json!(RAISED), &json!(about)));
     let found = raised["data"]["found"].as_str().unwrap();
     assert!(found.contains("is disabled: the receiver returned 410"), "{found}");

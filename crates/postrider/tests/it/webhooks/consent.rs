@@ -57,7 +57,9 @@ async fn the_rate_that_a_receiver_allows_holds_whatever_is_changed_until_the_url
     let easy = Receiver::with(async |_, _| with_headers(200, ALL)).await;
     let id = stage.endpoint(&strict).await.endpoint.id;
     let rate = |jobs, per_ms| Some(Rate { jobs, per_ms });
-    let (fast, allowed, slow) = (rate(1_000, 1_000), rate(120, 60_000), rate(1, 60_000));
+    let fast = rate(1_000, 1_000);
+    let allowed = rate(120, 60_000);
+    let slow = rate(1, 60_000);
     for (asked, given) in [(None, allowed), (fast, allowed), (slow, slow), (fast, allowed)] {
         let changed = stage.endpoints.update(id, |settings| settings.rate = asked).await.unwrap();
         assert_eq!(changed.rate, given, "{asked:?}");
@@ -87,7 +89,8 @@ async fn a_change_that_waits_for_consent_brings_no_deleted_endpoint_back_and_und
     let deleted = stage.endpoint(&prompt).await.endpoint.id;
     let changed = stage.endpoint(&prompt).await.endpoint.id;
     let [gone, moved] = [deleted, changed].map(|id| {
-        let (endpoints, url) = (stage.endpoints.clone(), slow.url());
+        let endpoints = stage.endpoints.clone();
+        let url = slow.url();
         tokio::spawn(async move { endpoints.update(id, |settings| settings.url = url).await })
     });
     slow.wait_for(2).await;

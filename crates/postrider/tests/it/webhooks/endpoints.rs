@@ -76,7 +76,8 @@ async fn encrypted_headers_go_to_another_url_only_if_supplied_again() {
         settings.headers.insert("x-secret".into(), "of-the-operator".into());
     };
     let id = stage.endpoint_with(&own, secret).await.endpoint.id;
-    let (away, beside) = (other.url(), format!("{}v2", own.url()));
+    let away = other.url();
+    let beside = format!("{}v2", own.url());
     let endpoints = &stage.endpoints;
     let moved = |url: &str| {
         let url = url.to_owned();
@@ -113,7 +114,8 @@ async fn a_portal_makes_no_more_endpoints_than_it_may_however_many_ask_at_once()
     let guest = stage.fixture.admin().await.on_behalf_of("tenant acme", Via::Portal);
     let portal = guest.endpoints(&stage.webhooks).of_tenant("acme").of_portal(4);
     let create = || {
-        let (portal, settings) = (portal.clone(), settings.clone());
+        let portal = portal.clone();
+        let settings = settings.clone();
         tokio::spawn(async move { portal.create("acme", &settings, Signing::Hmac, None).await })
     };
     let all = Vec::from_iter((0..16).map(|_| create()));

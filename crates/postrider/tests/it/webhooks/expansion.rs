@@ -50,7 +50,8 @@ async fn a_process_with_a_stale_read_creates_no_duplicate_deliveries() {
         stage.endpoint(&receiver).await;
     }
     fan_out(&mut stage).await;
-    let (first, late) = (session(&stage, false).await, session(&stage, true).await);
+    let first = session(&stage, false).await;
+    let late = session(&stage, true).await;
     stage.fixture.sql("select pg_advisory_lock(42)").await;
     let late = tokio::spawn(async move { late.batch_execute(PASS).await });
     let waiting = "select count(*) from pg_locks where locktype = 'advisory' and not granted
@@ -63,7 +64,8 @@ async fn a_process_with_a_stale_read_creates_no_duplicate_deliveries() {
     for _ in 0..2 {
         first.batch_execute(PASS).await.unwrap();
     }
-    let (made, different) = (stage.fixture.count(MADE).await, stage.fixture.count(DIFFERENT).await);
+    let made = stage.fixture.count(MADE).await;
+    let different = stage.fixture.count(DIFFERENT).await;
     assert_eq!((made, different), (5, 5));
     let left = "select (select count(*) from postrider.endpoint_fanout) + count(*)
         from postrider.job where key is null";
@@ -98,7 +100,8 @@ async fn with_several_engines_each_of_hundreds_of_endpoints_gets_each_event_once
     for engine in engines {
         engine.shutdown().await;
     }
-    let (made, different) = (stage.fixture.count(MADE).await, stage.fixture.count(DIFFERENT).await);
+    let made = stage.fixture.count(MADE).await;
+    let different = stage.fixture.count(DIFFERENT).await;
     assert_eq!((made, different), (8_000, 8_000));
 }
 

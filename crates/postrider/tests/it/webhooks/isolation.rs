@@ -30,11 +30,14 @@ async fn while_one_endpoint_does_not_answer_the_others_get_everything_one_at_a_t
         }
     })
     .await;
-    let (open, most) = (Arc::new(AtomicI64::new(0)), Arc::new(AtomicI64::new(0)));
-    let (counted, highest) = (Arc::clone(&open), Arc::clone(&most));
+    let open = Arc::new(AtomicI64::new(0));
+    let most = Arc::new(AtomicI64::new(0));
+    let counted = Arc::clone(&open);
+    let highest = Arc::clone(&most);
     let client = Arc::new(stage.fixture.db.client().await);
     let other = Receiver::with(move |_, _| {
-        let (open, most) = (Arc::clone(&counted), Arc::clone(&highest));
+        let open = Arc::clone(&counted);
+        let most = Arc::clone(&highest);
         let client = Arc::clone(&client);
         async move {
             let requests = open.fetch_add(1, Ordering::SeqCst) + 1;

@@ -34,7 +34,8 @@ async fn endpoint(stage: &Stage, receiver: &Receiver, token_url: &str) -> i64 {
 
 #[tokio::test]
 async fn deliveries_share_a_token_and_its_replacement_after_a_401() {
-    let (stage, provider) = (Stage::new().await, provider("3600").await);
+    let stage = Stage::new().await;
+    let provider = provider("3600").await;
     let receiver = Receiver::with(|_, request| {
         let token = request.header("authorization");
         response(if token == "Bearer opaque1" { 200 } else { 401 }, &json!(token))
@@ -52,7 +53,8 @@ async fn deliveries_share_a_token_and_its_replacement_after_a_401() {
 
 #[tokio::test]
 async fn an_expired_token_is_not_sent_and_a_401_is_repeated_only_once() {
-    let (stage, provider) = (Stage::new().await, provider("0").await);
+    let stage = Stage::new().await;
+    let provider = provider("0").await;
     let receiver = Receiver::answering(|nth| if nth < 2 { 200 } else { 401 }).await;
     let id = endpoint(&stage, &receiver, &provider.url()).await;
     for status in [200, 200, 401] {
@@ -64,7 +66,8 @@ async fn an_expired_token_is_not_sent_and_a_401_is_repeated_only_once() {
 
 #[tokio::test]
 async fn a_refused_client_costs_no_attempt_and_its_error_quotes_no_secret() {
-    let (stage, receiver) = (Stage::new().await, Receiver::answering(|_| 200).await);
+    let stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
     let refusal = json!({ "error": "invalid_client", "error_description": "hush is wrong" });
     let provider = Receiver::with(move |_, _| response(401, &refusal)).await;
     let id = endpoint(&stage, &receiver, &provider.url()).await;
@@ -92,8 +95,8 @@ async fn the_guard_of_the_sending_process_applies_to_the_token_url() {
 
 #[tokio::test]
 async fn a_token_is_renewed_after_a_403_and_early_but_outlives_a_failed_renewal() {
-    let (stage, receiver) =
-        (Stage::new().await, Receiver::answering(|nth| if nth == 0 { 403 } else { 200 }).await);
+    let stage = Stage::new().await;
+    let receiver = Receiver::answering(|nth| if nth == 0 { 403 } else { 200 }).await;
     let token = |nth| json!({ "access_token": format!("opaque{nth}"), "expires_in": 120.5 });
     let provider =
         Receiver::with(move |nth, _| response(if nth < 2 { 200 } else { 503 }, &token(nth))).await;

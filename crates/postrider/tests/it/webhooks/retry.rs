@@ -17,9 +17,11 @@ const BACK_OFF: &str = "update postrider.job set due_at = now() + '10 h' where a
 async fn trying_now_sends_one_delivery_and_an_accepted_test_sends_them_all() {
     let stage = Stage::new().await;
     let (receiver, status) = changing(500).await;
-    let (id, endpoints) = (stage.endpoint(&receiver).await.endpoint.id, &stage.endpoints);
+    let id = stage.endpoint(&receiver).await.endpoint.id;
+    let endpoints = &stage.endpoints;
     stage.fixture.record_many("a.b", "s", 8).await;
-    let (admin, engine) = (stage.fixture.admin().await, stage.engine().await);
+    let admin = stage.fixture.admin().await;
+    let engine = stage.engine().await;
     stage.fixture.wait_count(ATTEMPTS, 5).await;
     let health = endpoints.health(id).await.unwrap();
     assert_eq!((health.failures, health.waiting.at_least), (5, 8));
@@ -59,7 +61,8 @@ async fn a_requested_pause_outlasts_a_test_but_not_trying_now() {
         std::future::ready(with_headers(status, "retry-after: 3600\r\n"))
     })
     .await;
-    let (id, engine) = (stage.endpoint(&receiver).await.endpoint.id, stage.engine().await);
+    let id = stage.endpoint(&receiver).await.endpoint.id;
+    let engine = stage.engine().await;
     stage.fixture.record("a.b", "x").await;
     stage.fixture.wait_count(ATTEMPTS, 1).await;
     let before = stage.endpoints.health(id).await.unwrap();

@@ -39,7 +39,8 @@ async fn during_a_rotation_both_secrets_sign_and_after_it_the_new_one_alone() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     let created = stage.endpoint(&receiver).await;
-    let (id, old) = (created.endpoint.id, created.secret);
+    let id = created.endpoint.id;
+    let old = created.secret;
     let engine = stage.engine().await;
     let overlap = Duration::from_secs(3600);
     let new = stage.endpoints.rotate_secret(id, overlap, None).await.unwrap();
@@ -61,7 +62,8 @@ async fn secrets_are_rewrapped_while_in_use_and_the_old_key_can_be_removed() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     let client = || Client::new(Guard::default().allow("127.0.0.1").unwrap());
-    let (old, new) = (MasterKeys::generate(), MasterKeys::generate());
+    let old = MasterKeys::generate();
+    let new = MasterKeys::generate();
     let with = |keys: &str| Webhooks::new(Some(MasterKeys::parse(keys).unwrap()), client());
     stage.endpoints = endpoints_of(&stage.fixture, &with(&old)).await;
     let created = stage

@@ -28,7 +28,8 @@ fn subscription(name: &str) -> Subscription {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_type_that_was_internal_remains_the_reason_after_it_is_made_external() {
     let mut stage = Stage::new().await;
-    let (admin, receiver) = (stage.fixture.admin().await, Receiver::answering(|_| 200).await);
+    let admin = stage.fixture.admin().await;
+    let receiver = Receiver::answering(|_| 200).await;
     admin.declare_types(&[event_type("a.b")]).await.unwrap();
     let endpoint = stage.endpoint(&receiver).await.endpoint;
     let warning = stage.endpoints.type_warning(&endpoint).await.unwrap().unwrap();
@@ -54,7 +55,8 @@ async fn a_type_that_was_internal_remains_the_reason_after_it_is_made_external()
 #[tokio::test(flavor = "multi_thread")]
 async fn endpoints_are_judged_by_their_settings_at_the_time_until_those_expire() {
     let mut stage = Stage::new().await;
-    let (admin, receiver) = (stage.fixture.admin().await, Receiver::answering(|_| 200).await);
+    let admin = stage.fixture.admin().await;
+    let receiver = Receiver::answering(|_| 200).await;
     stage.endpoint_with(&receiver, |new| new.types = Globs::parse(["c.*"]).unwrap()).await;
     stage.endpoint_with(&receiver, |new| new.subjects = vec!["y*".into()]).await;
     stage.endpoint_with(&receiver, |new| new.filter = Some("$.data.n > 5".into())).await;
@@ -67,7 +69,9 @@ async fn endpoints_are_judged_by_their_settings_at_the_time_until_those_expire()
     stage.fixture.wait_finished().await;
     for id in 1..=4 {
         let widened = stage.endpoints.update(id, |now| {
-            (now.types, now.subjects, now.filter) = (Globs::parse(["**"]).unwrap(), vec![], None);
+            now.types = Globs::parse(["**"]).unwrap();
+            now.subjects = vec![];
+            now.filter = None;
         });
         widened.await.unwrap();
     }
@@ -150,7 +154,8 @@ async fn subscriptions_are_judged_by_their_settings_at_the_time_until_the_histor
 #[tokio::test(flavor = "multi_thread")]
 async fn endpoints_are_chosen_when_the_webhook_fan_out_runs() {
     let stage = Stage::new().await;
-    let (admin, receiver) = (stage.fixture.admin().await, Receiver::answering(|_| 200).await);
+    let admin = stage.fixture.admin().await;
+    let receiver = Receiver::answering(|_| 200).await;
     let id = stage.endpoint(&receiver).await.endpoint.id;
     admin.pause_subscription(FANOUT).await.unwrap();
     let engine = stage.engine().await;
@@ -171,9 +176,11 @@ async fn endpoints_are_chosen_when_the_webhook_fan_out_runs() {
 #[tokio::test(flavor = "multi_thread")]
 async fn events_are_found_by_key_and_error_and_deliveries_by_event_and_subject() {
     let mut stage = Stage::new().await;
-    let (admin, receiver) = (stage.fixture.admin().await, Receiver::answering(|_| 404).await);
+    let admin = stage.fixture.admin().await;
+    let receiver = Receiver::answering(|_| 404).await;
     let created = stage.endpoint_with(&receiver, |new| {
-        (new.permanent_statuses, new.subjects) = (vec![404], vec!["x*".into()]);
+        new.permanent_statuses = vec![404];
+        new.subjects = vec!["x*".into()];
     });
     let id = created.await.endpoint.id;
     let engine = stage.engine().await;
@@ -203,8 +210,8 @@ async fn events_are_found_by_key_and_error_and_deliveries_by_event_and_subject()
         (Some(EventRef::Seq(1)), text("x2"), vec![]),
         (Some(EventRef::Id(postrider::Uuid::nil())), None, vec![]),
     ] {
-        let (filter, search) =
-            (DeliveryFilter::default(), DeliverySearch::default().event(event).subject(subject));
+        let filter = DeliveryFilter::default();
+        let search = DeliverySearch::default().event(event).subject(subject);
         let found = stage.endpoints.search_deliveries(id, &filter, &search).await.unwrap().items;
         assert_eq!(found.iter().map(|item| item.event_seq).collect::<Vec<_>>(), expected);
     }

@@ -70,7 +70,8 @@ impl Connection {
 }
 
 pub(super) async fn run(client: &Client, sql: &str) -> Result<Columns, Error> {
-    let (mut columns, mut filled) = (Columns::new(), 0);
+    let mut columns = Columns::new();
+    let mut filled = 0;
     for message in client.simple_query(sql).await? {
         match message {
             SimpleQueryMessage::RowDescription(names) => {

@@ -50,7 +50,9 @@ pub(super) struct Interleaving<'a> {
 impl<'a> Interleaving<'a> {
     pub(super) fn new(world: &'a mut World, schedule: &'a Schedule) -> Self {
         let progress = vec![Progress::default(); schedule.actors.len()];
-        let (steps, values, timeline) = (JoinSet::new(), Values::new(), String::new());
+        let steps = JoinSet::new();
+        let values = Values::new();
+        let timeline = String::new();
         Self { world, schedule, progress, steps, values, timeline, has_waited: false }
     }
 
@@ -59,7 +61,8 @@ impl<'a> Interleaving<'a> {
     pub(super) async fn play(&mut self, prefix: &[Move]) -> Result<Option<Vec<Vec<Move>>>, String> {
         let schedule = self.schedule;
         self.drive("setup", &schedule.setup).await?;
-        let (mut made, mut others) = (Vec::<Move>::new(), Vec::new());
+        let mut made = Vec::<Move>::new();
+        let mut others = Vec::new();
         loop {
             let moves = self.moves();
             let Some(first) = moves.first() else { break };
@@ -126,7 +129,8 @@ impl<'a> Interleaving<'a> {
 
     async fn set_pause(&mut self, index: usize, is_on: bool) {
         if std::mem::replace(&mut self.progress[index].will_pause, is_on) != is_on {
-            let (verb, pid) = (if is_on { "lock" } else { "unlock" }, self.world.actors[index].pid);
+            let verb = if is_on { "lock" } else { "unlock" };
+            let pid = self.world.actors[index].pid;
             self.world.driver.must(&format!("select pg_advisory_{verb}(0, {pid})")).await;
         }
     }

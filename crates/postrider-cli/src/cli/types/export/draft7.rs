@@ -46,7 +46,8 @@ impl Translator<'_> {
 
     fn keywords(&mut self, keywords: &Object, schema: &Value) -> Value {
         // The conditions that draft-07 can express only in `allOf`.
-        let (mut result, mut conditions) = (Object::new(), Vec::new());
+        let mut result = Object::new();
+        let mut conditions = Vec::new();
         for (keyword, value) in keywords {
             match keyword.as_str() {
                 "allOf" => conditions.extend(self.list(value)),
@@ -138,7 +139,8 @@ impl Translator<'_> {
     fn reserve_key(&mut self, pointer: &str) -> String {
         let last = pointer.rsplit_once('/').map_or("root", |(_, last)| last);
         let last = last.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_");
-        let (mut key, mut number) = (format!("{}.{last}", self.name), 1);
+        let mut key = format!("{}.{last}", self.name);
+        let mut number = 1;
         while self.components.contains_key(&key) {
             number += 1;
             key = format!("{}.{last}-{number}", self.name);

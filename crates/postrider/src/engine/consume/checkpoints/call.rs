@@ -60,7 +60,8 @@ impl Call<'_> {
 
     /// Stores the result of a step, and returns after the steps that were stored before it.
     pub(in super::super) async fn save(&self, result: &RawValue) -> Result<(), Halt> {
-        let (turn, result) = (self.checkpoints.turns.enter(Stage::Saving), result.to_owned());
+        let turn = self.checkpoints.turns.enter(Stage::Saving);
+        let result = result.to_owned();
         let saving = self.run(|steps, name| async move {
             steps.save(&name, &result).await?;
             steps.unreturned.keep_new(name, result);

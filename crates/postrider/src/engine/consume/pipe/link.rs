@@ -100,7 +100,8 @@ impl Link {
                 return Err(Refused::StillRunning(ended));
             }
         }
-        let ((lines, sent), first) = (mpsc::channel(REQUESTS_MAX + 1), Id::of(&jobs[0], origin));
+        let (lines, sent) = mpsc::channel(REQUESTS_MAX + 1);
+        let first = Id::of(&jobs[0], origin);
         let batch: Vec<Id> = ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
         state.first_ids.extend(batch.iter().map(|id| (id.clone(), first.clone())));
         state.running.insert(first, Running { lines, batch, waiting: Vec::new() });

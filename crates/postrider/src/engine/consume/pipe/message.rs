@@ -96,14 +96,17 @@ pub(crate) enum Reply {
 
 impl<'a> ToWorker<'a> {
     pub(super) fn batch(first: &'a Input, all: &'a [Input], origin: Option<&'a Origin>) -> Self {
-        let (id, token) = (Id::of(first, origin), first.lease.token.to_string());
+        let id = Id::of(first, origin);
+        let token = first.lease.token.to_string();
         let fleet = origin.map(|database| InFleet { job_id: id.number, database });
         let deliveries = all.iter().map(|job| Self::single(job, origin)).collect();
         Self::Batch { id, fleet, token, subscription: &first.subscription, deliveries }
     }
 
     pub(super) fn single(job: &'a Input, origin: Option<&'a Origin>) -> Self {
-        let (id, token, attempt) = (Id::of(job, origin), job.lease.token.to_string(), job.attempt);
+        let id = Id::of(job, origin);
+        let token = job.lease.token.to_string();
+        let attempt = job.attempt;
         let fleet = origin.map(|database| InFleet { job_id: id.number, database });
         match &job.found {
             Found::Enqueued(enqueued) => Self::Job {

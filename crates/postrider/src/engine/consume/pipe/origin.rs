@@ -29,7 +29,8 @@ struct Address {
 impl Origin {
     pub(super) fn of(listed: Option<&FleetDatabase>) -> Self {
         let address = listed.map(|listed| {
-            let ((host, port, dbname), url) = (listed.address(), listed.url().map(str::to_owned));
+            let (host, port, dbname) = listed.address();
+            let url = listed.url().map(str::to_owned);
             Address { host: host.to_owned(), port, dbname: dbname.to_owned(), url }
         });
         Self { name: listed.map_or(Fleet::MAIN, FleetDatabase::name).into(), address }

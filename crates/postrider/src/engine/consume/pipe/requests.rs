@@ -26,7 +26,8 @@ pub(super) async fn serve(mut lines: Sent, link: &Link, steps: &Checkpoints) -> 
 }
 
 async fn perform(request: Answer, steps: &Checkpoints) -> Result<Reply, Halt> {
-    let (name, output) = (&request.name, request.output.unwrap_or_default());
+    let name = &request.name;
+    let output = request.output.unwrap_or_default();
     let timeout = Duration::from_millis(request.delay_ms.unwrap_or_default());
     let finished = |output| Reply::Finished { output, order: None };
     match request.said {

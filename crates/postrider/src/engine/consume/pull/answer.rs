@@ -64,7 +64,8 @@ impl Admin {
         outputs: &[Option<Box<RawValue>>],
     ) -> Result<Vec<ReceiptStatus>, Error> {
         if outputs.len() != receipts.len() {
-            let (expected, got) = (receipts.len(), outputs.len());
+            let expected = receipts.len();
+            let got = outputs.len();
             let message = format!("outputs: must be one per receipt, so {expected}, got {got}");
             return Err(Error::new(ErrorKind::Invalid, message).with_field("outputs"));
         }
@@ -166,7 +167,8 @@ impl Admin {
     ) -> Result<Vec<ReceiptStatus>, Error> {
         let holds = holds(receipts)?;
         let positions: HashMap<&Hold, usize> = holds.iter().zip(0..).collect();
-        let (mut batches, mut accepted) = (BTreeMap::<Uuid, Decisions>::new(), HashSet::new());
+        let mut batches = BTreeMap::<Uuid, Decisions>::new();
+        let mut accepted = HashSet::new();
         let mut may_free_others = false;
         let held = self.store.held_by_clients(&holds).await?;
         let ends = Vec::from_iter(held.iter().map(|(hold, job)| end(positions[hold], job)));
@@ -202,7 +204,8 @@ impl Admin {
             accepted.retain(|(of, lease)| of != session || !batch.stale.contains(&lease.job_id));
         }
         let tokens = BTreeSet::from_iter(accepted.iter().map(|(_, lease)| lease.token));
-        let (sessions, tokens) = (Vec::from_iter(batches.into_keys()), Vec::from_iter(tokens));
+        let sessions = Vec::from_iter(batches.into_keys());
+        let tokens = Vec::from_iter(tokens);
         if !accepted.is_empty()
             && let Err(error) = self.store.end_pulls(&sessions, &tokens).await
         {

@@ -205,11 +205,12 @@ impl Admin {
         Puller { worker, may_handle }: Puller,
     ) -> Result<(Pullable, Duration), Error> {
         let last = self.pulls.last_seen(name);
-        let (subscriptions, in_lanes) =
-            (last.map(|(id, _)| id), last.is_some_and(|(_, lanes)| lanes));
+        let subscriptions = last.map(|(id, _)| id);
+        let in_lanes = last.is_some_and(|(_, lanes)| lanes);
         let scope = Scope { subscriptions: subscriptions.as_slice(), in_lanes };
         let mut bounds = self.pulls.bounds.of(scope);
-        let (from, sent_at) = (bounds.next(), Instant::now());
+        let from = bounds.next();
+        let sent_at = Instant::now();
         let found = self.store.find_pullable(name, &from, worker).await?;
         if worker.is_some() && found.as_ref().is_some_and(|found| found.worker_name.is_none()) {
             return Err(worker_ended());
@@ -239,12 +240,14 @@ impl Admin {
             && let Some(opening) = first.take()
         {
             self.store.call(&opening).await?;
-            let (names, wanted) = ([queue.clone()], [i32::try_from(most).unwrap_or(i32::MAX)]);
+            let names = [queue.clone()];
+            let wanted = [i32::try_from(most).unwrap_or(i32::MAX)];
             let shares = self.store.queue_shares(session, &names, &wanted, None).await?;
             // The limit may have been removed meanwhile.
             most = shares.get(&**queue).map_or(most, |share| share.slots);
         }
-        let (mut jobs, mut again_in) = (Vec::new(), Duration::MAX);
+        let mut jobs = Vec::new();
+        let mut again_in = Duration::MAX;
         if most > 0 {
             let scope = Scope { subscriptions: &[found.id], in_lanes: found.has_lanes };
             let request = ClaimRequest {
@@ -278,9 +281,12 @@ impl Admin {
         session: Uuid,
         claimed: Vec<Claimed>,
     ) -> Result<Leased, Error> {
-        let (mut leased, mut broken) = (Leased::default(), Decisions::default());
+        let mut leased = Leased::default();
+        let mut broken = Decisions::default();
         for job in claimed {
-            let (lease, attempt, is_replay) = (job.lease, job.attempt, job.is_replay());
+            let lease = job.lease;
+            let attempt = job.attempt;
+            let is_replay = job.is_replay();
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
             let unstarted = Ending::of(&job, End::Unstarted);
             let discard = |error: String| {

@@ -48,7 +48,8 @@ impl FromStr for Receipt {
         let parse = || {
             let mut parts = text.split('.');
             let session = Uuid::try_parse(parts.next()?).ok()?;
-            let (token, job_id) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+            let token = parts.next()?.parse().ok()?;
+            let job_id = parts.next()?.parse().ok()?;
             let lease = JobLease { job_id, token };
             let lane = parts.next().map(str::parse).transpose().ok()?;
             parts.next().is_none().then_some(Self { session, lease, lane })

@@ -47,7 +47,9 @@ impl NewPullWorker {
     /// Describes a worker that pulls nothing yet.
     #[must_use]
     pub fn new(name: impl Into<String>, client: impl Into<String>) -> Self {
-        let (name, client, lease) = (name.into(), client.into(), PullRequest::default().lease);
+        let name = name.into();
+        let client = client.into();
+        let lease = PullRequest::default().lease;
         Self { name, client, subscriptions: Vec::new(), kinds: Vec::new(), lease }
     }
 

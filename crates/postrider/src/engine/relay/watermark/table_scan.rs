@@ -67,7 +67,8 @@ pub(super) async fn first(store: &Store, newest: i64) -> Result<Checkpoint, Erro
     }
     // Transactions running now may commit rows on pages that were already read.
     let snapshot = store.watermark_snapshot(newest).await?;
-    let (mut oldest, mut page) = (None::<i64>, 0);
+    let mut oldest = None::<i64>;
+    let mut page = 0;
     loop {
         let (found, pages) = store.scan_owed_pages((page, page + PAGES), newest).await?;
         oldest = oldest.into_iter().chain(found).min();
