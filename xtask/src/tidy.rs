@@ -45,6 +45,12 @@ impl File {
         self.path.ends_with(".rs")
     }
 
+    /// Whether the file is a program that was written against a release, and so never changes.
+    fn is_released(&self) -> bool {
+        let below = self.path.strip_prefix("released/").unwrap_or_default();
+        below.starts_with(|first: char| first.is_ascii_digit())
+    }
+
     /// Returns the lines with their 1-based numbers.
     fn lines(&self) -> impl Iterator<Item = (usize, &str)> {
         (1..).zip(self.text.lines())
@@ -65,6 +71,12 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     problems.extend(circles::check(&files));
     problems.extend(links::check(&files, &paths));
     problems.sort_by(|a, b| (&a.path, a.line).cmp(&(&b.path, b.line)));
+
+    for file in files.iter().filter(|file| file.is_rust()) {
+        for Problem { path, line, message } in rust::hints(file, &lexer::Source::of(&file.text)) {
+            eprintln!("{path}:{line}: hint: {message}");
+        }
+    }
     for Problem { path, line, message } in &problems {
         eprintln!("{path}:{line}: {message}");
     }
@@ -94,7 +106,8 @@ async fn files() -> anyhow::Result<(Vec<File>, Vec<String>)> {
     let root = Path::new(root.trim());
     let mut list = Command::new("git");
     list.args(["ls-files", "--cached", "--others", "--exclude-standard", "-z"]).current_dir(root);
-    let (mut files, mut paths) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut paths = Vec::new();
     for path in output(&mut list).await?.split_terminator('\0') {
         let full = root.join(path);
         // A tracked file may have been deleted, and a link may lead to a directory.

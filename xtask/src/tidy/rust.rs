@@ -1,19 +1,21 @@
-//! Rules for Rust files: module docs, size limits, no debug prints and no tests that never run.
+//! Rules for Rust files: module docs, the width of lines, one assignment at a time, no debug prints
+//! and no tests that never run. The sizes of files and functions are only hints.
 
 use super::lexer::Source;
 use super::{File, Problem};
 
 const IGNORED: &str = "a test is ignored: fix it, or give the reason \"full tier: WHY\"";
 
+const TUPLE: &str = "a tuple is built only to be taken apart: assign each value on its own line";
+
 /// The longest line, in columns. rustfmt wraps code, but neither comments nor strings.
 const MAX_COLUMNS: usize = 100;
 
-/// The longest file under `src`, in lines before its tests. A reader should be able to keep it in
-/// mind.
-const MAX_FILE_LINES: usize = 500;
+/// The lines of code, before its tests, above which a file under `src` may have two jobs.
+const LONG_FILE: usize = 500;
 
-/// The longest function, in lines. It should fit on a screen.
-const MAX_FUNCTION_LINES: usize = 70;
+/// The lines of code above which a function may do several things.
+const LONG_FUNCTION: usize = 70;
 
 pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
     let mut problems = Vec::new();
@@ -35,40 +37,66 @@ pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
         if line.contains(concat!("#[ign", "ore")) && !written.contains("\"full tier: ") {
             problems.push(file.problem(number, IGNORED));
         }
+        if assigns_a_tuple(line) && !file.is_released() {
+            problems.push(file.problem(number, TUPLE));
+        }
     }
-    problems.extend(file_size(file));
-    problems.extend(function_sizes(file, source));
     problems
 }
 
-fn file_size(file: &File) -> Option<Problem> {
-    if !file.path.split('/').any(|part| part == "src") {
-        return None;
-    }
-    let is_tests = |(_, line): &(usize, &str)| *line == "#[cfg(test)]";
-    let lines = file.lines().take_while(|line| !is_tests(line)).count();
-    let message =
-        || format!("the file has {lines} lines without its tests; {MAX_FILE_LINES} are allowed");
-    (lines > MAX_FILE_LINES).then(|| file.problem(0, message()))
+/// Whether a line has the form `let (a, b) = (x, y);`.
+fn assigns_a_tuple(line: &str) -> bool {
+    let statement = line.trim_start();
+    let pattern = statement.strip_prefix("let ").unwrap_or(statement);
+    let Some((_, values)) = pattern.split_once(") = (") else { return false };
+
+    pattern.starts_with('(') && values.ends_with(");") && closes_at_the_end(values)
 }
 
-fn function_sizes(file: &File, source: &Source) -> Vec<Problem> {
-    functions(&source.code)
-        .into_iter()
-        .filter(|function| function.lines > MAX_FUNCTION_LINES)
-        .map(|Function { name, line, lines }| {
-            let message =
-                format!("function `{name}` has {lines} lines; {MAX_FUNCTION_LINES} are allowed");
-            file.problem(line, message)
-        })
-        .collect()
+/// Whether the parenthesis before `values` stays open until the end of the statement.
+fn closes_at_the_end(values: &str) -> bool {
+    let mut depth = 1;
+    for character in values.trim_end_matches(';').chars() {
+        match character {
+            _ if depth == 0 => return false,
+            '(' => depth += 1,
+            ')' => depth -= 1,
+            _ => {}
+        }
+    }
+    true
+}
+
+/// Names long files and functions. Blank lines and comments do not count, and nothing fails, so
+/// that nobody squeezes code to meet a number.
+pub(super) fn hints(file: &File, source: &Source) -> Vec<Problem> {
+    let mut hints = Vec::new();
+
+    let before_tests = source.code.split("\n#[cfg(test)]").next().unwrap_or_default();
+    let lines = lines_of_code(before_tests);
+    if lines > LONG_FILE && file.path.split('/').any(|part| part == "src") {
+        let message = format!("the file has {lines} lines of code; does it have one job?");
+        hints.push(file.problem(0, message));
+    }
+
+    for Function { name, line, lines } in functions(&source.code) {
+        if lines > LONG_FUNCTION {
+            let message = format!("`{name}` has {lines} lines of code; does it do one thing?");
+            hints.push(file.problem(line, message));
+        }
+    }
+    hints
+}
+
+fn lines_of_code(code: &str) -> usize {
+    code.lines().filter(|line| !line.trim().is_empty()).count()
 }
 
 #[derive(Debug, PartialEq, Eq)]
 struct Function {
     name: String,
     line: usize,
-    /// From the line with `fn` to that with the closing brace.
+    /// The lines of code from `fn` to the closing brace.
     lines: usize,
 }
 
@@ -81,7 +109,7 @@ fn functions(code: &str) -> Vec<Function> {
             let is_name = |c: char| c.is_alphanumeric() || c == '_' || c == '#';
             let name: String = rest.chars().take_while(|c| is_name(*c)).collect();
             let length = function_length(rest)?;
-            let lines = 1 + code[at..at + 3 + length].matches('\n').count();
+            let lines = lines_of_code(&code[at..=at + 3 + length]);
             let line = 1 + code[..at].matches('\n').count();
             (!name.is_empty()).then_some(Function { name, line, lines })
         })
@@ -90,7 +118,8 @@ fn functions(code: &str) -> Vec<Function> {
 
 /// Returns the length from after `fn` to the end of the body, or `None` if there is no body.
 fn function_length(code: &str) -> Option<usize> {
-    let (mut brackets, mut braces) = (0_usize, 0_usize);
+    let mut brackets = 0_usize;
+    let mut braces = 0_usize;
     for (at, c) in code.char_indices() {
         match c {
             '(' | '[' => brackets += 1,
@@ -115,8 +144,12 @@ mod tests {
         messages(&check(&file(path, text), &Source::of(text)))
     }
 
+    fn hinted(path: &str, text: &str) -> Vec<String> {
+        messages(&hints(&file(path, text), &Source::of(text)))
+    }
+
     fn function_of(lines: usize) -> String {
-        format!("//! Docs.\nfn long() {{\n{}}}\n", "    f(\"}\"); // }\n".repeat(lines - 2))
+        format!("//! Docs.\nfn long() {{\n{}}}\n", "    f(\"}\"); // }\n\n".repeat(lines - 2))
     }
 
     #[test]
@@ -149,20 +182,33 @@ mod tests {
     }
 
     #[test]
-    fn a_long_file_fails_under_src_but_its_tests_do_not_count() {
-        let text = |lines: usize| format!("//! Docs.\n{}", "// x\n".repeat(lines - 1));
-        let expected = "0: the file has 501 lines without its tests; 500 are allowed";
-        assert_eq!(problems("a/src/b.rs", &text(501)), [expected]);
-        assert!(problems("a/tests/b.rs", &text(501)).is_empty());
-        let with_tests = format!("{}#[cfg(test)]\n{}", text(500), text(300));
-        assert!(problems("a/src/b.rs", &with_tests).is_empty());
+    fn a_tuple_that_is_only_taken_apart_fails() {
+        for bad in ["let (a, mut b) = (f(1), 2);", "(x.a, x.b) = (1, 2);"] {
+            assert_eq!(problems("a.rs", &format!("//! Docs.\n{bad}\n")), [format!("2: {TUPLE}")]);
+        }
+        for good in ["let (a, b) = pair();", "let (a, b) = (1..9).partition(f);"] {
+            assert!(problems("a.rs", &format!("//! Docs.\n{good}\n")).is_empty());
+        }
     }
 
     #[test]
-    fn a_long_function_fails_and_braces_in_strings_and_comments_do_not_count() {
-        let expected = ["2: function `long` has 71 lines; 70 are allowed"];
-        assert_eq!(problems("a.rs", &function_of(71)), expected);
-        assert!(problems("a.rs", &function_of(70)).is_empty());
+    fn a_long_file_under_src_gets_a_hint_but_comments_and_tests_do_not_count() {
+        let text = |lines: usize| format!("//! Docs.\n{}", "// x\nuse x;\n\n".repeat(lines));
+        let expected = "0: the file has 501 lines of code; does it have one job?";
+        assert_eq!(hinted("a/src/b.rs", &text(501)), [expected]);
+        assert!(problems("a/src/b.rs", &text(501)).is_empty());
+        assert!(hinted("a/tests/b.rs", &text(501)).is_empty());
+
+        let with_tests = format!("{}#[cfg(test)]\n{}", text(500), text(300));
+        assert!(hinted("a/src/b.rs", &with_tests).is_empty());
+    }
+
+    #[test]
+    fn a_long_function_gets_a_hint_and_braces_in_strings_and_comments_do_not_count() {
+        let expected = ["2: `long` has 71 lines of code; does it do one thing?"];
+        assert_eq!(hinted("a.rs", &function_of(71)), expected);
+        assert!(problems("a.rs", &function_of(71)).is_empty());
+        assert!(hinted("a.rs", &function_of(70)).is_empty());
     }
 
     #[test]
