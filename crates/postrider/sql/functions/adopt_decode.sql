@@ -4,8 +4,8 @@
 -- Reads an unsigned little-endian integer of four bytes.
 create or replace function {schema}.adopt_integer(bytes bytea, at integer) returns bigint
   language sql immutable as $$
-  select get_byte($1, $2) + get_byte($1, $2 + 1) * 256 + get_byte($1, $2 + 2) * 65536
-    + get_byte($1, $2 + 3) * 16777216::bigint
+  select get_byte(bytes, at) + get_byte(bytes, at + 1) * 256 + get_byte(bytes, at + 2) * 65536
+    + get_byte(bytes, at + 3) * 16777216::bigint
 $$;
 
 -- Unpacks a Wolverine envelope, written by .NET's BinaryWriter: the time, the number of headers,
@@ -31,18 +31,23 @@ begin
     texts := texts || convert_from(substr(envelope, at + 1, size), 'UTF8');
     at := at + size;
   end loop;
+
   if {schema}.adopt_integer(envelope, at) <> length(envelope) - at - 4 then
     raise data_exception;
   end if;
+
   headers := jsonb_object(texts);
   -- Units of 100 ns since the year 1. The top two bits say that the time is in UTC.
-  ticks := (({schema}.adopt_integer(envelope, 4) & 1073741823) << 32) + {schema}.adopt_integer(envelope, 0);
+  ticks := (({schema}.adopt_integer(envelope, 4) & 1073741823) << 32) + {schema}.adopt_integer(
+    envelope, 0);
+
   return jsonb_build_object('time', (ticks - 621355968000000000) / 10,
       'subject', coalesce(headers -> 'partition-key', headers -> 'group-id', headers -> 'saga-id'),
       'tenant', nullif(headers ->> 'tenant-id', '*DEFAULT*'),
       'content_type', headers -> 'content-type', 'not_before', headers -> 'time-to-send',
       'headers', headers - '{id,content-type,attempts,accepted-content-types}'::text[]
-        || jsonb_build_object('traceparent', substring(headers ->> 'parent-id', '^00-[0-9a-f-]{52}$')))
+        || jsonb_build_object('traceparent',
+          substring(headers ->> 'parent-id', '^00-[0-9a-f-]{52}$')))
     || fields || jsonb_build_object('bytes', substr(envelope, at + 5));
 exception when data_exception then
   raise 'payload: is not a Wolverine envelope';
@@ -71,13 +76,17 @@ begin
     fields := fields || jsonb_build_object('content_type', 'application/json', 'payload',
       case when fields ? 'verbatim' then ((fields ->> 'payload')::json -> 'message')::text
         else (envelope -> 'message')::text end);
-  elsif fields ->> 'content_type' ~* '^[^;]*(msgpack|bson|\+aes)' and fields ->> 'payload' is not null then
-    fields := fields - 'payload' || jsonb_build_object('bytes', {schema}.adopt_base64(fields ->> 'payload'));
+  elsif fields ->> 'content_type' ~* '^[^;]*(msgpack|bson|\+aes)'
+      and fields ->> 'payload' is not null then
+    fields := fields - 'payload'
+      || jsonb_build_object('bytes', {schema}.adopt_base64(fields ->> 'payload'));
   end if;
+
   return fields || jsonb_build_object(
     'type', regexp_replace(coalesce(nullif(fields ->> 'type', ''), envelope #>> '{messageType,0}'),
       'urn:message:|;.*', '', 'g'),
-    'headers', jsonb_build_object('traceparent', substring(headers ->> 'MT-Activity-Id', '^00-[0-9a-f-]{52}$'))
+    'headers', jsonb_build_object('traceparent',
+      substring(headers ->> 'MT-Activity-Id', '^00-[0-9a-f-]{52}$'))
       || headers);
 end
 $$;
@@ -111,13 +120,16 @@ begin
 end
 $$;
 
--- Sets the payload: JSON as data unless it is to stay `verbatim`, and anything else unchanged as a body.
+-- Sets the payload: JSON as data unless it is to stay `verbatim`, and anything else unchanged as a
+-- body.
 create or replace function {schema}.adopt_payload(e {schema}.adoption_row, fields jsonb)
   returns {schema}.adoption_row language plpgsql stable as $$
 begin
-  if coalesce(fields ->> 'content_type' ~* '^(application/json *(;.*)?)?$', fields ->> 'bytes' is null) then
+  if coalesce(fields ->> 'content_type' ~* '^(application/json *(;.*)?)?$',
+      fields ->> 'bytes' is null) then
     begin
-      e.data := coalesce(fields ->> 'payload', convert_from((fields ->> 'bytes')::bytea, 'UTF8'), 'null')::jsonb;
+      e.data := coalesce(fields ->> 'payload', convert_from((fields ->> 'bytes')::bytea, 'UTF8'),
+        'null')::jsonb;
       if not fields ? 'verbatim' or coalesce(fields ->> 'payload', fields ->> 'bytes') is null then
         return e;
       end if;
@@ -127,9 +139,11 @@ begin
     exception when data_exception then null;
     end;
   end if;
+
   e.body := coalesce((fields ->> 'bytes')::bytea, convert_to(fields ->> 'payload', 'UTF8'), '');
   e.content_type := coalesce(nullif(fields ->> 'content_type', ''),
-    case when fields ? 'bytes' then 'application/octet-stream' else 'text/plain; charset=utf-8' end);
+    case when fields ? 'bytes' then 'application/octet-stream'
+      else 'text/plain; charset=utf-8' end);
   return e;
 end
 $$;
@@ -146,7 +160,9 @@ begin
     fields := case fields ->> 'layout' when 'wolverine' then {schema}.adopt_wolverine(fields)
       else {schema}.adopt_masstransit(fields) end;
   end if;
-  e.type := btrim(regexp_replace(fields ->> 'type', '[^A-Za-z0-9_\u0080-\U0010ffff-]+', '.', 'g'), '.');
+
+  e.type := btrim(regexp_replace(fields ->> 'type', '[^A-Za-z0-9_\u0080-\U0010ffff-]+', '.', 'g'),
+    '.');
   e.subject := coalesce(nullif(fields ->> 'subject', ''), e.type);
   e.key := coalesce(nullif(fields ->> 'key', ''), e.subject);
   e.tenant := coalesce(fields ->> 'tenant', '');
@@ -155,6 +171,7 @@ begin
     e.key := {schema}.watch_fit(e.key, 1024);
     e.tenant := coalesce({schema}.watch_fit(nullif(e.tenant, ''), 255), '');
   end if;
+
   e := {schema}.adopt_payload(e, fields);
   e.headers := coalesce(jsonb_strip_nulls(fields -> 'named'), '{}');
   if id ~* '^[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$' then
@@ -162,24 +179,32 @@ begin
   elsif id <> '' then
     -- A UUIDv8. The time tells rows apart after the table's sequence was restarted.
     e.event_id := overlay(overlay(left(encode(sha256(convert_to(
-      concat_ws(' ', origin, id, fields ->> 'time'), 'UTF8')), 'hex'), 32) placing '8' from 13) placing '8' from 17);
+      concat_ws(' ', origin, id, fields ->> 'time'), 'UTF8')), 'hex'), 32) placing '8'
+    from 13) placing '8' from 17);
     e.headers := e.headers || jsonb_build_object('outbox-id', id);
   else
-    raise '%', case when fields is null then 'a column was renamed or dropped: adopt the table again'
+    raise '%', case when fields is null
+      then 'a column was renamed or dropped: adopt the table again'
       else 'id: is empty' end;
   end if;
-  e.occurred_at := least(seen_at, case when fields ? 'time' then {schema}.adopt_time(fields ->> 'time') end);
+
+  e.occurred_at := least(seen_at,
+    case when fields ? 'time' then {schema}.adopt_time(fields ->> 'time') end);
   if fields ->> 'trace' <> '' then
     -- Debezium's column holds Java properties, one of which is the W3C header.
     e.headers := jsonb_strip_nulls(jsonb_build_object('traceparent',
       substring(fields ->> 'trace', '(?n)^(?:traceparent=)?(00-[0-9a-f-]{52})\r?$'))) || e.headers;
   end if;
+
   if fields ->> 'headers' <> '' then
     e.headers := coalesce({schema}.adopt_headers((fields ->> 'headers')::jsonb), '{}') || e.headers;
   end if;
+
   -- Typical rows skip the full check: the names of mapped headers were checked with the mapping.
-  if (fields ->> 'headers' is null and e.headers::text !~ '[\\\u007f-\u009f]' and pg_column_size(e.headers) < 2000
-      and {schema}.is_short(e.data) and not starts_with(e.type, 'postrider.') and not fields ? 'not_before')
+  if (fields ->> 'headers' is null and e.headers::text !~ '[\\\u007f-\u009f]'
+      and pg_column_size(e.headers) < 2000
+      and {schema}.is_short(e.data) and not starts_with(e.type, 'postrider.')
+      and not fields ? 'not_before')
       is not true then
     perform {schema}.check_text('type', e.type, 255, null);
     -- The header that `adopt_record` adds counts towards the limit.
@@ -189,23 +214,27 @@ begin
       raise 'the message is scheduled for %', (fields ->> 'not_before')::timestamptz;
     end if;
   end if;
+
   perform from {schema}.event_type t
     where t.type = e.type and (t.rules is null or {schema}.data_fit(e.data, t.broken, t.texts));
   if not found then
     -- `check_unfit` would search for similar types, which is too slow to do for each row.
-    if e.type ~ '^[A-Za-z0-9_.-]{1,255}$' and not exists (select from {schema}.event_type t where t.type = e.type)
+    if e.type ~ '^[A-Za-z0-9_.-]{1,255}$' and not exists (
+        select from {schema}.event_type t where t.type = e.type)
         and not (select s.undeclared_types from {schema}.setting s) then
       raise 'type: % is not declared', e.type;
     end if;
     perform {schema}.check_unfit(e.type, e.data, null);
   end if;
+
   return e;
 exception when lock_not_available or transaction_rollback then
   raise;
 when others then
   e.problem := left(sqlerrm, 1000);
   e.key := {schema}.watch_fit(e.key, 1024);
-  e.tenant := coalesce({schema}.watch_fit(nullif(coalesce(e.tenant, fields ->> 'tenant'), ''), 255), '');
+  e.tenant := coalesce({schema}.watch_fit(nullif(coalesce(e.tenant, fields ->> 'tenant'), ''), 255),
+    '');
   e.occurred_at := coalesce(e.occurred_at, seen_at);
   return e;
 end

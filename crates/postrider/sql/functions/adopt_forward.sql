@@ -1,15 +1,18 @@
--- Records outbox rows as events: new rows from the trigger, and waiting rows in batches.
+-- Records outbox rows as events: new rows from the trigger, and waiting rows in chunks.
 
 -- Records a decoded row as `record` would, but with the row's time, and with its id however old.
 -- Returns 'recorded', 'duplicate', or 'taken' if the id belongs to a different event.
-create or replace function {schema}.adopt_record(adoption_id integer, e {schema}.adoption_row) returns text
-  language plpgsql as $$
+create or replace function {schema}.adopt_record(adoption_id integer, e {schema}.adoption_row)
+  returns text language plpgsql as $$
 declare
   -- The transaction id first, the sequence second: the relay's watermark relies on this order.
-  number bigint := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
+  number bigint := case when pg_current_xact_id() is not null
+    then nextval('{schema_in_literal}.event_seq') end;
   -- The same hash as in `record`, so that a writer may do both with one id.
-  hash bytea := sha256(convert_to(jsonb_build_array(e.type, e.subject, e.data, encode(e.body, 'base64'),
-    e.content_type, e.key, e.tenant, nullif(e.headers - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'));
+  hash bytea := sha256(
+    convert_to(jsonb_build_array(e.type, e.subject, e.data, encode(e.body, 'base64'),
+    e.content_type, e.key, e.tenant,
+    nullif(e.headers - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'));
 begin
   -- The idempotency window starts now, whatever the age of the row.
   insert into {schema}.record_key (id, content_hash, seq, occurred_at)
@@ -18,18 +21,25 @@ begin
     perform from {schema}.record_key k where k.id = e.event_id and k.content_hash = hash;
     return case when found then 'duplicate' else 'taken' end;
   end if;
+
   -- The doctor finds these events by the header. A counter would make writers wait for each other.
-  insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
+  insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data, body,
+    content_type, headers)
     values (number, e.occurred_at, e.event_id, e.tenant, e.type, e.subject, e.key, e.data, e.body,
-      e.content_type, e.headers || jsonb_build_object('outbox-adoption', $1::text));
+      e.content_type, e.headers || jsonb_build_object('outbox-adoption', adoption_id::text));
+
   insert into {schema}.owed (seq, occurred_at) values (number, e.occurred_at);
   if not pg_try_advisory_xact_lock_shared({bell_key}) then
-    -- A transaction that has notified cannot be prepared, and this writer knows nothing of Postrider.
-    if current_setting('postrider.wake', true) is distinct from 'off' and pg_notification_queue_usage() < 0.5
-       and (current_setting('max_prepared_transactions') = '0' or current_setting('postrider.wake', true) = 'on') then
+    -- A transaction that has notified cannot be prepared, and this writer knows nothing of
+    -- Postrider.
+    if current_setting('postrider.wake', true) is distinct from 'off'
+       and pg_notification_queue_usage() < 0.5
+       and (current_setting('max_prepared_transactions') = '0'
+         or current_setting('postrider.wake', true) = 'on') then
       perform pg_notify({channel}, 'owed');
     end if;
   end if;
+
   return 'recorded';
 end
 $$;
@@ -38,11 +48,14 @@ $$;
 -- is so only if its type has an ordered subscription.
 create or replace function {schema}.adopt_is_behind(
   adoption_id integer, is_new boolean, id bigint, e {schema}.adoption_row) returns boolean
-  -- The table's statistics are those of a takeover, and would have each call planned anew.
-  language plpgsql set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+  -- Forces a generic plan, because the table's statistics date from the takeover and would have
+  -- each call planned anew.
+  language plpgsql set plan_cache_mode = force_generic_plan set enable_seqscan = off
+    set jit = off as $$
 begin
   perform from {schema}.adoption_row r
-    where r.adoption_id = $1 and r.key = e.key and (r.is_new, r.id) < ($2, $3) and r.tenant = e.tenant
+    where r.adoption_id = adopt_is_behind.adoption_id and r.key = e.key
+      and (r.is_new, r.id) < (adopt_is_behind.is_new, adopt_is_behind.id) and r.tenant = e.tenant
     order by r.is_new, r.id limit 1;
   if found then
     perform from {schema}.route r join {schema}.subscription s on s.id = r.subscription_id
@@ -58,9 +71,9 @@ create or replace function {schema}.adopt_keep(
   language plpgsql as $$
 begin
   e.id := nextval('{schema_in_literal}.adoption_row_id_seq');
-  e.adoption_id := $1;
-  e.is_new := $2;
-  e.source := $3;
+  e.adoption_id := adoption_id;
+  e.is_new := is_new;
+  e.source := source;
   insert into {schema}.adoption_row select (e).*;
   return e.id;
 end
@@ -70,7 +83,8 @@ $$;
 create or replace function {schema}.adopt_source(relation regclass, new record, out source jsonb)
   language plpgsql as $$
 begin
-  execute format('select %s from (select ($1).*) new', {schema}.adopt_source_sql(relation)) into source using new;
+  execute format('select %s from (select ($1).*) new', {schema}.adopt_source_sql(relation))
+    into source using new;
 end
 $$;
 
@@ -82,17 +96,20 @@ declare
   e {schema}.adoption_row := {schema}.adopt_decode(origin, fields, clock_timestamp());
   outcome text;
 begin
-  if mode = 'forward' and e.problem is null and not {schema}.adopt_is_behind($1, true, 9223372036854775807, e) then
-    outcome := {schema}.adopt_record($1, e);
+  if mode = 'forward' and e.problem is null
+      and not {schema}.adopt_is_behind(adoption_id, true, 9223372036854775807, e) then
+    outcome := {schema}.adopt_record(adoption_id, e);
     if outcome <> 'taken' then
       return outcome;
     end if;
     e.problem := format('id: %s was already recorded with different content', e.event_id);
   end if;
-  e.id := {schema}.adopt_keep($1, true, source, e);
+
+  e.id := {schema}.adopt_keep(adoption_id, true, source, e);
   if e.problem is null then
     return 'waiting';
   end if;
+
   raise warning 'Postrider set aside row % of %', e.id, origin
     using hint = format('See: postrider adopt rows %L', origin);
   return 'set_aside';
@@ -102,7 +119,7 @@ $$;
 -- Copies the unsent rows. A row that was inserted after the trigger committed together with its
 -- waiting copy, so one snapshot sees both or neither.
 create or replace function {schema}.adopt_copy(a {schema}.adoption, relation regclass) returns void
-  -- Statistics say that no row waits, however many do.
+  -- Disables nested loops, because the statistics say that no row waits, however many do.
   language plpgsql set enable_nestloop = off set jit = off as $$
 declare
   unsent record;
@@ -133,17 +150,21 @@ declare
   has_problem boolean := exists (
     select from {schema}.adoption_row r where r.adoption_id = a.id and r.problem is not null);
 begin
-  for waiting in execute format('select id, is_new, source, occurred_at, %s as fields from %s.adoption_row
+  for waiting in execute
+      format('select id, is_new, source, occurred_at, %s as fields from %s.adoption_row
       where adoption_id = $1 and problem is null and (is_new, id) > (false, $2) order by is_new, id limit 1000',
       {schema}.adopt_fields_sql(a.mapping), {schema_literal}) using a.id, coalesce(a.drained_to, 0)
   loop
-    -- The next batch skips these rows, which an old snapshot keeps in the index. New ones may commit late.
+    -- Lets the next chunk skip the drained rows, which an open snapshot keeps in the index. New
+    -- rows are never skipped, because they may commit late.
     a.drained_to := case when waiting.is_new then a.drained_to else waiting.id end;
     perform from {schema}.adoption_row r where r.id = waiting.id for update;
-    -- It was discarded or erased meanwhile.
+    -- Skips a row that was discarded or erased meanwhile.
     continue when not found;
-    e := {schema}.adopt_decode(format('%I.%I', a.schema_name, a.table_name), waiting.fields, waiting.occurred_at);
-    if e.problem is null and has_problem and {schema}.adopt_is_behind(a.id, waiting.is_new, waiting.id, e) then
+    e := {schema}.adopt_decode(format('%I.%I', a.schema_name, a.table_name), waiting.fields,
+      waiting.occurred_at);
+    if e.problem is null and has_problem
+        and {schema}.adopt_is_behind(a.id, waiting.is_new, waiting.id, e) then
       e.problem := 'an earlier row with its key is set aside';
     elsif e.problem is null then
       outcome := {schema}.adopt_record(a.id, e);
@@ -152,12 +173,15 @@ begin
       continue when found;
       e.problem := format('id: %s was already recorded with different content', e.event_id);
     end if;
+
     update {schema}.adoption_row r set problem = e.problem, event_id = e.event_id, type = e.type,
         tenant = e.tenant, subject = e.subject, key = e.key, data = e.data, body = e.body,
         content_type = e.content_type, headers = e.headers
       where r.id = waiting.id;
     has_problem := true;
   end loop;
-  update {schema}.adoption k set taken_over = k.taken_over + recorded, drained_to = a.drained_to where k.id = a.id;
+
+  update {schema}.adoption k set taken_over = k.taken_over + recorded, drained_to = a.drained_to
+    where k.id = a.id;
 end
 $$;

@@ -1,11 +1,14 @@
 -- Works out which columns of an outbox table make up an event, and compiles that into SQL.
 --
--- A mapping is a JSON object. `layout`, `order`, `only` and `unsent` describe the table. Every other
--- member is a template for a field of the event, or for one header if it is named `header:NAME`.
--- `request_id` and `destination` name the columns that tell MassTransit's events from its other rows.
+-- A mapping is a JSON object. `layout`, `order`, `only` and `unsent` describe the table. Every
+-- other member is a template for a field of the event, or for one header if it is named
+-- `header:NAME`. `request_id` and `destination` name the columns that tell MassTransit's events
+-- from its other rows.
 
--- Returns the first of `names` that is a column, ignoring case and underscores, as ORMs vary in both.
-create or replace function {schema}.adopt_column(relation regclass, names text, types regtype[] default null)
+-- Returns the first of `names` that is a column, ignoring case and underscores, as ORMs vary in
+-- both.
+create or replace function {schema}.adopt_column(
+  relation regclass, names text, types regtype[] default null)
   returns text language sql stable as $$
   select a.attname::text from string_to_table(names, ' ') with ordinality n(name, place)
   join pg_attribute a on a.attrelid = relation and a.attnum > 0 and not a.attisdropped
@@ -22,7 +25,9 @@ create or replace function {schema}.adopt_layout(relation regclass) returns text
     when loose @> '{sequencenumber,messageid,senttime,contenttype,body}' then 'masstransit'
     when loose @> '{id,listenerid,eventtype,serializedevent,publicationdate}' then 'modulith'
     else 'custom' end
-  from (select array_agg(a.attname::text) as exact, array_agg(replace(lower(a.attname), '_', '')) as loose
+  from (
+    select array_agg(a.attname::text) as exact,
+      array_agg(replace(lower(a.attname), '_', '')) as loose
     from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped) c
 $$;
 
@@ -32,12 +37,14 @@ create or replace function {schema}.adopt_defaults(relation regclass, layout tex
 declare
   m jsonb;
 begin
-  select jsonb_strip_nulls(jsonb_object_agg(d.field, '{' || {schema}.adopt_column(relation, d.names) || '}'))
+  select jsonb_strip_nulls(jsonb_object_agg(d.field,
+    '{' || {schema}.adopt_column(relation, d.names) || '}'))
   into m from (values
     (null, 'id', 'eventid messageid uuid id'),
     (null, 'type', 'eventtype messagetype type eventname topic'),
     (null, 'payload', 'payload serializedevent body data content'),
-    (null, 'time', 'occurredat occurredon occurredonutc createdat insertedat publicationdate timestamp'),
+    (null, 'time',
+      'occurredat occurredon occurredonutc createdat insertedat publicationdate timestamp'),
     (null, 'content_type', 'contenttype'),
     (null, 'headers', 'headers'),
     (null, 'tenant', 'tenantid tenant'),
@@ -57,29 +64,36 @@ begin
     ('masstransit', 'header:conversation-id', 'conversationid'),
     ('modulith', 'header:listener', 'listenerid')
   ) d(of_layout, field, names) where coalesce(d.of_layout, layout) = layout;
+
   if layout = 'wolverine' then
-    -- Its optional timestamp column is for recovery. The envelope has the time of the message.
+    -- This layout's optional timestamp column is only for recovery. The envelope has the time of
+    -- the message.
     m := m - 'time';
   end if;
+
   return m - '{aggregate,sent_time,correlation}'::text[] || jsonb_strip_nulls(jsonb_build_object(
     'layout', layout,
     'time', m ->> 'sent_time',
     'subject', coalesce(m ->> 'correlation', (m ->> 'aggregate') || ':' || (m ->> 'subject')),
-    'type', case layout when 'debezium' then (m ->> 'aggregate') || coalesce('.' || (m ->> 'type'), '') end,
+    'type', case layout
+      when 'debezium' then (m ->> 'aggregate') || coalesce('.' || (m ->> 'type'), '') end,
     'order', {schema}.adopt_column(relation, 'sequencenumber seq position id', '{int4,int8}'),
     'unsent', coalesce(
       quote_ident({schema}.adopt_column(relation, 'completiondate sentat publishedat processedat '
         'processedon processedonutc dispatchedat deliveredat')) || ' is null',
-      quote_ident({schema}.adopt_column(relation, 'sent published processed dispatched delivered', '{bool}'))
+      quote_ident({schema}.adopt_column(relation, 'sent published processed dispatched delivered',
+        '{bool}'))
         || ' is not true',
-      -- Debezium reads the WAL and marks nothing. The other two delete the rows that they have sent.
-      case when layout = 'debezium' then 'false' when layout in ('wolverine', 'masstransit') then 'true' end)));
+      -- Debezium reads the WAL and marks nothing. The other two delete the rows that they have
+      -- sent.
+      case when layout = 'debezium' then 'false'
+        when layout in ('wolverine', 'masstransit') then 'true' end)));
 end
 $$;
 
 -- Validates one member of a mapping, and turns a bare column name into a template.
-create or replace function {schema}.adopt_member(relation regclass, field text, value text) returns text
-  language plpgsql as $$
+create or replace function {schema}.adopt_member(relation regclass, field text, value text)
+  returns text language plpgsql as $$
 begin
   if octet_length(value) > 4096 then
     perform {schema}.refuse('PR002', field,
@@ -94,17 +108,23 @@ begin
   elsif starts_with(field, 'header:') then
     perform {schema}.check_headers(jsonb_build_object(substr(field, 8), ''), null);
   end if;
+
   if value !~ '[{}]' and (field in ('id', 'payload', 'time', 'headers') or exists (
-      select from pg_attribute a where a.attrelid = relation and a.attnum > 0 and a.attname = value)) then
+      select from pg_attribute a
+      where a.attrelid = relation and a.attnum > 0 and a.attname = value)) then
     value := '{' || value || '}';
   end if;
+
   if regexp_replace(value, '\{[^{}]+\}', '', 'g') ~ '[{}]' then
-    perform {schema}.refuse('PR002', field, format('%s: %s has an unmatched brace', field, to_json(value)),
+    perform {schema}.refuse('PR002', field,
+      format('%s: %s has an unmatched brace', field, to_json(value)),
       'Columns are written in braces, such as order:{id}.');
   elsif field = 'payload' and value !~ '^\{[^{}]+\}$' then
     perform {schema}.refuse('PR002', field, 'payload: must be one column');
   end if;
-  perform {schema}.watch_column(relation, p.name, field) from unnest({schema}.watch_parts(value)) p(name);
+
+  perform {schema}.watch_column(relation, p.name, field)
+    from unnest({schema}.watch_parts(value)) p(name);
   return value;
 end
 $$;
@@ -119,34 +139,49 @@ declare
 begin
   if layout not in ('debezium', 'wolverine', 'masstransit', 'modulith', 'custom') then
     perform {schema}.refuse('PR002', 'layout',
-      format('layout: %s is not one of debezium, wolverine, masstransit, modulith, custom', to_json(layout)));
+      format('layout: %s is not one of debezium, wolverine, masstransit, modulith, custom',
+        to_json(layout)));
   end if;
+
   select jsonb_object_agg(f.key, {schema}.adopt_member(relation, f.key, f.value)) into m
     from jsonb_each_text({schema}.adopt_defaults(relation, layout) || jsonb_strip_nulls(given)) f
     where f.value <> '';
+
   foreach field in array '{id,type,payload}'::text[] loop
     -- Older MassTransit tables have the type only in the envelope.
     continue when m ? field or (layout, field) = ('masstransit', 'type');
-    perform {schema}.refuse('PR002', field, format('%s: no column of %s was recognized', field, relation),
-      (select format('Name one with --%s: %s.', field, string_agg(a.attname, ', ' order by a.attnum))
+    perform {schema}.refuse('PR002', field,
+      format('%s: no column of %s was recognized', field, relation),
+      (select format('Name one with --%s: %s.', field, string_agg(a.attname, ', '
+        order by a.attnum))
        from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped));
   end loop;
+
   if not m ? 'unsent' then
-    perform {schema}.refuse('PR002', 'unsent', format('unsent: cannot tell which rows of %s were sent', relation),
-      'Give a condition such as --unsent "status = ''new''", or --unsent true if sent rows are deleted.');
+    perform {schema}.refuse('PR002', 'unsent',
+      format('unsent: cannot tell which rows of %s were sent', relation),
+      'Give a condition such as --unsent "status = ''new''", '
+      'or --unsent true if sent rows are deleted.');
   end if;
+
   -- The trigger has the rights of Postrider's owner, and would read any object that a writer names.
-  select f.key into field from jsonb_each_text(m - 'unsent') f, unnest({schema}.watch_parts(f.value)) p(name)
-    where ({schema}.watch_type(relation, p.name)).id = 'oid'::regtype and f.key in ('payload', 'headers');
+  select f.key into field
+    from jsonb_each_text(m - 'unsent') f, unnest({schema}.watch_parts(f.value)) p(name)
+    where ({schema}.watch_type(relation, p.name)).id = 'oid'::regtype
+      and f.key in ('payload', 'headers');
   if found then
-    perform {schema}.refuse('PR002', field, format('%s: %s holds large objects (oid)', field, m ->> field),
+    perform {schema}.refuse('PR002', field,
+      format('%s: %s holds large objects (oid)', field, m ->> field),
       'Store the value in a text, jsonb or bytea column; in JPA, remove @Lob.');
   end if;
+
   if ({schema}.watch_type(relation, btrim(m ->> 'payload', '{}'))).id = 'bytea'::regtype then
     m := m - 'payload' || jsonb_build_object('bytes', m -> 'payload');
   end if;
+
   -- Whoever selects rows by their destination knows better which of them are events.
-  return m - case when '{' || split_part(m ->> 'only', '=', 1) || '}' = m ->> 'destination' then 'destination' else '' end;
+  return m - case when '{' || split_part(m ->> 'only', '=', 1) || '}' = m ->> 'destination'
+    then 'destination' else '' end;
 end
 $$;
 
@@ -161,29 +196,33 @@ create or replace function {schema}.adopt_source_sql(relation regclass) returns 
   where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v'
 $$;
 
--- Returns the expression that fills in the templates from `source`. It is null if a column is missing.
+-- Returns the expression that fills in the templates from `source`. It is null if a column is
+-- missing.
 create or replace function {schema}.adopt_fields_sql(mapping jsonb) returns text
   language sql stable as $$
   with field as (
     select f.key as name, starts_with(f.key, 'header:') as is_header, parts,
       case when parts = '{}' then quote_literal(f.value)
         when f.value = '{' || parts[1] || '}' then format('source ->> %L', parts[1])
-        else format('format(%L%s)', regexp_replace(replace(f.value, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
+        else format('format(%L%s)',
+          regexp_replace(replace(f.value, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
           (select string_agg(format(', source ->> %L', p.name), '' order by p.place)
            from unnest(parts) with ordinality p(name, place))) end as value
-    from jsonb_each_text(mapping - '{order,only,unsent}'::text[]) f, {schema}.watch_parts(f.value) parts
+    from jsonb_each_text(mapping - '{order,only,unsent}'::text[]) f,
+      {schema}.watch_parts(f.value) parts
   )
   select format(E'case when source ?& %L then jsonb_build_object(\n    %s%s) end',
     array(select distinct unnest(f.parts) from field f order by 1),
     string_agg(format('%L, %s', name, value), E',\n    ') filter (where not is_header),
     E',\n    ''named'', jsonb_object(array['
-      || string_agg(format('%L, %s', substr(name, 8), value), ', ') filter (where is_header) || '])')
+      || string_agg(format('%L, %s', substr(name, 8), value), ', ')
+        filter (where is_header) || '])')
   from field
 $$;
 
--- Returns the condition on `new` that selects the rows to forward, or null for all rows. MassTransit
--- publishes an event to a topic, or to an exchange named `Namespace:Type`. Its commands go to queues,
--- and its responses have a request id.
+-- Returns the condition on `new` that selects the rows to forward, or null for all rows.
+-- MassTransit publishes an event to a topic, or to an exchange named `Namespace:Type`. Its commands
+-- go to queues, and its responses have a request id.
 create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
   language sql stable as $$
   select string_agg(c.condition, ' and ') from (
@@ -191,22 +230,25 @@ create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
       replace(regexp_replace(part[2], '[%_\\]', '\\\&', 'g'), '*', '%'))
     from regexp_match(mapping ->> 'only', '^([^=]+)=(.*)$') part where part is not null
     union all
-    select format('num_nulls(new.%I) = 1', btrim(mapping ->> 'request_id', '{}')) where mapping ? 'request_id'
+    select format('num_nulls(new.%I) = 1', btrim(mapping ->> 'request_id', '{}'))
+    where mapping ? 'request_id'
     union all
     select format('concat(new.%I) ~* %L', btrim(mapping ->> 'destination', '{}'),
       '^$|^[^/]*//[^/]*/[^?]*(:|%3A)|[?&]type=topic') where mapping ? 'destination') c(condition)
 $$;
 
--- Returns the query for the rows that meet `condition`: `source`, `fields`, and their order. It finds
--- none if row security hides any from this role.
+-- Returns the query for the rows that meet `condition`: `source`, `fields`, and their order. It
+-- finds none if row security hides any from this role.
 create or replace function {schema}.adopt_rows_sql(relation regclass, mapping jsonb, condition text)
   returns text language sql stable as $$
-  select format(E'select s.*, %s as fields from (select %s as source, %s as place, new.ctid as address '
+  select format(
+    E'select s.*, %s as fields from (select %s as source, %s as place, new.ctid as address '
       'from %s new where (%s\n) and %s offset 0) s',
     {schema}.adopt_fields_sql(mapping), {schema}.adopt_source_sql(relation),
     coalesce('new.' || quote_ident(mapping ->> 'order'), '0'),
     case when row_security_active(relation)
-      then format('(select *, null::tid as ctid from jsonb_populate_recordset(null::%s, ''[]''))', relation)
+      then format('(select *, null::tid as ctid from jsonb_populate_recordset(null::%s, ''[]''))',
+        relation)
       else relation::text end,
     condition, coalesce({schema}.adopt_only_sql(mapping), 'true'))
 $$;

@@ -1,8 +1,9 @@
 -- Accounts for every part of an outbox table: what an adoption makes of each column, constraint,
 -- partition key and policy.
 --
--- A part `stops` 'apply' if events would be wrong from the start. It stops 'finish' if its meaning is
--- lost once rows are deleted and the old relay is gone. The command line lets its user accept either.
+-- A part `stops` 'apply' if events would be wrong from the start. It stops 'finish' if its meaning
+-- is lost once rows are deleted and the old relay is gone. The command line lets its user accept
+-- either.
 
 -- Lists the columns, with the event fields that each goes into and what its name says about it.
 create or replace function {schema}.adopt_columns(relation regclass, mapping jsonb)
@@ -11,23 +12,32 @@ create or replace function {schema}.adopt_columns(relation regclass, mapping jso
   select a.attnum, a.attname::text,
     array(select replace(replace(f.key, 'header:', 'header '), 'bytes', 'payload')
       from jsonb_each_text(mapping - '{unsent,only,request_id,destination}'::text[]) f
-      where strpos(f.value, '{' || a.attname || '}') > 0 or (f.key, f.value) = ('order', a.attname) order by 1),
+      where strpos(f.value, '{' || a.attname || '}') > 0 or (f.key, f.value) = ('order', a.attname)
+      order by 1),
     split_part(mapping ->> 'only', '=', 1) is not distinct from a.attname
-      or '{' || a.attname || '}' in (coalesce(mapping ->> 'request_id', ''), coalesce(mapping ->> 'destination', ''))
+      or '{' || a.attname || '}' in (coalesce(mapping ->> 'request_id', ''),
+        coalesce(mapping ->> 'destination', ''))
       or strpos(mapping ->> 'unsent', '"' || a.attname || '"') > 0
       or a.attname = any(regexp_split_to_array(lower(mapping ->> 'unsent'), '\W+')),
     case when loose ~ '^(outbox|delivery)?(status|state)$' then 'status'
-      when loose ~ '^(is)?(cancell?ed|deleted|discarded|skipped|dead(lettered)?|abandoned|failed)(at|on)?$' then 'mark'
-      when loose ~ '^(notbefore|(scheduled|available|deliver|send|publish|run|execute|visible)(at|after|for))$'
+      when loose
+        ~ '^(is)?(cancell?ed|deleted|discarded|skipped|dead(lettered)?|abandoned|failed)(at|on)?$'
+          then 'mark'
+      when loose
+        ~ '^(notbefore|(scheduled|available|deliver|send|publish|run|execute|visible)(at|after|for))$'
         then 'schedule'
       when loose ~ '^(deliverby|expirationtime|expir(es|y)(at)?)$' then 'expiry'
-      when loose ~ '^(is)?(sent|published|processed|dispatched|delivered|completion)(at|on|onutc|date)?$' then 'sent'
-      when loose ~ '^(last|next|num|completion)?(attempt|retr[yi]|tries|error|resubmission)|^(lock|claim|lease)'
+      when loose
+        ~ '^(is)?(sent|published|processed|dispatched|delivered|completion)(at|on|onutc|date)?$'
+          then 'sent'
+      when loose
+        ~ '^(last|next|num|completion)?(attempt|retr[yi]|tries|error|resubmission)|^(lock|claim|lease)'
         or loose ~ '^(created|inserted|updated|modified)(at|on)$'
         or a.attidentity <> '' or pg_get_serial_sequence(relation::text, a.attname) is not null
         or mapping ->> 'layout' = 'wolverine' and loose in ('ownerid', 'timestamp')
         or mapping ->> 'layout' = 'masstransit'
-          and loose ~ '^(inbox.*|outboxid|properties|initiatorid|(source|response|fault)address)$' then 'bookkeeping'
+          and loose ~ '^(inbox.*|outboxid|properties|initiatorid|(source|response|fault)address)$'
+            then 'bookkeeping'
       when mapping ->> 'layout' = 'masstransit' and loose = 'requestid' then 'request' end
   from pg_attribute a, replace(lower(a.attname), '_', '') loose
   where a.attrelid = relation and a.attnum > 0 and not a.attisdropped
@@ -40,47 +50,61 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
   (select 'column', c.name,
     case when c.fields <> '{}' then 'gives the ' || array_to_string(c.fields, ', ')
       when c.meaning = 'request' and c.selects then 'marks responses, which stay with the old relay'
-      when c.meaning = 'request' then 'marks responses, which would be deleted; adopt the table again to keep them'
+      when c.meaning = 'request'
+        then 'marks responses, which would be deleted; adopt the table again to keep them'
       when c.selects then 'selects the rows'
-      when c.meaning in ('schedule', 'expiry') then 'is ignored: events are sent at once and do not expire'
+      when c.meaning in ('schedule', 'expiry')
+        then 'is ignored: events are sent at once and do not expire'
       when c.meaning is not null then 'is the old relay''s own, and is not sent'
       else 'reaches no recipient; map it, for example with --header' end,
-    case when c.fields = '{}' and not c.selects and coalesce(c.meaning, 'request') = 'request' then 'finish' end
+    case when c.fields = '{}' and not c.selects and coalesce(c.meaning, 'request') = 'request'
+      then 'finish' end
   from col c order by c.number)
   union all
   (select 'constraint', (select x.relname::text from pg_class x where x.oid = i.indexrelid),
     case when u.is_id and u.has_time and not u.is_generated
         then 'covers the event''s id, which depends on the row''s time unless it is a UUID; '
           || 'to prevent repeats once rows are deleted, add --time '''''
-      when u.is_id then 'covers the event''s id; once rows are deleted, the idempotency window prevents repeats'
+      when u.is_id
+        then 'covers the event''s id; once rows are deleted, '
+             'the idempotency window prevents repeats'
       when u.is_generated then 'covers a generated value, and prevents no repeats'
-      else 'is unique, and prevents repeats only while rows stay; make its column the --id, with --time ''''' end,
-    case when not (u.is_id and (i.indisprimary or not u.has_time) or u.is_generated) then 'finish' end
+      else 'is unique, and prevents repeats only while rows stay; make its column the --id, '
+           'with --time ''''' end,
+    case when not (u.is_id and (i.indisprimary or not u.has_time) or u.is_generated)
+      then 'finish' end
   from pg_index i, lateral (
-    select coalesce(bool_and(c.number = any(i.indkey)) filter (where 'id' = any(c.fields)), false) as is_id,
-      coalesce(bool_or(c.number = any(i.indkey) and pg_get_serial_sequence(relation::text, c.name) is not null),
+    select coalesce(bool_and(c.number = any(i.indkey)) filter (where 'id' = any(c.fields)),
+      false) as is_id,
+      coalesce(bool_or(c.number = any(i.indkey)
+        and pg_get_serial_sequence(relation::text, c.name) is not null),
         false) as is_generated,
       bool_or('time' = any(c.fields)) and not exists (select from pg_attribute a
-        where a.attrelid = relation and a.attnum = any(i.indkey) and a.atttypid = 'uuid'::regtype) as has_time
+        where a.attrelid = relation and a.attnum = any(i.indkey)
+          and a.atttypid = 'uuid'::regtype) as has_time
     from col c) u
   where i.indrelid in (select relation union select t.relid from pg_partition_tree(relation) t)
-    and (i.indisunique or i.indisexclusion) and not exists (select from pg_inherits h where h.inhrelid = i.indexrelid)
+    and (i.indisunique or i.indisexclusion) and not exists (
+      select from pg_inherits h where h.inhrelid = i.indexrelid)
   order by 2)
   union all
   (select 'constraint', k.conname::text, case when k.confrelid = relation
-    then 'refers to the rows, so `finish` cannot delete them' else 'still applies to writers' end, null
+    then 'refers to the rows, so `finish` cannot delete them'
+      else 'still applies to writers' end, null
   from pg_constraint k where k.conparentid = 0
     and (k.conrelid = relation and k.contype in ('c', 'f') or k.confrelid = relation) order by 2)
   union all
   (select distinct 'partition key', c.name,
-    case when m.moves then format('changes when a row is sent. A row that moves to another partition counts as '
+    case when m.moves
+      then format('changes when a row is sent. A row that moves to another partition counts as '
       'inserted, and would be sent again; select new rows with --only %s=VALUE', c.name)
       else 'must not change: a row that moves to another partition counts as inserted' end,
     case when m.moves then 'apply' end
   from pg_partition_tree(relation) t
   join col c on c.name = any(regexp_split_to_array(pg_get_partkeydef(t.relid), '\W+'))
     or strpos(pg_get_partkeydef(t.relid), '"' || c.name || '"') > 0
-  cross join lateral (select split_part(mapping ->> 'only', '=', 1) is distinct from c.name and c.fields = '{}'
+  cross join lateral (
+    select split_part(mapping ->> 'only', '=', 1) is distinct from c.name and c.fields = '{}'
     and (c.selects or c.meaning in ('status', 'mark', 'sent')) is true) m(moves))
   union all
   (select 'policy', p.polname::text,
@@ -90,13 +114,15 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
     case when t.relforcerowsecurity and t.relrowsecurity then 'finish' end
   from pg_policy p join pg_class t on t.oid = p.polrelid where p.polrelid = relation order by 2)
   union all
-  select 'layout', 'wolverine', 'has no rows for local queues, or for endpoints that are not durable', null
+  select 'layout', 'wolverine',
+    'has no rows for local queues, or for endpoints that are not durable', null
   where mapping ->> 'layout' = 'wolverine'
 $$;
 
--- Lists the columns whose values would be misread, judging by the `unsent` rows and a `sample` of all.
--- Both are queries from `adopt_rows_sql` with a limit.
-create or replace function {schema}.adopt_misreads(relation regclass, mapping jsonb, unsent text, sample text)
+-- Lists the columns whose values would be misread, judging by the `unsent` rows and a `sample` of
+-- all. Both are queries from `adopt_rows_sql` with a limit.
+create or replace function {schema}.adopt_misreads(
+  relation regclass, mapping jsonb, unsent text, sample text)
   returns table (name text, fate text) language plpgsql as $$
 declare
   doubt record;
@@ -105,24 +131,34 @@ begin
   for doubt in
     select c.name, d.* from {schema}.adopt_columns(relation, mapping) c
     join (values
-      ('status', unsent, $if$v !~* '^(new|pending|created|ready|open|unsent|unpublished|queued|waiting|retry.*|0)$'$if$,
+      ('status', unsent,
+        $if$v !~* '^(new|pending|created|ready|open|unsent|unpublished|queued|waiting|retry.*|0)$'$if$,
         'is %L in rows that would be sent; exclude them with --unsent'),
-      ('mark', unsent, $if$v not in ('f', '0')$if$, 'is %L in rows that would be sent; exclude them with --unsent'),
-      ('schedule', sample, $if$case when v ~ '^\d{10}' then left(v, 10)::bigint > extract(epoch from now())
-        else v ~ '^\d{4}-' and v > now()::text end$if$, 'is %L in a row, which would be sent at once'),
+      ('mark', unsent, $if$v not in ('f', '0')$if$,
+        'is %L in rows that would be sent; exclude them with --unsent'),
+      ('schedule', sample,
+        $if$case when v ~ '^\d{10}' then left(v, 10)::bigint > extract(epoch from now())
+        else v ~ '^\d{4}-' and v > now()::text end$if$,
+          'is %L in a row, which would be sent at once'),
       ('expiry', sample, 'true', 'is %L in a row, but events do not expire'),
-      ('payload', sample, $if$v ~ '^[0-9]{4,10}$' and v in (select oid::text from pg_largeobject_metadata)$if$,
-        'holds the numbers of large objects, such as %s, and not their contents; store the text itself'),
+      ('payload', sample,
+        $if$v ~ '^[0-9]{4,10}$' and v in (select oid::text from pg_largeobject_metadata)$if$,
+        'holds the numbers of large objects, such as %s, and not their contents; '
+        'store the text itself'),
       ('payload', sample, $if$not $2 and v ~ '\{\s*"(\$type|\$id|@type|@class)"'$if$,
-        'has JSON whose readers may depend on the order of its keys, which changes; keep it with --verbatim')
-    ) d(meaning, rows, condition, fate) on case d.meaning when 'payload' then 'payload' = any(c.fields)
+        'has JSON whose readers may depend on the order of its keys, which changes; '
+        'keep it with --verbatim')
+    ) d(meaning, rows, condition, fate) on case d.meaning
+      when 'payload' then 'payload' = any(c.fields)
       else d.meaning = c.meaning and c.fields = '{}' and not c.selects
         and (d.meaning <> 'status' or mapping ->> 'layout' = 'custom') end
     order by c.number
   loop
-    execute format('select left(v, 40) from (%s) u, concat(u.source ->> $1) v where v <> '''' and %s limit 1',
+    execute format(
+      'select left(v, 40) from (%s) u, concat(u.source ->> $1) v where v <> '''' and %s limit 1',
       doubt.rows, doubt.condition) into example
-      using doubt.name, mapping ? 'verbatim' or ({schema}.watch_type(relation, doubt.name)).id = 'jsonb'::regtype;
+      using doubt.name, mapping ? 'verbatim'
+        or ({schema}.watch_type(relation, doubt.name)).id = 'jsonb'::regtype;
     if example is not null then
       return query select doubt.name, format(doubt.fate, example);
     end if;
@@ -138,12 +174,15 @@ declare
   a {schema}.adoption := {schema}.adopt_row(relation, given);
   unsent text := {schema}.adopt_rows_sql(relation, a.mapping,
     case a.phase when 'copying' then a.mapping ->> 'unsent' else 'false' end) || ' limit 10000';
-  sample text := format('(%s) union all (%s limit 1000)', unsent, {schema}.adopt_rows_sql(relation, a.mapping, 'true'));
+  sample text := format('(%s) union all (%s limit 1000)', unsent,
+    {schema}.adopt_rows_sql(relation, a.mapping, 'true'));
 begin
   return (
-    select jsonb_agg(jsonb_build_object('kind', p.kind, 'name', p.name, 'fate', coalesce(m.fate, p.fate),
+    select jsonb_agg(jsonb_build_object('kind', p.kind, 'name', p.name,
+      'fate', coalesce(m.fate, p.fate),
       'stops', case when m.fate is null then p.stops else 'apply' end) order by p.ordinality)
     from {schema}.adopt_parts(relation, a.mapping) with ordinality p
-    left join {schema}.adopt_misreads(relation, a.mapping, unsent, sample) m on (p.kind, p.name) = ('column', m.name));
+    left join {schema}.adopt_misreads(relation, a.mapping, unsent, sample) m
+      on (p.kind, p.name) = ('column', m.name));
 end
 $$;

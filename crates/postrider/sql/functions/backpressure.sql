@@ -8,7 +8,8 @@
 create or replace function {schema}.is_engine_running() returns boolean language plpgsql as $$
 begin
   return exists (
-    select from {schema}.session s where s.ended_at is null and s.expires_at > statement_timestamp());
+    select from {schema}.session s
+    where s.ended_at is null and s.expires_at > statement_timestamp());
 end
 $$;
 
@@ -16,7 +17,7 @@ $$;
 -- Its limit is then not enforced.
 create or replace function {schema}.is_unmeasured(due_at timestamptz) returns boolean
   language sql as $$
-  select $1 < clock_timestamp() - interval '5 minutes' and {schema}.is_engine_running()
+  select due_at < clock_timestamp() - interval '5 minutes' and {schema}.is_engine_running()
 $$;
 
 -- Adds up to 1,000 further events to a limit's backlog, ending with `seq`, which is being recorded.
@@ -31,20 +32,27 @@ begin
   if current_setting('transaction_isolation') <> 'read committed' then
     return;
   end if;
+
   select l.* into known from {schema}.backlog_limit l
-    where l.scope = $1 and l.name = $2 and l.counted_seq < $3 for no key update skip locked;
+    where l.scope = count_new_events.scope and l.name = count_new_events.name
+      and l.counted_seq < seq for no key update skip locked;
   if not found then
     return;
   end if;
+
   -- Planned for each call, so that only recent partitions are locked.
-  execute format('select $1 + count(*) filter (where e.name = $5), case count(*) when 1000 then max(e.seq) else $3 end
+  execute format(
+    'select $1 + count(*) filter (where e.name = $5), case count(*) when 1000 then max(e.seq) else $3 end
       from (select e.seq, e.%I as name from %s.event e
-        where e.seq > $2 and e.seq <= $3 and e.occurred_at >= $4 order by e.seq limit 1000) e', $1, {schema_literal})
-    into total, up_to using known.backlog, known.counted_seq, $3, known.measured_at - interval '1 hour', $2;
-  total := total + (up_to = $3)::integer;
+        where e.seq > $2 and e.seq <= $3 and e.occurred_at >= $4 order by e.seq limit 1000) e',
+          scope, {schema_literal})
+    into total, up_to using known.backlog, known.counted_seq, seq,
+      known.measured_at - interval '1 hour', name;
+
+  total := total + (up_to = seq)::integer;
   update {schema}.backlog_limit l
     set backlog = total, counted_seq = up_to, is_refusing = l.is_refusing or total >= l.backlog_max
-    where l.scope = $1 and l.name = $2;
+    where l.scope = count_new_events.scope and l.name = count_new_events.name;
 end
 $$;
 
@@ -54,20 +62,23 @@ create or replace function {schema}.check_backlog(
 declare
   near record;
 begin
-  if $4 = 0 and pg_trigger_depth() > 0 then
+  if batch_position = 0 and pg_trigger_depth() > 0 then
     return;
   end if;
+
   for near in
     select l.* from {schema}.backlog_limit l
-    where (l.scope = 'type' and l.name = $1 or l.scope = 'tenant' and l.name = $2)
-      and (l.is_refusing or $3 - l.counted_seq >= least(l.backlog_max - l.backlog, 1000))
+    where (l.scope = 'type' and l.name = type or l.scope = 'tenant' and l.name = tenant)
+      and (l.is_refusing or seq - l.counted_seq >= least(l.backlog_max - l.backlog, 1000))
   loop
     if near.is_refusing and not {schema}.is_unmeasured(near.due_at) then
       perform {schema}.refuse('PR010', near.scope,
-        format('%s: the backlog of %s reached its limit of %s', near.scope, near.name, near.backlog_max),
-        'Try again once more events are delivered: see `postrider backpressure list`.', $4);
+        format('%s: the backlog of %s reached its limit of %s', near.scope, near.name,
+          near.backlog_max),
+        'Try again once more events are delivered: see `postrider backpressure list`.',
+        batch_position);
     elsif not {schema}.is_engine_running() then
-      perform {schema}.count_new_events(near.scope, near.name, $3);
+      perform {schema}.count_new_events(near.scope, near.name, seq);
     end if;
   end loop;
 end
@@ -100,6 +111,7 @@ begin
      or not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' backlogs', 11)) then
     return first_due_at is not null;
   end if;
+
   select s.last_value - (not s.is_called)::integer into last_seq from {schema}.event_seq s;
   excused := {schema}.excuse_backlogs();
   with unfinished as (
@@ -114,36 +126,43 @@ begin
     (select unnest(coalesce((j.batch).seqs, array[j.event_seq])),
        unnest(coalesce((j.batch).times, array[j.event_occurred_at])) from {schema}.job j
      where j.origin = 'fanout' and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
-       -- Nor must suspended jobs, which may be waiting for those writes.
+       -- Suspended jobs must not stop business writes either, since they may be waiting for them.
        and j.due_at < (select {schema}.tenant_horizon())
        and (j.due_at <= now()
-         or (select true from {schema}.job_step s where s.job_id = j.id and s.finished_at is null limit 1) is null)
+         or (select true from {schema}.job_step s
+           where s.job_id = j.id and s.finished_at is null limit 1) is null)
      order by j.id desc limit 2000000)
   ), described as (
     select e.tenant, e.type from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e
     where u.seq <= last_seq and u.occurred_at >= recent_from
     union all
-    -- Older events are read in batches, because each lookup is planned anew.
+    -- Older events are read in chunks, because each lookup is planned anew.
     select e.tenant, e.type from (
       select array_agg(u.seq) as seqs, min(u.occurred_at) as first, max(u.occurred_at) as last
       from unfinished u where u.seq <= last_seq and u.occurred_at < recent_from
       group by date_trunc('day', u.occurred_at, 'UTC'), u.seq / 2000) b
     cross join {schema}.events_of_day(b.seqs, b.first, b.last) e
   ), counted as (
-    select coalesce('tenant ' || e.tenant, 'type ' || e.type collate "default") as label, count(*) as events
+    select coalesce('tenant ' || e.tenant, 'type ' || e.type collate "default") as label,
+      count(*) as events
     from described e group by grouping sets (e.tenant, e.type)
   )
   select jsonb_object_agg(c.label, c.events) into backlogs from counted c
-  where c.label in (select l.scope || ' ' || l.name collate "default" from {schema}.backlog_limit l);
+  where c.label in (select l.scope || ' ' || l.name collate "default"
+    from {schema}.backlog_limit l);
+
   with measured as materialized (
-    select l.scope, l.name, coalesce((backlogs ->> (l.scope || ' ' || l.name))::bigint, 0) as backlog
+    select l.scope, l.name,
+      coalesce((backlogs ->> (l.scope || ' ' || l.name))::bigint, 0) as backlog
     from {schema}.backlog_limit l for no key update skip locked
   )
   update {schema}.backlog_limit l
   set backlog = m.backlog, counted_seq = last_seq, measured_at = started_at,
-    due_at = started_at + greatest(interval '1 second', least(20 * (clock_timestamp() - started_at), '4 minutes')),
+    due_at = started_at + greatest(interval '1 second',
+      least(20 * (clock_timestamp() - started_at), '4 minutes')),
     is_refusing = m.backlog >= l.backlog_max or l.is_refusing and m.backlog > 0.9 * l.backlog_max
   from measured m where l.scope = m.scope and l.name = m.name;
+
   perform {schema}.mark_limited_types();
   return true;
 end
@@ -154,27 +173,33 @@ $$;
 create or replace function {schema}.limit_backlog(scope text, name text, backlog_max integer)
   returns text language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
-  perform {schema}.check_text($1, nullif($2, ''), 255, null);
-  if $3 not between 1 and 1000000 then
+  perform {schema}.check_text(scope, nullif(name, ''), 255, null);
+  if backlog_max not between 1 and 1000000 then
     perform {schema}.refuse('PR002', 'backlog_max', 'backlog_max: must be between 1 and 1,000,000');
   end if;
+
   perform pg_advisory_xact_lock(hashtextextended({schema_literal} || ' backlogs', 11));
-  delete from {schema}.backlog_limit l where l.scope = $1 and l.name = $2;
-  if $3 is null then
+  delete from {schema}.backlog_limit l
+    where l.scope = limit_backlog.scope and l.name = limit_backlog.name;
+
+  if backlog_max is null then
     if not found then
       return 'not_found';
     end if;
     perform {schema}.mark_limited_types();
     return 'removed';
   end if;
-  if $1 = 'type' and not exists (select from {schema}.event_type t where t.type = $2) then
-    perform {schema}.check_undeclared($2, null);
+
+  if scope = 'type' and not exists (select from {schema}.event_type t where t.type = name) then
+    perform {schema}.check_undeclared(name, null);
   end if;
   if (select count(*) from {schema}.backlog_limit) >= 1000 then
-    perform {schema}.refuse('PR002', $1, $1 || ': there are already 1,000 backlog limits',
+    perform {schema}.refuse('PR002', scope, scope || ': there are already 1,000 backlog limits',
       'Remove one with `postrider backpressure remove`.');
   end if;
-  insert into {schema}.backlog_limit (scope, name, backlog_max) values ($1, $2, $3);
+
+  insert into {schema}.backlog_limit (scope, name, backlog_max)
+    values (limit_backlog.scope, limit_backlog.name, limit_backlog.backlog_max);
   perform {schema}.measure_backlogs('infinity');
   return 'set';
 end

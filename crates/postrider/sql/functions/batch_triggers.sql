@@ -1,7 +1,9 @@
--- Keeps statements that do not know batches correct.
+-- Triggers that keep batches correct when a statement treats each row of `job` or `job_history` as
+-- a single job.
 
--- A statement that changes or deletes a batch's row means only its first job, unless its transaction
--- has called `keep_batches_whole`. The other jobs get new rows, in the state that they had.
+-- Splits a batch whose row was changed or deleted, because the statement meant only the first job.
+-- Does nothing if the transaction has called `keep_batches_whole`. The other jobs get new rows, in
+-- the state that they had.
 create or replace function {schema}.split_changed_batch() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp
   set enable_seqscan = off set jit = off as $$
@@ -15,27 +17,35 @@ begin
     perform {schema}.restore_completed(old::{schema}.job_history, array[old.id], old.id);
     return null;
   end if;
-  changes_lanes := tg_op = 'UPDATE' and (new.lane_id, new.place) is distinct from (old.lane_id, old.place);
-  -- One claim can change hundreds of rows, so a large waiting batch is split in two steps.
+
+  changes_lanes := tg_op = 'UPDATE'
+    and (new.lane_id, new.place) is distinct from (old.lane_id, old.place);
+  -- Splits a large pending batch into smaller batches, and these into single jobs only when they
+  -- change in turn, because one claim can change hundreds of rows.
   perform {schema}.split_batch(old, (old.batch).ids,
     case when old.state = 'pending' and not changes_lanes then 1 + old.batch_size / 32 else 1 end);
+
   if changes_lanes then
     with moved as (
-      update {schema}.job j set place = case when new.place is not null then j.event_seq end, lane_id = (
+      update {schema}.job j
+        set place = case when new.place is not null then j.event_seq end, lane_id = (
         select {schema}.lane_of(s.id, s.lane_by, j.tenant,
           (select e.key::text from {schema}.event_at(j.event_seq, j.event_occurred_at) e))
         from {schema}.subscription s where s.id = j.subscription_id)
       where j.id = any((old.batch).ids[2:])
       returning j.lane_id)
     insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-    select distinct old.subscription_id, m.lane_id, old.due_at from moved m where m.lane_id is not null;
+    select distinct old.subscription_id, m.lane_id, old.due_at from moved m
+    where m.lane_id is not null;
   end if;
+
   return null;
 end
 $$;
 
--- A retry places a job by its event's seq. In a shared lane, later events of its key may have the
--- lower place of their fan-out, so the job moves up to them, where its lower id puts it first.
+-- Keeps a retried job ahead of the later jobs of its key in a shared lane. A retry uses the event's
+-- seq as the job's place, but later jobs may have a lower place, which they share with their whole
+-- fan-out. The retried job then takes that place, where its lower id puts it first.
 create or replace function {schema}.place_retried_job() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp
   set enable_seqscan = off set jit = off as $$
@@ -48,45 +58,57 @@ begin
       left join {schema}.members(o.batch) m on true
       where o.id > j.id and coalesce(m.event_seq, o.event_seq) > j.event_seq and (
           select array[e.tenant::text, e.key] from {schema}.event_at(
-            coalesce(m.event_seq, o.event_seq), coalesce(m.event_occurred_at, o.event_occurred_at)) e)
-        = (select array[e.tenant::text, e.key] from {schema}.event_at(old.event_seq, old.event_occurred_at) e)))
+            coalesce(m.event_seq, o.event_seq),
+            coalesce(m.event_occurred_at, o.event_occurred_at)) e)
+        = (select array[e.tenant::text, e.key]
+          from {schema}.event_at(old.event_seq, old.event_occurred_at) e)))
     where j.id = old.id;
   end if;
+
   return null;
 end
 $$;
 
--- Keeps a subscription's batches and lanes consistent, whichever statement changes it.
+-- Keeps a subscription's batches and lanes consistent, whichever statement changes the
+-- subscription.
 create or replace function {schema}.follow_batching() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
   if (old.batch_max is null) <> (new.batch_max is null)
      and old.lane_by = 'key' and new.lane_by = 'key'
-     and exists (select from {schema}.lane l where l.subscription_id = old.id and l.held in ('parked', 'paused')) then
+     and exists (select from {schema}.lane l
+       where l.subscription_id = old.id and l.held in ('parked', 'paused')) then
     perform {schema}.refuse('PR002', 'batch',
       format('batch: cannot be switched on or off while %s has parked or paused keys', old.name),
       'Release them first; `postrider keys list` shows them.');
   end if;
+
   if (old.batch_max is null) <> (new.batch_max is null) and new.lane_on_failure is not null then
     new.lanes_change_up_to := nextval('{schema_in_literal}.job_id_seq');
   elsif new.lanes_change_up_to < old.lanes_change_up_to then
-    -- The last row that has not moved may be a batch.
+    -- Adds 1,000 to the bound, because the last row that has not changed lanes may be a batch,
+    -- whose other jobs have higher ids.
     new.lanes_change_up_to := least(old.lanes_change_up_to, new.lanes_change_up_to + 1000);
-  elsif old.lanes_change_up_to is not null and new.lanes_change_up_to is null and new.lane_on_failure is not null then
-    -- A job that ran during the change may have parked its former lane. One that blocked its lane
-    -- does so again with its next failure.
+  elsif old.lanes_change_up_to is not null and new.lanes_change_up_to is null
+      and new.lane_on_failure is not null then
+    -- Moves holds to the new lanes, because a job that ran during the change may have parked its
+    -- former lane. A block is only deleted: the job blocks its new lane when it fails again.
     with former as (
       delete from {schema}.lane l
       where l.subscription_id = old.id and l.held in ('parked', 'blocked')
         and l.id <> {schema}.lane_of(old.id, 'key', l.tenant, l.key)
       returning l.*, {schema}.lane_of(l.subscription_id, 'key', l.tenant, l.key) as new_id)
-    insert into {schema}.lane as l (id, subscription_id, held, held_reason, held_job_id, held_at, held_until, tenant, key)
-    select distinct on (f.new_id) f.new_id, old.id, f.held, f.held_reason, f.held_job_id, f.held_at, f.held_until, f.tenant, f.key
+    insert into {schema}.lane as l (id, subscription_id, held, held_reason, held_job_id, held_at,
+      held_until, tenant, key)
+    select distinct on (f.new_id) f.new_id, old.id, f.held, f.held_reason, f.held_job_id, f.held_at,
+      f.held_until, f.tenant, f.key
     from former f where f.held = 'parked'
-    on conflict (id) do update set (held, held_reason, held_job_id, held_at, held_until, tenant, key, version) = (
-      excluded.held, excluded.held_reason, excluded.held_job_id, excluded.held_at, excluded.held_until,
-      excluded.tenant, excluded.key, l.version + 1);
+    on conflict (id) do update
+      set (held, held_reason, held_job_id, held_at, held_until, tenant, key, version) = (
+      excluded.held, excluded.held_reason, excluded.held_job_id, excluded.held_at,
+      excluded.held_until, excluded.tenant, excluded.key, l.version + 1);
   end if;
+
   return new;
 end
 $$;

@@ -1,10 +1,11 @@
 -- Finds and splits batches: rows of `job` and `job_history` that stand for several jobs.
 --
--- The row has the id, event and tenant of its first job, and its other columns hold for all of them.
--- Their ids are below the row's id plus 1,000, so a short range of an index finds a job's batch.
--- Rows are split, but never merged.
+-- A batch's row has the id, event and tenant of its first job, and its other columns apply to all
+-- of its jobs. The ids of these jobs are below the row's id plus 1,000, so a short range of an
+-- index finds a job's batch. Rows are split, but never merged.
 
--- Returns the jobs of a batch. The planner inlines this, so `tenant` costs nothing unless it is used.
+-- Returns the jobs of the batch $1. The planner inlines this function, so `tenant` costs nothing
+-- unless it is used. The parameter has no name, for the reason given in `event_lookup.sql`.
 create or replace function {schema}.members({schema}.job_batch)
   returns table (id bigint, event_seq bigint, event_occurred_at timestamptz, tenant text)
   language sql stable as $$
@@ -12,33 +13,38 @@ create or replace function {schema}.members({schema}.job_batch)
   from (select unnest($1.ids) as id, unnest($1.seqs) as seq, unnest($1.times) as at) m
 $$;
 
--- Returns the id of the row in `job` that holds a job: that of its batch, or else its own.
+-- Returns the id of the row in `job` that contains a job: the id of its batch, or else its own.
 create or replace function {schema}.unfinished_row_of(job_id bigint) returns bigint
   language plpgsql stable strict as $$
 begin
   return coalesce((
     select j.id from {schema}.job j
-    where j.batch_size is not null and j.id < $1 and j.id > greatest($1, 0) - 1000 and $1 = any((j.batch).ids)
-    order by j.id desc limit 1), $1);
+    where j.batch_size is not null and j.id < job_id and j.id > greatest(job_id, 0) - 1000
+      and job_id = any((j.batch).ids)
+    order by j.id desc limit 1), job_id);
 end
 $$;
 
--- The same for a job that may have finished.
-create or replace function {schema}.row_of(job_id bigint) returns bigint language plpgsql stable strict as $$
+-- Like `unfinished_row_of`, but also finds a job's batch in `job_history`.
+create or replace function {schema}.row_of(job_id bigint) returns bigint
+  language plpgsql stable strict as $$
 begin
   return coalesce((
     select h.id from {schema}.job_history h
-    where h.state = 'completed' and h.batch_size is not null and h.id < $1 and h.id > greatest($1, 0) - 1000
-      and $1 = any((h.batch).ids)
-    order by h.id desc limit 1), {schema}.unfinished_row_of($1));
+    where h.state = 'completed' and h.batch_size is not null and h.id < job_id
+      and h.id > greatest(job_id, 0) - 1000 and job_id = any((h.batch).ids)
+    order by h.id desc limit 1), {schema}.unfinished_row_of(job_id));
 end
 $$;
 
--- Returns the ids of the batches in the table `source` that may hold any of the next `most` jobs above `after`.
-create or replace function {schema}.next_batches(source text, after bigint, most bigint, out ids bigint[])
+-- Returns the ids of the batches in the table `source` that may contain any of the next `most` jobs
+-- above `after`.
+create or replace function {schema}.next_batches(
+  source text, after bigint, most bigint, out ids bigint[])
   language plpgsql stable as $$
 begin
-  -- Up to 1,000 of their jobs may lie before that range, and as many beyond the next batch's first.
+  -- Allows for 2,000 extra jobs, because up to 1,000 jobs of these batches may have ids up to
+  -- `after`, and as many may have ids above the first job of the next batch.
   execute format('select array(select b.id from (
       select j.id, sum(j.batch_size) over (order by j.id) - j.batch_size as before from %s.%I j
       where j.batch_size is not null and j.id > greatest($1, 0) - 1000 order by j.id limit $2 + 1000) b
@@ -46,55 +52,68 @@ begin
 end
 $$;
 
--- Returns the rows into which a batch is split. The jobs that are not `chosen` stay together, and so
--- do the chosen ones if `size` is null. Otherwise the first is alone, and the rest go by that size.
+-- Returns the rows into which the batch $1 is split. The jobs that are not `chosen` stay together,
+-- and so do the chosen ones if `size` is null. Otherwise the batch's first job, if chosen, gets a
+-- row of its own, and the other chosen jobs get rows of up to `size` jobs. The first parameter has
+-- no name, for the reason given in `event_lookup.sql`.
 create or replace function {schema}.batch_parts({schema}.job_batch, chosen bigint[], size integer)
   returns table (id bigint, event_seq bigint, event_occurred_at timestamptz, tenant text,
     batch_size smallint, batch {schema}.job_batch)
   language sql stable as $$
   select p.ids[1], p.seqs[1], p.times[1],
     coalesce((select e.tenant::text from {schema}.event_at(p.seqs[1], p.times[1]) e), ''),
-    nullif(p.jobs, 1)::smallint, case when p.jobs > 1 then (p.ids, p.seqs, p.times)::{schema}.job_batch end
+    nullif(p.jobs, 1)::smallint,
+    case when p.jobs > 1 then (p.ids, p.seqs, p.times)::{schema}.job_batch end
   from (
-    select count(*) as jobs, array_agg(m.id order by m.id) as ids, array_agg(m.seq order by m.id) as seqs,
-      array_agg(m.at order by m.id) as times
+    select count(*) as jobs, array_agg(m.id order by m.id) as ids,
+      array_agg(m.seq order by m.id) as seqs, array_agg(m.at order by m.id) as times
     from unnest($1.ids, $1.seqs, $1.times) with ordinality m(id, seq, at, nth)
-    group by case when m.id in (select unnest(chosen)) then coalesce((m.nth + size - 2) / size, 0) end) p
+    group by case when m.id in (select unnest(chosen))
+      then coalesce((m.nth + size - 2) / size, 0) end) p
 $$;
 
--- Splits a locked or deleted row of `job` into its `batch_parts`, which all keep its state and lease.
-create or replace function {schema}.split_batch(b {schema}.job, chosen bigint[], size integer) returns void
-  language plpgsql as $$
+-- Splits a locked or deleted row of `job` into its `batch_parts`, which all keep its state and
+-- lease.
+create or replace function {schema}.split_batch(b {schema}.job, chosen bigint[], size integer)
+  returns void language plpgsql as $$
 begin
   with part as materialized (
     select * from {schema}.batch_parts(b.batch, chosen, size)
   ), shrunk as (
-    update {schema}.job j set (batch_size, batch) = (select p.batch_size, p.batch from part p where p.id = b.id)
+    update {schema}.job j
+      set (batch_size, batch) = (select p.batch_size, p.batch from part p where p.id = b.id)
     where j.id = b.id
   )
-  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, due_at, created_at,
-    lease_token, started_at, subscription_id, attempt, state, origin, priority, lane_id, place)
-  select p.*, b.due_at, b.created_at, b.lease_token, b.started_at, b.subscription_id, b.attempt, b.state,
-    b.origin, b.priority, b.lane_id, b.place
+  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, due_at,
+    created_at, lease_token, started_at, subscription_id, attempt, state, origin, priority,
+    lane_id, place)
+  select p.*, b.due_at, b.created_at, b.lease_token, b.started_at, b.subscription_id,
+    b.attempt, b.state, b.origin, b.priority, b.lane_id, b.place
   from part p where p.id <> b.id;
-  -- A claim that has not seen the new rows may take the lane for empty.
+
+  -- Calls the lane again, because a claim that has not seen the new rows may think it is empty.
   if b.lane_id is not null then
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at) values (b.subscription_id, b.lane_id, now());
+    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
+      values (b.subscription_id, b.lane_id, now());
   end if;
 end
 $$;
 
--- Says whether the rest of the transaction changes batches as a whole; see `split_changed_batch`.
-create or replace function {schema}.keep_batches_whole(whole boolean) returns text language sql as $$
+-- Sets whether the rest of the transaction changes all jobs of a batch when it changes its row; see
+-- `split_changed_batch`.
+create or replace function {schema}.keep_batches_whole(whole boolean) returns text
+  language sql as $$
   select set_config('postrider.batches', case when whole then 'whole' else '' end, true)
 $$;
 
--- Takes unfinished jobs out of their batches, and locks them. With `tokens`, each must be held under
--- its own. `together` keeps those of one batch in one row, which the transaction then changes as a
--- whole. Unless it `waits`, locked batches are skipped. Returns the ids that were in a batch.
-create or replace function {schema}.split_off(ids bigint[], tokens bigint[], together boolean, waits boolean)
-  returns bigint[] language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan
-  set jit = off as $$
+-- Takes unfinished jobs out of their batches, and locks them. With `tokens`, each job must be
+-- leased under the token at its position. `together` keeps the jobs from one batch in one row,
+-- which the transaction then changes as a whole. Unless `waits` is set, locked batches are skipped.
+-- Returns the ids that were in a batch.
+create or replace function {schema}.split_off(
+  ids bigint[], tokens bigint[], together boolean, waits boolean)
+  returns bigint[] language plpgsql
+  set enable_seqscan = off set plan_cache_mode = force_generic_plan set jit = off as $$
 declare
   seen record;
   b {schema}.job;
@@ -107,11 +126,13 @@ begin
       select j.id, j.batch_size, j.lease_token, array(
           select m.id from (select unnest((j.batch).ids) as id) m
           where ((m.id, case when tokens is null then 0 else j.lease_token end) in (
-            select w.id, coalesce(w.token, 0) from (select unnest(ids) as id, unnest(tokens) as token) w)) is true
+            select w.id, coalesce(w.token, 0)
+            from (select unnest(ids) as id, unnest(tokens) as token) w)) is true
         ) as chosen
       from {schema}.job j
       where j.batch_size is not null and j.id = any(array(
-        select n.id from (select min(w.id), max(w.id) from (select unnest(ids) as id) w group by w.id / 1000) r
+        select n.id from (select min(w.id), max(w.id) from (select unnest(ids) as id) w
+          group by w.id / 1000) r
         cross join lateral (
           select n.id from {schema}.job n
           where n.batch_size is not null and n.id > greatest(r.min, 0) - 1000 and n.id <= r.max
@@ -125,32 +146,39 @@ begin
         select * into b from {schema}.job j where j.id = seen.id for no key update skip locked;
         continue when not found;
       end if;
-      -- The jobs may have moved to rows that were not there yet.
-      has_changed := (b.batch_size, b.lease_token) is distinct from (seen.batch_size, seen.lease_token);
+
+      -- Starts over if the batch has changed, because its jobs may have moved to rows that the
+      -- query above could not see.
+      has_changed := (b.batch_size, b.lease_token)
+        is distinct from (seen.batch_size, seen.lease_token);
       exit when has_changed;
       if not together or cardinality(seen.chosen) < b.batch_size then
         perform {schema}.split_batch(b, seen.chosen, case when not together then 1 end);
       end if;
+
       taken := taken || seen.chosen;
     end loop;
     exit when not has_changed;
   end loop;
+
   perform {schema}.keep_batches_whole(together);
   return taken;
 end
 $$;
 
--- Inserts the `batch_parts` of a deleted row of `job_history`, but for the job `omitted`.
-create or replace function {schema}.restore_completed(b {schema}.job_history, chosen bigint[], omitted bigint)
+-- Inserts the `batch_parts` of a deleted row of `job_history`, except for the job `omitted`.
+create or replace function {schema}.restore_completed(
+  b {schema}.job_history, chosen bigint[], omitted bigint)
   returns void language sql as $$
-  insert into {schema}.job_history (id, event_seq, event_occurred_at, tenant, batch_size, batch, finished_at,
-    started_at, created_at, session_id, subscription_id, attempt, extra_attempts, state, origin, priority)
+  insert into {schema}.job_history (id, event_seq, event_occurred_at, tenant, batch_size, batch,
+    finished_at, started_at, created_at, session_id, subscription_id, attempt, extra_attempts,
+    state, origin, priority)
   select p.*, b.finished_at, b.started_at, b.created_at, b.session_id, b.subscription_id, b.attempt,
     b.extra_attempts, b.state, b.origin, b.priority
   from {schema}.batch_parts(b.batch, chosen, 1) p where p.id is distinct from omitted
 $$;
 
--- Gives completed jobs rows of their own.
+-- Takes completed jobs out of their batches, so that each has its own row in `job_history`.
 create or replace function {schema}.split_off_completed(ids bigint[]) returns void
   language plpgsql security definer set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
@@ -160,21 +188,25 @@ begin
   loop
     select * into b from {schema}.job_history h
       where h.state = 'completed' and h.batch_size is not null
-        and h.id > (select min(i) - 1000 from unnest(ids) i) and h.id <= (select max(i) from unnest(ids) i)
+        and h.id > (select min(i) - 1000 from unnest(ids) i)
+        and h.id <= (select max(i) from unnest(ids) i)
         and exists (select from unnest((h.batch).ids) m where (m in (select unnest(ids))) is true)
       order by h.id limit 1;
     exit when not found;
-    delete from {schema}.job_history h where h.id = b.id and h.state = 'completed' and h.batch_size = b.batch_size;
+    delete from {schema}.job_history h
+      where h.id = b.id and h.state = 'completed' and h.batch_size = b.batch_size;
     continue when not found;
     perform {schema}.restore_completed(b, ids, null);
   end loop;
+
   perform {schema}.keep_batches_whole(false);
 end
 $$;
 
 -- Splits some of the batches above the id `after` that have events from a period into single jobs.
 -- Returns whether there were any.
-create or replace function {schema}.split_period(lower_bound timestamptz, upper_bound timestamptz, after bigint)
+create or replace function {schema}.split_period(
+  lower_bound timestamptz, upper_bound timestamptz, after bigint)
   returns boolean language plpgsql as $$
 declare
   ids bigint[] := array(

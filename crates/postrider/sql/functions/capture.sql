@@ -3,33 +3,37 @@
 -- These functions read only the catalog, so they need no privilege on the table or its schema.
 
 -- Returns the table or view that has a name today.
-create or replace function {schema}.relation_named(schema_name text, table_name text) returns regclass
-  language sql stable as $$
+create or replace function {schema}.relation_named(schema_name text, table_name text)
+  returns regclass language sql stable as $$
   select c.oid::regclass from pg_class c join pg_namespace n on n.oid = c.relnamespace
-  where n.nspname = $1 and c.relname = $2 and c.relkind in ('r', 'p', 'v', 'f')
+  where n.nspname = schema_name and c.relname = table_name and c.relkind in ('r', 'p', 'v', 'f')
 $$;
 
 -- Returns the triggers that call a function. No index of `pg_trigger` finds them.
 create or replace function {schema}.triggers_of(function text) returns setof pg_trigger
   language sql stable as $$
   select g.* from pg_depend d join pg_trigger g on g.oid = d.objid
-  where d.refclassid = 'pg_proc'::regclass and d.refobjid = to_regprocedure($1)
+  where d.refclassid = 'pg_proc'::regclass and d.refobjid = to_regprocedure(function)
     and d.classid = 'pg_trigger'::regclass
 $$;
 
 -- Returns the relation that has taken a table's former name, as when a schema tool swaps the table
 -- for a copy. A view of the table itself does not count, since writes pass through it.
-create or replace function {schema}.successor_of(relation regclass, schema_name text, table_name text)
+create or replace function {schema}.successor_of(
+  relation regclass, schema_name text, table_name text)
   returns regclass language sql stable as $$
-  select named from {schema}.relation_named($2, $3) named
-  where named <> $1 and not exists (
-    select from pg_rewrite r join pg_depend d on d.classid = 'pg_rewrite'::regclass and d.objid = r.oid
-    where r.ev_class = named and r.ev_type = '1' and d.refclassid = 'pg_class'::regclass and d.refobjid = $1)
+  select named from {schema}.relation_named(schema_name, table_name) named
+  where named <> relation and not exists (
+    select from pg_rewrite r join pg_depend d on d.classid = 'pg_rewrite'::regclass
+      and d.objid = r.oid
+    where r.ev_class = named and r.ev_type = '1' and d.refclassid = 'pg_class'::regclass
+      and d.refobjid = relation)
 $$;
 
 -- Returns why some write to a table, its partitions or its child tables would not call `function`.
--- `events` has the bits of `tgtype` that need a trigger: 4 insert, 8 delete, 16 update, 32 truncate.
--- 'missing' and 'disabled' name the table in `detail`, and 'bypassed' names the role, if it is one.
+-- `events` has the bits of `tgtype` that need a trigger: 4 insert, 8 delete, 16 update, 32
+-- truncate. 'missing' and 'disabled' name the table in `detail`, and 'bypassed' names the role, if
+-- it is one.
 create or replace function {schema}.trigger_fault(
   relation regclass, function text, events integer, out fault text, out detail text)
   language plpgsql stable as $$
@@ -42,24 +46,29 @@ begin
   ), covered as materialized (
     select t.id, coalesce(bit_or(g.tgtype::integer), 0) as events,
       bool_or(g.tgenabled in ('D', 'R')) as is_disabled, bool_and(g.tgenabled = 'A') as fires_always
-    from tree t left join {schema}.triggers_of($2) g on g.tgrelid = t.id group by t.id
+    from tree t left join {schema}.triggers_of(function) g on g.tgrelid = t.id group by t.id
   )
   select f.fault, f.detail into fault, detail from (
     -- Only the root has a truncate trigger.
     select 1, 'missing', c.id::regclass::text, c.id from covered c
-    where $3 & ~c.events & case when c.id = relation then -1 else ~32 end <> 0
+    where trigger_fault.events & ~c.events & case when c.id = relation then -1 else ~32 end <> 0
     union all
     select 2, 'disabled', c.id::regclass::text, c.id from covered c where c.is_disabled
     union all
-    select 3, 'bypassed', coalesce(nullif(s.setrole, 0)::regrole::text, ''), s.setrole from pg_db_role_setting s
-    where s.setdatabase in (0, (select d.oid from pg_database d where d.datname = current_database()))
-      and exists (select from unnest(s.setconfig) setting where lower(setting) = 'session_replication_role=replica')
+    select 3, 'bypassed', coalesce(nullif(s.setrole, 0)::regrole::text, ''), s.setrole
+    from pg_db_role_setting s
+    where s.setdatabase in (0, (
+      select d.oid from pg_database d where d.datname = current_database()))
+      and exists (select from unnest(s.setconfig) setting
+        where lower(setting) = 'session_replication_role=replica')
       and (s.setrole = 0 or has_table_privilege(s.setrole, relation, 'insert, update, delete'))
       and exists (select from covered c where not c.fires_always)
     union all
     select 3, 'bypassed', '', 0 from pg_settings s
-    where current_setting('session_replication_role') = 'replica' and s.name = 'session_replication_role'
-      and s.source in ('configuration file', 'command line') and exists (select from covered c where not c.fires_always)
+    where current_setting('session_replication_role') = 'replica'
+      and s.name = 'session_replication_role'
+      and s.source in ('configuration file', 'command line') and exists (
+        select from covered c where not c.fires_always)
   ) f(place, fault, detail, id) order by f.place, f.id <> relation, f.id limit 1;
 end
 $$;
@@ -69,18 +78,22 @@ $$;
 create or replace function {schema}.unlisted_triggers()
   returns table (kind text, id integer, relation regclass, source text) language sql stable as $$
   select distinct m[1], m[2]::integer, g.tgrelid::regclass, p.prosrc
-  from pg_depend d join pg_proc p on p.oid = d.objid, regexp_match(p.proname, '^(watch|adoption)_([0-9]{1,9})$') m,
+  from pg_depend d
+  join pg_proc p on p.oid = d.objid, regexp_match(p.proname, '^(watch|adoption)_([0-9]{1,9})$') m,
     {schema}.triggers_of(p.oid::regprocedure::text) g
   where d.refclassid = 'pg_namespace'::regclass and d.refobjid = {schema_literal}::regnamespace
     and d.classid = 'pg_proc'::regclass and p.prorettype = 'trigger'::regtype and g.tgparentid = 0
-    and case m[1] when 'watch' then not exists (select from {schema}.watch w where w.id = m[2]::integer)
-      when 'adoption' then not exists (select from {schema}.adoption a where a.id = m[2]::integer) end
+    and case m[1] when 'watch'
+      then not exists (select from {schema}.watch w where w.id = m[2]::integer)
+      when 'adoption'
+        then not exists (select from {schema}.adoption a where a.id = m[2]::integer) end
 $$;
 
--- Returns the id for a new watch or adoption of a table: that of unlisted triggers on it whose function
--- contains `mark`, which are then replaced, or else one that is unused and above `last`.
-create or replace function {schema}.capture_id(kind text, relation regclass, mark text, last bigint) returns integer
-  language sql stable as $$
-  select coalesce(min(u.id) filter (where u.relation = $2 and strpos(u.source, $3) > 0), greatest(max(u.id), $4, 0) + 1)
-  from {schema}.unlisted_triggers() u where u.kind = $1
+-- Returns the id for a new watch or adoption of a table: that of unlisted triggers on it whose
+-- function contains `mark`, which are then replaced, or else one that is unused and above `last`.
+create or replace function {schema}.capture_id(kind text, relation regclass, mark text, last bigint)
+  returns integer language sql stable as $$
+  select coalesce(min(u.id) filter (where u.relation = capture_id.relation
+    and strpos(u.source, mark) > 0), greatest(max(u.id), last, 0) + 1)
+  from {schema}.unlisted_triggers() u where u.kind = capture_id.kind
 $$;

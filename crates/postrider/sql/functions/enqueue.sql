@@ -5,7 +5,7 @@
 -- Returns whether a subscription or job kind is reserved, so that only Postrider creates its jobs.
 create or replace function {schema}.is_own(name text) returns boolean
   language sql immutable as $$
-  select $1 in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
+  select name in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
 $$;
 
 -- Suggests declared job kinds similar to an undeclared one; see `nearest_types`.
@@ -29,18 +29,22 @@ declare
 begin
   perform {schema}.check_text('kind', kind, 128, batch_position);
   if {schema}.is_own(kind) then
-    perform {schema}.refuse('PR002', 'kind', format('kind: %s is reserved for Postrider''s own use', kind),
+    perform {schema}.refuse('PR002', 'kind',
+      format('kind: %s is reserved for Postrider''s own use', kind),
       'Postrider creates these jobs itself; declare a job kind with another name.', batch_position);
   end if;
-  if exists (select from {schema}.subscription s where s.name = $1 and s.deleted_at is null) then
-    perform {schema}.refuse('PR007', 'kind', format('kind: %s is a subscription to events', $1),
+
+  if exists (select from {schema}.subscription s where s.name = kind and s.deleted_at is null) then
+    perform {schema}.refuse('PR007', 'kind', format('kind: %s is a subscription to events', kind),
       'The relay creates the jobs of a subscription; declare a job kind with another name.',
       batch_position);
   end if;
+
   nearest := {schema}.nearest_kinds(kind);
   perform {schema}.refuse('PR007', 'kind', format('kind: %s is not declared', kind),
     case when nearest is not null then 'Similar declared kinds: ' || nearest || '.'
-         else 'Declare the job kind in the program that handles it, or with `postrider jobs declare`.'
+         else 'Declare the job kind in the program that handles it, '
+              'or with `postrider jobs declare`.'
     end, batch_position);
 end
 $$;
@@ -51,8 +55,8 @@ create or replace function {schema}.check_span(
   language plpgsql as $$
 begin
   if span < interval '0' or span > interval '366 days' then
-    perform {schema}.refuse('PR002', field, format('%s: %s is out of range (0 to 1 year)', field, span),
-      null, batch_position);
+    perform {schema}.refuse('PR002', field,
+      format('%s: %s is out of range (0 to 1 year)', field, span), null, batch_position);
   end if;
 end
 $$;
@@ -73,15 +77,19 @@ begin
   elsif not {schema}.is_short(arguments) then
     perform {schema}.check_json('arguments', arguments, batch_position);
   end if;
-  if ((tenant = '' or {schema}.is_name(tenant, 255)) and (key is null or {schema}.is_name(key, 1024)))
+
+  if ((tenant = '' or {schema}.is_name(tenant, 255))
+      and (key is null or {schema}.is_name(key, 1024)))
       is not true then
     perform {schema}.check_text('tenant', tenant, 255, batch_position);
     perform {schema}.check_text('key', key, 1024, batch_position);
   end if;
+
   if num_nonnulls(run_at, delay, debounce) > 1 then
-    perform {schema}.refuse('PR002', 'run_at', 'run_at: only one of run_at, delay and debounce is allowed',
-      null, batch_position);
+    perform {schema}.refuse('PR002', 'run_at',
+      'run_at: only one of run_at, delay and debounce is allowed', null, batch_position);
   end if;
+
   if least(delay, unique_for, debounce, debounce_max) < interval '0'
      or greatest(delay, unique_for, debounce, debounce_max) > interval '366 days' then
     perform {schema}.check_span('delay', delay, batch_position);
@@ -89,32 +97,40 @@ begin
     perform {schema}.check_span('debounce', debounce, batch_position);
     perform {schema}.check_span('debounce_max', debounce_max, batch_position);
   end if;
+
   due := coalesce(run_at, at + coalesce(delay, debounce, interval '0'));
   if not due between at - interval '100 years' and at + interval '100 years' then
     perform {schema}.refuse('PR002', 'run_at', 'run_at: is more than a hundred years away', null,
       batch_position);
   end if;
+
   if priority not in ('high', 'normal', 'low', 'bulk') then
     perform {schema}.refuse('PR002', 'priority',
-      format('priority: %s is not one of high, normal, low, bulk', to_json(priority)), null, batch_position);
-  end if;
-  if max_attempts not between 1 and 1000 then
-    perform {schema}.refuse('PR002', 'max_attempts', 'max_attempts: must be between 1 and 1000', null,
+      format('priority: %s is not one of high, normal, low, bulk', to_json(priority)), null,
       batch_position);
   end if;
+
+  if max_attempts not between 1 and 1000 then
+    perform {schema}.refuse('PR002', 'max_attempts',
+      'max_attempts: must be between 1 and 1000', null, batch_position);
+  end if;
+
   if unique_by is null and num_nonnulls(unique_for, debounce, debounce_max) > 0
      or debounce is null and debounce_max is not null then
     perform {schema}.refuse('PR002', 'unique_by',
       'unique_by: is required with unique_for or debounce; debounce_max requires debounce', null,
       batch_position);
   end if;
-  if unique_by is not null and (unique_states is null or array_position(unique_states, null) is not null
+
+  if unique_by is not null
+      and (unique_states is null or array_position(unique_states, null) is not null
       or not unique_states <@ '{pending,running,completed,discarded,cancelled}'::text[]
       or cardinality(unique_states) = 0) then
     perform {schema}.refuse('PR002', 'unique_states',
-      'unique_states: must be one or more of pending, running, completed, discarded, cancelled', null,
-      batch_position);
+      'unique_states: must be one or more of pending, running, completed, discarded, cancelled',
+      null, batch_position);
   end if;
+
   return due;
 end
 $$;
@@ -128,9 +144,10 @@ declare
   odd text;
 begin
   if array_position(unique_by, null) is not null or cardinality(unique_by) > 20 then
-    perform {schema}.refuse('PR002', 'unique_by', 'unique_by: at most 20 argument names are allowed',
-      null, batch_position);
+    perform {schema}.refuse('PR002', 'unique_by',
+      'unique_by: at most 20 argument names are allowed', null, batch_position);
   end if;
+
   if unique_by = '{*}' then
     chosen := arguments;
   else
@@ -145,12 +162,15 @@ begin
     select coalesce(jsonb_object_agg(n, arguments -> n), '{}') into chosen
       from (select distinct n from unnest(unique_by) n) names;
   end if;
+
   return jsonb_build_array(tenant, unique_by = '{*}', chosen);
 end
 $$;
 
--- Computes a job's unique key, from the id or the name of its kind. The planner inlines this function.
-create or replace function {schema}.unique_hash(kind jsonb, identity jsonb) returns bytea language sql stable as $$
+-- Computes a job's unique key, from the id or the name of its kind. The planner inlines this
+-- function.
+create or replace function {schema}.unique_hash(kind jsonb, identity jsonb) returns bytea
+  language sql stable as $$
   select sha256(convert_to((jsonb_build_array(kind) || identity)::text, 'UTF8'))
 $$;
 
@@ -162,8 +182,8 @@ $$;
 -- A running job may lose the key to a new job, then fail and become pending again. The key
 -- therefore lists its earlier unfinished jobs, which count as duplicates too.
 create or replace function {schema}.claim_unique_key(
-  hash bytea, new_job bigint, states text[], unique_for interval, at timestamptz, will_change boolean,
-  portable_hash bytea, tenant_hash bigint)
+  hash bytea, new_job bigint, states text[], unique_for interval, at timestamptz,
+  will_change boolean, portable_hash bytea, tenant_hash bigint)
   returns bigint language plpgsql as $$
 declare
   holder {schema}.unique_key%rowtype;
@@ -171,51 +191,64 @@ declare
   found_state text;
   was_locked boolean;
   -- A finished job counts as a duplicate until this time, even if its history is deleted.
-  lasts_until timestamptz := case when $3 && '{completed,discarded,cancelled}' then $5 + $4 end;
+  lasts_until timestamptz := case when states && '{completed,discarded,cancelled}'
+    then at + unique_for end;
 begin
   loop
     was_locked := 'running' = any(states);
-    insert into {schema}.unique_key as u (hash, job_id, enqueued_at, looked_at, kept_until, portable_hash, tenant_hash)
-      values ($1, $2, $5, $5, lasts_until, $7, $8) on conflict do nothing;
+    insert into {schema}.unique_key as u (hash, job_id, enqueued_at, looked_at, kept_until,
+      portable_hash, tenant_hash)
+      values (claim_unique_key.hash, new_job, at, at, lasts_until, claim_unique_key.portable_hash,
+        claim_unique_key.tenant_hash) on conflict do nothing;
     if found then
       return null;
     end if;
-    select u.* into holder from {schema}.unique_key u where u.hash = $1;
+
+    select u.* into holder from {schema}.unique_key u where u.hash = claim_unique_key.hash;
     -- The key may have been deleted between the two statements, in which case it is free again.
     continue when not found;
-    if $4 is null or holder.enqueued_at > $5 - $4 then
+
+    if unique_for is null or holder.enqueued_at > at - unique_for then
       if not 'running' = any(states) then
         if will_change then
-          perform from {schema}.job j where j.id = holder.job_id and j.state = 'pending' for no key update;
+          perform from {schema}.job j
+            where j.id = holder.job_id and j.state = 'pending' for no key update;
         else
           perform from {schema}.job j where j.id = holder.job_id and j.state = 'pending' for share;
         end if;
         was_locked := found;
       end if;
+
       select coalesce(
-          (select {schema}.unique_state(j.id, j.state) from {schema}.job j where j.id = holder.job_id),
+          (select {schema}.unique_state(j.id, j.state) from {schema}.job j
+            where j.id = holder.job_id),
           (select h.state::text from {schema}.job_history h where h.id = holder.job_id limit 1),
           -- Retention deleted the history, and recorded any final state other than completed.
-          holder.ended_as::text, case when holder.kept_until > $5 then 'completed' end)
+          holder.ended_as::text, case when holder.kept_until > at then 'completed' end)
         into found_state;
+
       -- The job became pending after the attempt to lock it: try again.
       continue when found_state = 'pending' and not was_locked;
       if found_state = any(states) then
         return holder.job_id;
       end if;
     end if;
+
     if holder.earlier_job_ids is not null then
-      standing := {schema}.standing_earlier(holder.earlier_job_ids, states, $5 - $4, will_change);
+      standing := {schema}.standing_earlier(holder.earlier_job_ids, states, at - unique_for,
+        will_change);
       if standing is not null then
         return standing;
       end if;
     end if;
+
     update {schema}.unique_key u
-      set job_id = $2, enqueued_at = $5, looked_at = $5, kept_until = lasts_until, portable_hash = $7, tenant_hash = $8,
+      set job_id = new_job, enqueued_at = at, looked_at = at, kept_until = lasts_until,
+        portable_hash = claim_unique_key.portable_hash, tenant_hash = claim_unique_key.tenant_hash,
         ended_as = null, earlier_job_ids = nullif(array(
           select j.id from {schema}.job j where j.id = any(u.earlier_job_ids || u.job_id)
           order by j.id desc limit 100), '{}')
-      where u.hash = $1 and u.job_id = holder.job_id;
+      where u.hash = claim_unique_key.hash and u.job_id = holder.job_id;
     if found then
       return null;
     end if;
@@ -234,27 +267,32 @@ begin
   if 'pending' = any(states) then
     if will_change then
       select j.id into standing from {schema}.job j
-        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending' and (since is null or j.created_at > since)
+        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending'
+          and (since is null or j.created_at > since)
         order by j.id limit 1 for no key update;
     else
       select j.id into standing from {schema}.job j
-        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending' and (since is null or j.created_at > since)
+        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending'
+          and (since is null or j.created_at > since)
         order by j.id limit 1 for share;
     end if;
   end if;
+
   if standing is null and 'running' = any(states) then
     -- A job that was running may have become pending since the previous statement.
     select j.id into standing from {schema}.job j
-      where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = any(states) and (since is null or j.created_at > since)
+      where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = any(states)
+        and (since is null or j.created_at > since)
       order by j.id limit 1;
   end if;
+
   return standing;
 end
 $$;
 
--- Public API: enqueues a job in the caller's transaction. Returns its id and the result: `inserted`,
--- `exists` (a matching unique job exists) or `replaced` (that job now has these arguments and
--- headers, and a new idempotency key).
+-- Public API: enqueues a job in the caller's transaction. Returns its id and the result:
+-- `inserted`, `exists` (a matching unique job exists) or `replaced` (that job now has these
+-- arguments and headers, and a new idempotency key).
 -- - `kind`: A declared job kind, which also determines the queue.
 -- - `arguments`: Any JSON, up to the payload limit.
 -- - `run_at`, `delay`: The earliest start, as a time or as a delay of up to a year.
@@ -265,8 +303,8 @@ $$;
 --   compares all, and `{}` none.
 -- - `unique_states`: The states in which an existing job counts.
 -- - `unique_for`: How long an existing job counts after it was enqueued.
--- - `debounce`, `debounce_max`: With `unique_by`, a delay that each call restarts, and its limit from
---   the first call.
+-- - `debounce`, `debounce_max`: With `unique_by`, a delay that each call restarts, and its limit
+--   from the first call.
 -- - `batch_position`: Omit it. It is only for `enqueue_many`.
 -- - `headers`: An object of strings for the handler, such as a `traceparent`, with the limits of an
 --   event's. Pass it by name.
@@ -276,7 +314,8 @@ create or replace function {schema}.enqueue(
   tenant text default '', key text default null, unique_by text[] default null,
   unique_states text[] default '{pending}', unique_for interval default null,
   debounce interval default null, debounce_max interval default null,
-  batch_position integer default null, headers jsonb default null, out job_id bigint, out result text)
+  batch_position integer default null, headers jsonb default null, out job_id bigint,
+  out result text)
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
@@ -286,38 +325,49 @@ declare
   due timestamptz := at;
   lane bigint;
 begin
-  select s.id, s.priority, s.max_attempts, s.lane_by, s.lane_on_failure into found_kind from {schema}.subscription s
-    where s.name = $1 and s.source = 'enqueue' and s.deleted_at is null
+  select s.id, s.priority, s.max_attempts, s.lane_by, s.lane_on_failure into found_kind
+    from {schema}.subscription s
+    where s.name = kind and s.source = 'enqueue' and s.deleted_at is null
       and not {schema}.is_own(s.name);
   if not found then
-    perform {schema}.refuse_kind($1, $14);
+    perform {schema}.refuse_kind(kind, batch_position);
   end if;
+
   -- Typical jobs pass in one expression; each extra one would slow down every job.
-  if (num_nonnulls($3, $4, $5, $6, $8, $9, $11, $12, $13) = 0 and $7 = '' and {schema}.is_short($2))
+  if (num_nonnulls(run_at, delay, priority, max_attempts, key, unique_by, unique_for, debounce,
+      debounce_max) = 0 and tenant = '' and {schema}.is_short(arguments))
       is not true then
-    due := {schema}.checked_due_at($2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, at);
+    due := {schema}.checked_due_at(arguments, run_at, delay, priority, max_attempts, tenant, key,
+      unique_by, unique_states, unique_for, debounce, debounce_max, batch_position, at);
   end if;
-  if not {schema}.is_trace_only($15) then
-    perform {schema}.check_headers($15, $14);
+
+  if not {schema}.is_trace_only(headers) then
+    perform {schema}.check_headers(headers, batch_position);
   end if;
 
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');
   enqueue.result := 'inserted';
-  if $9 is not null then
-    standing := {schema}.claim_unique_job(found_kind.id, $1, {schema}.unique_identity($7, $2, $9, $14),
-      enqueue.job_id, $10, $11, at, $12 is not null);
+  if unique_by is not null then
+    standing := {schema}.claim_unique_job(found_kind.id, kind,
+      {schema}.unique_identity(tenant, arguments, unique_by, batch_position),
+      enqueue.job_id, unique_states, unique_for, at, debounce is not null);
   end if;
+
   if standing is not null then
     enqueue.job_id := standing;
     enqueue.result := 'exists';
-    if $12 is null then
+    if debounce is null then
       return;
     end if;
-    -- Debounce: take the latest arguments and restart the delay, up to `debounce_max` if set.
-    -- Another system would take them for a repetition if they came with the key of an earlier attempt.
+
+    -- Debounce: take the latest arguments and restart the delay, up to `debounce_max` if set. The
+    -- job gets a new idempotency key, because with the key of an earlier attempt another system
+    -- would take the new arguments for a repetition.
     update {schema}.job j
-      set arguments = $2, headers = nullif($15, '{}'), idempotency_key = gen_random_uuid(),
-        due_at = case when $13 is null then due else least(due, greatest(at, j.created_at + $13)) end
+      set arguments = enqueue.arguments, headers = nullif(enqueue.headers, '{}'),
+        idempotency_key = gen_random_uuid(),
+        due_at = case when debounce_max is null then due
+          else least(due, greatest(at, j.created_at + debounce_max)) end
       where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';
     if found then
       enqueue.result := 'replaced';
@@ -325,21 +375,29 @@ begin
         select j.subscription_id, j.lane_id, j.due_at from {schema}.job j
         where j.id = standing and j.lane_id is not null;
     end if;
+
     return;
   end if;
+
   if found_kind.lane_by is not null then
-    lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, $7, $8, false);
+    lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, tenant, key, false);
   end if;
+
   insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
       extra_attempts, arguments, headers, idempotency_key, key, lane_id, place)
     values (enqueue.job_id, due, at, found_kind.id, 'enqueue',
-      coalesce(array_position('{high,normal,low,bulk}'::text[], $5)::smallint, found_kind.priority),
-      $7, coalesce($6 - found_kind.max_attempts, 0), $2, nullif($15, '{}'), gen_random_uuid(), $8, lane,
+      coalesce(array_position('{high,normal,low,bulk}'::text[], enqueue.priority)::smallint,
+        found_kind.priority),
+      enqueue.tenant, coalesce(enqueue.max_attempts - found_kind.max_attempts, 0),
+      enqueue.arguments, nullif(enqueue.headers, '{}'), gen_random_uuid(), enqueue.key, lane,
       -- Ordered jobs run in the order in which they were enqueued.
       case when found_kind.lane_on_failure is not null then enqueue.job_id end);
+
   if lane is not null then
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at) values (found_kind.id, lane, due);
+    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
+      values (found_kind.id, lane, due);
   end if;
+
   -- As in `record`, notify only if a relay is asleep. Jobs due later are found by polling.
   if due <= at and current_setting('postrider.wake', true) is distinct from 'off'
      and not pg_try_advisory_xact_lock_shared({bell_key})
@@ -366,20 +424,25 @@ begin
     perform {schema}.refuse('PR002', 'jobs',
       format('must be an object, not a JSON %s', jsonb_typeof(job)), null, batch_position);
   end if;
+
   select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(job) k
-    where k not in ('kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts', 'tenant', 'key',
-      'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max', 'group', 'headers');
+    where k not in ('kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts',
+      'tenant', 'key', 'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max',
+      'group', 'headers');
   if odd is not null then
     perform {schema}.refuse('PR002', 'jobs', 'unknown field: ' || odd, null, batch_position);
   end if;
+
   select f.key into odd from jsonb_each(job) f
     where f.key <> 'arguments' and jsonb_typeof(f.value) not in ('null', case f.key
-      when 'max_attempts' then 'number' when 'unique_by' then 'array' when 'unique_states' then 'array'
+      when 'max_attempts' then 'number' when 'unique_by' then 'array'
+      when 'unique_states' then 'array'
       when 'headers' then 'object' else 'string' end) limit 1;
   if odd is not null then
     perform {schema}.refuse('PR002', odd,
       format('%s: must not be a JSON %s', odd, jsonb_typeof(job -> odd)), null, batch_position);
   end if;
+
   if job ?| converted then
     -- The error of a cast names neither the field nor the job. This block writes nothing, so it
     -- takes no transaction id.
@@ -394,8 +457,9 @@ begin
         end if;
       end loop;
     exception when data_exception then
-      -- Callers may catch the cast's code, so it stays.
-      perform {schema}.refuse(sqlstate, odd, format('%s: %s is not %s', odd, left((job -> odd)::text, 100),
+      -- Keeps the cast's SQLSTATE, because callers may catch it.
+      perform {schema}.refuse(sqlstate, odd,
+        format('%s: %s is not %s', odd, left((job -> odd)::text, 100),
         case odd when 'run_at' then 'a time such as "2027-01-31T06:00:00Z"'
           when 'max_attempts' then 'a whole number between 1 and 1000'
           else 'a duration such as "5 minutes"' end), null, batch_position);
@@ -407,7 +471,8 @@ $$;
 -- Converts a JSON array to a text array; returns null for any other value.
 create or replace function {schema}.texts_of(list jsonb) returns text[]
   language sql immutable as $$
-  select case when jsonb_typeof(list) = 'array' then array(select jsonb_array_elements_text(list)) end
+  select case when jsonb_typeof(list) = 'array'
+    then array(select jsonb_array_elements_text(list)) end
 $$;
 
 -- Enqueues a batch element with `enqueue`.

@@ -8,19 +8,19 @@ create or replace function {schema}.are_plain_jobs(jobs jsonb, at timestamptz) r
   language plpgsql as $$
 begin
   -- The jobs of a batch mostly share their headers, so each value is checked once.
-  if $1 @? '$[*].headers' then
+  if jobs @? '$[*].headers' then
     perform {schema}.check_headers(h.headers, null)
-    from (select distinct e.job -> 'headers' from jsonb_array_elements($1) e(job)) h(headers)
+    from (select distinct e.job -> 'headers' from jsonb_array_elements(jobs) e(job)) h(headers)
     where h.headers <> 'null' and not {schema}.is_trace_only(h.headers);
   end if;
 
   return not exists (
     select from (
       select e.job -> 'kind' as kind, coalesce(e.job -> 'arguments', '{}') as arguments,
-        nullif(e.job -> 'tenant', '""') as tenant, e.job -> 'key' as key, e.job -> 'group' as group_name,
-        case when jsonb_typeof(e.job) = 'object'
+        nullif(e.job -> 'tenant', '""') as tenant, e.job -> 'key' as key,
+        e.job -> 'group' as group_name, case when jsonb_typeof(e.job) = 'object'
           then e.job - '{kind,arguments,tenant,key,group,headers}'::text[] end as options
-      from jsonb_array_elements($1) e(job) offset 0) b
+      from jsonb_array_elements(jobs) e(job) offset 0) b
     group by b.kind
     having (
         select true from {schema}.subscription s
@@ -34,7 +34,8 @@ begin
           from {schema}.json_size(b.arguments) z, {schema}.setting s))
         and (b.options = '{}' or
           jsonb_strip_nulls(b.options - '{run_at,delay,priority,max_attempts}'::text[]) = '{}'
-          and b.options - '{run_at,delay,priority,max_attempts,unique_by,unique_states,unique_for,debounce,debounce_max}'::text[] = '{}'
+          and b.options
+            - '{run_at,delay,priority,max_attempts,unique_by,unique_states,unique_for,debounce,debounce_max}'::text[] = '{}'
           and {schema}.is_name_or_absent(b.options -> 'run_at', 100)
           and {schema}.is_name_or_absent(b.options -> 'delay', 100)
           and {schema}.is_name_or_absent(b.options -> 'priority', 100)
@@ -43,16 +44,17 @@ begin
           and coalesce(b.options ->> 'priority', 'normal') in ('high', 'normal', 'low', 'bulk')
           and coalesce((b.options ->> 'max_attempts')::integer, 1) between 1 and 1000
           and coalesce((b.options ->> 'delay')::interval, '0') between '0' and '366 days'
-          and coalesce((b.options ->> 'run_at')::timestamptz, $2 + (b.options ->> 'delay')::interval, $2)
-            between $2 - interval '100 years' and $2 + interval '100 years')));
+          and coalesce((b.options ->> 'run_at')::timestamptz,
+            at + (b.options ->> 'delay')::interval, at)
+            between at - interval '100 years' and at + interval '100 years')));
 exception when data_exception or sqlstate 'PR002' then
   return false;
 end
 $$;
 
--- Public API: enqueues an array of up to 10,000 jobs in order, all or none, and returns a row for each
--- in the same order. Each is an object with the arguments of `enqueue`, and optionally the name of a
--- `group` to join.
+-- Public API: enqueues an array of up to 10,000 jobs in order, all or none, and returns a row for
+-- each in the same order. Each is an object with the arguments of `enqueue`, and optionally the
+-- name of a `group` to join.
 create or replace function {schema}.enqueue_many(jobs jsonb)
   returns table (batch_place integer, job_id bigint, result text)
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
@@ -73,27 +75,35 @@ begin
     perform {schema}.refuse('PR002', 'jobs',
       format('jobs: %s in one batch; the limit is 10000', jsonb_array_length(jobs)));
   end if;
+
   if jsonb_array_length(jobs) < 2 or not {schema}.are_plain_jobs(jobs, at) then
     -- Groups before unique keys, as in a transaction that has added to the group before.
     if has_groups then
       perform {schema}.hold_group(g.tenant, g.name) from (
-        select distinct coalesce(job ->> 'tenant', ''), job ->> 'group' from jsonb_array_elements(jobs) job
+        select distinct coalesce(job ->> 'tenant', ''), job ->> 'group'
+        from jsonb_array_elements(jobs) job
         where job ->> 'group' is not null order by 1, 2) g(tenant, name);
     end if;
-    select array_agg(e.job_id), array_agg(e.result), array_agg(e.job_id) filter (where e.result <> 'inserted')
+
+    select array_agg(e.job_id), array_agg(e.result),
+      array_agg(e.job_id) filter (where e.result <> 'inserted')
       into ids, results, found_ids
       from jsonb_array_elements(jobs) with ordinality b(job, place)
       cross join lateral {schema}.enqueue_element(b.job, -b.place::integer) e;
+
     if has_groups then
       perform {schema}.join_groups(jobs, ids, coalesce(found_ids, '{}'));
     end if;
-    return query select i.place::integer, i.id, i.outcome from unnest(ids, results) with ordinality i(id, outcome, place);
+
+    return query select i.place::integer, i.id, i.outcome
+      from unnest(ids, results) with ordinality i(id, outcome, place);
     return;
   end if;
 
   -- Most batches have one kind, which is then looked up once.
   select * into usual from {schema}.subscription s
     where s.name = jobs -> 0 ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null;
+
   with batch as materialized (
     select e.place, nextval('{schema_in_literal}.job_id_seq') as id, s.id as subscription_id,
       coalesce((e.job ->> 'run_at')::timestamptz, at + (e.job ->> 'delay')::interval, at) as due_at,
@@ -101,37 +111,46 @@ begin
         s.priority) as priority,
       coalesce((e.job ->> 'max_attempts')::integer - s.max_attempts, 0) as extra_attempts,
       coalesce(e.job ->> 'tenant', '') as tenant, e.job ->> 'key' as key,
-      coalesce(e.job -> 'arguments', '{}') as arguments, s.lane_on_failure is not null as is_ordered,
+      coalesce(e.job -> 'arguments', '{}') as arguments,
+      s.lane_on_failure is not null as is_ordered,
       nullif(nullif(e.job -> 'headers', 'null'), '{}') as headers,
-      {schema}.lane_of(s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key', false) as lane_id
+      {schema}.lane_of(s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key',
+        false) as lane_id
     from jsonb_array_elements(jobs) with ordinality e(job, place)
     left join lateral (
       select usual.* where usual.name = e.job ->> 'kind'
       union all
       select * from {schema}.subscription s
-      where s.name = e.job ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null limit 1) s on true
+      where s.name = e.job ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null limit 1) s
+        on true
   ), inserted as (
     insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
       extra_attempts, arguments, headers, idempotency_key, key, lane_id, place)
     select b.id, b.due_at, at, b.subscription_id, 'enqueue', b.priority, b.tenant, b.extra_attempts,
-      b.arguments, b.headers, gen_random_uuid(), b.key, b.lane_id, case when b.is_ordered then b.id end
+      b.arguments, b.headers, gen_random_uuid(), b.key, b.lane_id,
+      case when b.is_ordered then b.id end
     from batch b where b.subscription_id is not null
   ), called as (
     insert into {schema}.lane_call (subscription_id, lane_id, due_at)
     select distinct b.subscription_id, b.lane_id, b.due_at from batch b where b.lane_id is not null
   )
-  select array_agg(b.id), bool_or(b.due_at <= at), min(b.place) filter (where b.subscription_id is null)
+  select array_agg(b.id), bool_or(b.due_at <= at),
+    min(b.place) filter (where b.subscription_id is null)
     into ids, is_due, kind_missing from batch b;
+
   -- The kind was deleted after the check.
   if kind_missing is not null then
     perform {schema}.refuse_kind(jobs -> (kind_missing - 1) ->> 'kind', -kind_missing);
   end if;
+
   if has_groups then
     perform {schema}.join_groups(jobs, ids, '{}');
   end if;
   if is_due and current_setting('postrider.wake', true) is distinct from 'off' then
     perform {schema}.wake_relay('enqueued');
   end if;
-  return query select i.place::integer, i.id, 'inserted' from unnest(ids) with ordinality i(id, place);
+
+  return query select i.place::integer, i.id, 'inserted'
+    from unnest(ids) with ordinality i(id, place);
 end
 $$;

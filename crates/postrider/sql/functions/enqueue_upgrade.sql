@@ -4,7 +4,8 @@
 -- of the application may depend on it. Its roles get the new one in the same transaction.
 do $$
 declare
-  former regprocedure := to_regprocedure({schema_literal} || '.enqueue(text, jsonb, timestamptz, interval,
+  former regprocedure := to_regprocedure({schema_literal}
+    || '.enqueue(text, jsonb, timestamptz, interval,
     text, integer, text, text, text[], text[], interval, interval, interval, integer)');
   allowed record;
 begin
@@ -19,7 +20,8 @@ begin
 
   for allowed in
     select a.grantee::regrole as role, a.is_grantable
-    from pg_catalog.pg_proc p, pg_catalog.aclexplode(p.proacl) a where p.oid = former and a.grantee <> 0
+    from pg_catalog.pg_proc p, pg_catalog.aclexplode(p.proacl) a
+    where p.oid = former and a.grantee <> 0
   loop
     execute format('grant execute on function %s.enqueue to %s %s', {schema_literal}, allowed.role,
       case when allowed.is_grantable then 'with grant option' end);
@@ -37,6 +39,7 @@ create or replace function {schema}.enqueue_without_headers(
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
   select * into job_id, result
-  from {schema}.enqueue($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14);
+  from {schema}.enqueue(kind, arguments, run_at, delay, priority, max_attempts, tenant, key,
+    unique_by, unique_states, unique_for, debounce, debounce_max, batch_position);
 end
 $$;

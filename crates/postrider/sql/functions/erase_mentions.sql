@@ -1,13 +1,16 @@
--- The last part of an erasure's check: searches the text of every table for what names the customer.
--- It finds what no selection can, such as an address in somebody else's event, and changes nothing.
+-- The last part of an erasure's check: searches the text of every table for what names the
+-- customer. It finds what no selection can, such as an address in somebody else's event, and
+-- changes nothing.
 
--- Returns a regular expression for the selection's names as whole words, or null if it has none. A name
--- is the subject, the payload's value if it has only one, or a tenant that is deleted. Numbers and
--- names under four characters would be found everywhere.
-create or replace function {schema}.mention_pattern(w jsonb) returns text language sql immutable as $$
+-- Returns a regular expression for the selection's names as whole words, or null if it has none. A
+-- name is the subject, the payload's value if it has only one, or a tenant that is deleted. Numbers
+-- and names under four characters would be found everywhere.
+create or replace function {schema}.mention_pattern(w jsonb) returns text
+  language sql immutable as $$
   with leaf as (
     select v #>> '{}' as name
-    from jsonb_path_query(w -> 'payload', 'strict $.** ? (@.type() != "object" && @.type() != "array")') v
+    from jsonb_path_query(w -> 'payload',
+      'strict $.** ? (@.type() != "object" && @.type() != "array")') v
   ), names as (
     select w ->> 'subject' as name
     union all
@@ -15,11 +18,12 @@ create or replace function {schema}.mention_pattern(w jsonb) returns text langua
     union all
     select w ->> 'tenant' where (w -> 'delete')::boolean and not w ?| '{subject,payload}'
   )
-  -- A word also begins after the `\n` of a JSON string, and after an escaped byte. An address is the
-  -- same in any case and within a file's name, while `acme-2` and `acme/eu` are other tenants.
+  -- A word also begins after the `\n` of a JSON string, and after an escaped byte. An address is
+  -- the same in any case and within a file's name, while `acme-2` and `acme/eu` are other tenants.
   select case when bool_or(k.is_address) then '(?i)' else '' end || string_agg(
     format('(?:^|[^[:alnum:]%1$s]|\\[nrt]|\\[0-7]{3})%2$s(?![[:alnum:]%1$s]%3$s)',
-      case when not k.is_address then '_-' end, regexp_replace(form, '[][\\^$.|?*+(){}]', '\\\&', 'g'),
+      case when not k.is_address then '_-' end,
+      regexp_replace(form, '[][\\^$.|?*+(){}]', '\\\&', 'g'),
       case when not w ?| '{subject,payload}' then '|/[[:alnum:]]' end), '|')
   from names, lateral (select name like '%@%') k(is_address),
     lateral (select name union select substring(to_json(name)::text from '^"(.*)"$')
@@ -27,22 +31,26 @@ create or replace function {schema}.mention_pattern(w jsonb) returns text langua
   where length(name) >= 4 and name !~ '^[-+.0-9]+$'
 $$;
 
--- Returns the query for a table's mentions, in which $1 is the pattern, $2 the tenant or null, and the
--- rows have $3 < `key` <= $4. Other tenants' rows are theirs, whatever they name. Unless the erasure
--- deletes, envelopes stay and only the columns that may quote a payload are searched.
-create or replace function {schema}.mentions_sql(source regclass, name text, key text, deletes boolean)
+-- Returns the query for a table's mentions, in which $1 is the pattern, $2 the tenant or null, and
+-- the rows have $3 < `key` <= $4. Other tenants' rows are theirs, whatever they name. Unless the
+-- erasure deletes, envelopes stay and only the columns that may quote a payload are searched.
+create or replace function {schema}.mentions_sql(
+  source regclass, name text, key text, deletes boolean)
   returns text language sql stable as $$
   select format('select array(select concat(%L, '' '' || %s, '': '', c.name) from %s t '
       'cross join lateral (values %s) c(name, value) where %s and %s and c.value ~ $1 limit 10)',
     name, coalesce('t.' || key, 'null'), source,
-    string_agg(format(case when a.atttypid = 'bytea'::regtype then '(%L, encode(t.%1$I, ''escape''))'
+    string_agg(format(case when a.atttypid = 'bytea'::regtype
+      then '(%L, encode(t.%1$I, ''escape''))'
       when name = 'job_step' and not deletes
-        then '(%L, case when t.event_seq is null then t.output else t.output - ''{subject,key,tenant,type}''::text[] end::text)'
+        then '(%L, case when t.event_seq is null then t.output else t.output - '
+             '''{subject,key,tenant,type}''::text[] end::text)'
       else '(%L, t.%1$I::text collate "default")' end, a.attname), ', '),
     coalesce('t.' || key || ' > $3 and t.' || key || ' <= $4', 'true'),
     case when name = 'job_attempt' then format('coalesce(coalesce(
         (select j.tenant from %1$s.job j where j.id = t.job_id),
-        (select h.tenant from %1$s.job_history h where h.id = t.job_id limit 1)) = $2, true)', {schema_literal})
+        (select h.tenant from %1$s.job_history h where h.id = t.job_id limit 1)) = $2, true)',
+          {schema_literal})
       when name = 'audit' then 't.target not like ''subscription/%/%/%'''
       when name = 'routing_history' then 'coalesce(t.settings ->> ''tenant'' = $2, true)'
       -- A row that could not be read has no tenant.
@@ -52,26 +60,31 @@ create or replace function {schema}.mentions_sql(source regclass, name text, key
       else 'true' end)
   from pg_attribute a join pg_type y on y.oid = a.atttypid
   where a.attrelid = source and a.attnum > 0 and not a.attisdropped
-    and (a.attname in ('data', 'body', 'headers', 'arguments', 'output', 'error', 'last_error', 'report',
-        'held_reason', 'filter_error', 'problem') or (name, a.attname) = ('adoption_row', 'source')
+    and (a.attname in ('data', 'body', 'headers', 'arguments', 'output', 'error',
+        'last_error', 'report', 'held_reason', 'filter_error', 'problem')
+          or (name, a.attname) = ('adoption_row', 'source')
       or deletes and (y.typcategory = 'S' or y.typname in ('jsonb', 'jsonpath', '_text'))
-        -- These have Postrider's own words, which a tenant may happen to be called.
-        and a.attname not in ('action', 'backoff', 'catch_up', 'cause', 'counts', 'discard_event', 'end_reason', 'file', 'format',
-          'glob', 'globs', 'declared_globs', 'include', 'lane_by', 'lane_on_failure', 'outcome', 'phase', 'queue',
-          'login_secrets', 'oauth_client_auth',
-          'result', 'role', 'schema_check', 'schema_name', 'scope', 'section', 'sink', 'source', 'type', 'via')
+        -- Skips the columns that contain Postrider's own words, which a tenant may happen to be
+        -- called.
+        and a.attname not in ('action', 'backoff', 'catch_up', 'cause', 'counts', 'discard_event',
+          'end_reason', 'file', 'format',
+          'glob', 'globs', 'declared_globs', 'include', 'lane_by', 'lane_on_failure', 'outcome',
+          'phase', 'queue', 'login_secrets', 'oauth_client_auth',
+          'result', 'role', 'schema_check', 'schema_name', 'scope', 'section', 'sink', 'source',
+          'type', 'via')
         and name not in ('migration', 'queue', 'source_outcome'))
   having count(*) > 0
 $$;
 
--- Searches the next 2,000 rows of a large table, or all of a small one. `place` is the number of the
--- table and the last id read; pass it back until it is null. Stops at the first batch with `mentions`.
+-- Searches the next 2,000 rows of a large table, or all of a small one. `place` is the number of
+-- the table and the last id read; pass it back until it is null. Stops at the first chunk with
+-- `mentions`.
 create or replace function {schema}.erasure_mentions(
   tenant text, subject text, payload jsonb, deletes boolean, all_tenants boolean,
   inout place bigint[], out mentions text[])
   language plpgsql stable security definer set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
-  w jsonb := {schema}.checked_selection($1, $2, $3, $4, $5);
+  w jsonb := {schema}.checked_selection(tenant, subject, payload, deletes, all_tenants);
   pattern text := {schema}.mention_pattern(w);
   source record;
   last bigint;
@@ -83,8 +96,10 @@ begin
         {schema}.mentions_sql(c.oid, c.relname, k.key, deletes) as query
       from pg_class c, lateral (select case when c.relname = 'event' then 'seq'
         when c.relname in ('job_attempt', 'job_step') then 'job_id'
-        when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint', 'job_group') then 'id' end) k(key)
-      where c.relnamespace = {schema_literal}::regnamespace and c.relkind in ('r', 'p') and not c.relispartition
+        when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint', 'job_group')
+          then 'id' end) k(key)
+      where c.relnamespace = {schema_literal}::regnamespace and c.relkind in ('r', 'p')
+        and not c.relispartition
         -- Copies that maintenance is moving hold nothing that their originals do not.
         and c.relname !~ '_[0-9]{8}') t
     where t.number >= place[1] and t.query is not null and pattern is not null order by t.number
@@ -92,10 +107,13 @@ begin
     if source.number > place[1] then
       place := array[source.number, 0];
     end if;
+
     if source.key is not null then
-      execute format('select %1$I from %2$s where %1$I > $1 order by 1 offset 1999 limit 1', source.key, source.id)
+      execute format('select %1$I from %2$s where %1$I > $1 order by 1 offset 1999 limit 1',
+        source.key, source.id)
         into last using place[2];
     end if;
+
     execute source.query into mentions using pattern, w ->> 'tenant', place[2],
       coalesce(last, 9223372036854775807), not w ?| '{subject,payload}';
     if mentions = '{}' and last is not null then
@@ -104,6 +122,7 @@ begin
     end if;
     exit when mentions <> '{}';
   end loop;
+
   place := null;
 end
 $$;

@@ -1,7 +1,8 @@
--- The part of an erasure for the errors of other customers' jobs; `erase_rows.sql` explains its parameters.
+-- The part of an erasure for the errors of other customers' jobs; `erase_rows.sql` explains its
+-- parameters.
 --
--- A call with several jobs can give each an error that quotes any of them. The report of such an attempt
--- lists all jobs of the call, its `neighbours`, as runs of ids: `[[1, 3], [7, 7]]`.
+-- A call with several jobs can give each an error that quotes any of them. The report of such an
+-- attempt lists all jobs of the call, its `neighbours`, as runs of ids: `[[1, 3], [7, 7]]`.
 
 -- Returns whether the selection covers a job, or null if the job or its event has expired.
 create or replace function {schema}.is_job_selected(w jsonb, job_id bigint) returns boolean
@@ -13,7 +14,8 @@ begin
   select u.tenant, u.key, u.arguments, coalesce(m.event_seq, u.event_seq) as event_seq,
       coalesce(m.event_occurred_at, u.event_occurred_at) as event_occurred_at
     into j from (
-      select o.tenant, o.key, o.arguments, o.event_seq, o.event_occurred_at, o.batch from {schema}.job o where o.id = row_id
+      select o.tenant, o.key, o.arguments, o.event_seq, o.event_occurred_at, o.batch
+      from {schema}.job o where o.id = row_id
       union all
       select h.tenant, h.key, h.arguments, h.event_seq, h.event_occurred_at, h.batch
       from {schema}.job_history h where h.id = row_id
@@ -24,6 +26,7 @@ begin
   elsif j.event_seq is null then
     return {schema}.is_selected(w, j.tenant, null, j.key, j.arguments, null) is true;
   end if;
+
   return (
     select {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers) is true
       and not {schema}.is_too_new(w, e.seq, e.headers)
@@ -31,9 +34,10 @@ begin
 end
 $$;
 
--- Clears the errors that other jobs got in one call with a selected job, and the copies of these errors.
--- The jobs can still be retried. A neighbour that has expired could be anybody's, so it counts for the
--- jobs of the selection's tenant. A dry run leaves those out, or every check would come to find some.
+-- Clears the errors that other jobs got in one call with a selected job, and the copies of these
+-- errors. The jobs can still be retried. A neighbour that has expired could be anybody's, so it
+-- counts for the jobs of the selection's tenant. A dry run leaves those out, or every check would
+-- come to find some.
 create or replace function {schema}.erase_neighbours(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -46,11 +50,13 @@ begin
   -- Each neighbour is looked up, so the range also ends after 2,000 of them.
   select least(last, min(c.first_id)) into last from (
     select min(a.job_id) as first_id, sum((
-        select sum((run ->> 1)::bigint - (run ->> 0)::bigint + 1) from jsonb_array_elements(a.runs) run))
+        select sum((run ->> 1)::bigint - (run ->> 0)::bigint + 1)
+        from jsonb_array_elements(a.runs) run))
       over (order by min(a.job_id)) as neighbours
     from (
       select t.job_id, t.report -> 'neighbours' as runs from {schema}.job_attempt t
-      where t.job_id > after and t.job_id <= coalesce(last, 9223372036854775807) and t.report ? 'neighbours') a
+      where t.job_id > after and t.job_id <= coalesce(last, 9223372036854775807)
+        and t.report ? 'neighbours') a
     group by a.runs) c
   where c.neighbours >= 2000;
 
@@ -71,9 +77,11 @@ begin
   from failed f join judged c on c.runs = f.runs
   -- A selected job is cleared as a whole, by the next step.
   where (f.job_id = any(c.selected_ids)) is not true and (c.selected_ids is not null
-    or not (w -> 'dry_run')::boolean and array_remove(c.expired_ids, f.job_id) <> '{}' and (not w ? 'tenant' or w ->> 'tenant' = coalesce(
+    or not (w -> 'dry_run')::boolean and array_remove(c.expired_ids, f.job_id) <> '{}'
+      and (not w ? 'tenant' or w ->> 'tenant' = coalesce(
       (select j.tenant from {schema}.job j where j.id = f.job_id),
       (select h.tenant from {schema}.job_history h where h.id = f.job_id limit 1))));
+
   counts := jsonb_build_object('other_rows', cardinality(ids));
   if (w -> 'dry_run')::boolean or ids is null then
     return;
@@ -81,9 +89,11 @@ begin
 
   with quoting as materialized (
     select a.job_id, a.error from {schema}.job_attempt a
-    where a.job_id = any(ids) and (a.job_id, a.report -> 'neighbours') in (select * from unnest(ids, calls))
+    where a.job_id = any(ids) and (a.job_id, a.report -> 'neighbours') in (
+      select * from unnest(ids, calls))
   ), of_unfinished as (
-    update {schema}.job j set last_error = cleared where j.id = any(ids) and (j.id, j.last_error) in (table quoting)
+    update {schema}.job j set last_error = cleared
+      where j.id = any(ids) and (j.id, j.last_error) in (table quoting)
   ), of_finished as (
     update {schema}.job_history h set last_error = cleared
     where h.id = any(ids) and (h.id, h.last_error) in (table quoting)

@@ -1,15 +1,16 @@
 -- The steps of an erasure that go through events and jobs; `erase.sql` runs them in order.
 --
--- The selection `w` has `delete`, `dry_run`, `last_seq`, and optionally `subject` and `payload`. It has
--- `tenant` unless it searches all tenants. A step reads 2,000 rows above the id `after`. It returns the
--- `last` id read (null at the end), its `counts`, and what it `waits_for` if the same rows must be read
--- again.
+-- The selection `w` has `delete`, `dry_run`, `last_seq`, and optionally `subject` and `payload`. It
+-- has `tenant` unless it searches all tenants. A step reads 2,000 rows above the id `after`. It
+-- returns the `last` id read (null at the end), its `counts`, and what it `waits_for` if the same
+-- rows must be read again.
 
--- Returns the value of the header `postrider-erased`. When deleting, it is specific to the selection,
--- so that another erasure cannot delete an event before its jobs.
+-- Returns the value of the header `postrider-erased`. When deleting, it is specific to the
+-- selection, so that another erasure cannot delete an event before its jobs.
 create or replace function {schema}.erasure_mark(w jsonb) returns text language sql immutable as $$
-  select case when ($1 -> 'delete')::boolean
-    then 'deleting ' || jsonb_hash_extended($1 - '{dry_run,last_seq}'::text[], 0)::text else 'true' end
+  select case when (w -> 'delete')::boolean
+    then 'deleting ' || jsonb_hash_extended(w - '{dry_run,last_seq}'::text[], 0)::text
+      else 'true' end
 $$;
 
 -- Returns whether the selection covers an event or an enqueued job. An event that was selected by
@@ -17,21 +18,23 @@ $$;
 create or replace function {schema}.is_selected(
   w jsonb, tenant text, subject text, key text, data jsonb, headers jsonb) returns boolean
   language sql immutable as $$
-  select ($2 = $1 ->> 'tenant' or not $1 ? 'tenant') and (not $1 ?| '{subject,payload}' or $1 ->> 'subject' in ($3, $4)
-    or $1 ? 'payload' and ($5 @> ($1 -> 'payload')
-      or $6 ->> 'postrider-erased' = {schema}.erasure_mark($1)))
+  select (tenant = w ->> 'tenant' or not w ? 'tenant')
+    and (not w ?| '{subject,payload}' or w ->> 'subject' in (subject, key)
+    or w ? 'payload' and (data @> (w -> 'payload')
+      or headers ->> 'postrider-erased' = {schema}.erasure_mark(w)))
 $$;
 
--- Returns whether an event is too new for an erasure. A discard event never is, because it copies an
--- older payload. Once cleared, it has only the second header.
+-- Returns whether an event is too new for an erasure. A discard event never is, because it copies
+-- an older payload. Once cleared, it has only the second header.
 create or replace function {schema}.is_too_new(w jsonb, seq bigint, headers jsonb) returns boolean
   language sql immutable as $$
-  select $2 > ($1 -> 'last_seq')::bigint and ($3 ?| '{postrider-discarded-job,postrider-erased}') is not true
+  select seq > (w -> 'last_seq')::bigint
+    and (headers ?| '{postrider-discarded-job,postrider-erased}') is not true
 $$;
 
 -- Returns the selected jobs of `job` or `job_history` among the next 2,000. Deleting a tenant also
--- selects the jobs that send its alerts. A finished job whose event has expired could be anybody's in
--- its tenant, so it is selected if it has a result.
+-- selects the jobs that send its alerts. A finished job whose event has expired could be anybody's
+-- in its tenant, so it is selected if it has a result.
 create or replace function {schema}.selected_jobs(w jsonb, source text, after bigint,
   out last bigint, out ids bigint[]) language plpgsql as $$
 begin
@@ -57,8 +60,10 @@ begin
         else coalesce((select %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers) is true
           from %1$s.event e where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at), j.has_result) end)
     $query$, {schema_literal}, source, case source when 'job' then 'false'
-      else format($if$not %1$s.is_moved_job(j.state, j.last_error) and (j.output is not null or j.last_error <> '[erased]' or j.attempt > 1
-        or (select true from %1$s.job_step s where s.job_id = j.id limit 1))$if$, {schema_literal}) end)
+      else format(
+        $if$not %1$s.is_moved_job(j.state, j.last_error) and (j.output is not null or j.last_error <> '[erased]' or j.attempt > 1
+        or (select true from %1$s.job_step s where s.job_id = j.id limit 1))$if$,
+          {schema_literal}) end)
     into last, ids using w, after, not w ?| '{subject,payload}', {schema}.former_subscriptions(w);
 end
 $$;
@@ -71,8 +76,11 @@ declare
   matches bigint;
 begin
   select case count(*) when 2000 then max(r.id) end,
-      array_agg(r.id) filter (where {schema}.is_selected(w, r.tenant, r.subject, r.key, r.data, null))
-    into last, ids from (select * from {schema}.adoption_row r where r.id > after order by r.id limit 2000) r;
+      array_agg(r.id)
+        filter (where {schema}.is_selected(w, r.tenant, r.subject, r.key, r.data, null))
+    into last, ids
+    from (select * from {schema}.adoption_row r where r.id > after order by r.id limit 2000) r;
+
   matches := cardinality(ids);
   if not (w -> 'dry_run')::boolean then
     delete from {schema}.adoption_row r where r.id = any(ids);
@@ -82,6 +90,7 @@ begin
       last := after;
     end if;
   end if;
+
   counts := jsonb_build_object('other_rows', matches);
 end
 $$;
@@ -95,10 +104,12 @@ begin
   if not pg_try_advisory_xact_lock_shared({routing_key}) then
     raise lock_not_available;
   end if;
+
   perform from {schema}.owed o where o.seq = any(seqs) for update nowait;
   perform from {schema}.fanout_failure f where f.seq = any(seqs) for update nowait;
   with owed as (delete from {schema}.owed o where o.seq = any(seqs) returning o.seq, o.occurred_at),
-    failed as (delete from {schema}.fanout_failure f where f.seq = any(seqs) returning f.seq, f.occurred_at)
+    failed as (delete from {schema}.fanout_failure f where f.seq = any(seqs)
+      returning f.seq, f.occurred_at)
   insert into {schema}.fanout
     (seq, occurred_at, fanned_out_at, routing_version, skipped, subscription_ids, job_ids)
   select g.seq, g.occurred_at, now(), r.version, true, '{}', '{}'
@@ -142,10 +153,14 @@ begin
     counts := jsonb_build_object('jobs', cardinality(ids), 'cancelled_jobs', cardinality(ids));
     return;
   end if;
+
   perform {schema}.split_off(ids, null, false, false);
-  held := array(select j.id from {schema}.job j where j.id = any(ids) and j.cancel_requested_at is null
+  held := array(
+    select j.id from {schema}.job j where j.id = any(ids) and j.cancel_requested_at is null
     order by j.id for update skip locked);
-  update {schema}.job j set cancel_requested_at = now() where j.id = any(held) and j.state = 'running';
+  update {schema}.job j set cancel_requested_at = now()
+    where j.id = any(held) and j.state = 'running';
+
   with gone as (
     delete from {schema}.job j where j.id = any(held) and j.state = 'pending' returning j.*
   ), called as (
@@ -154,16 +169,20 @@ begin
   )
   insert into {schema}.job_history
     (id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
-     extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments, key, tick_at)
+     extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments,
+     key, tick_at)
   select g.id, g.event_seq, g.event_occurred_at, now(), g.created_at, g.subscription_id, g.attempt,
     g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
     coalesce(g.last_error, 'cancelled by an erasure'), g.arguments, g.key, g.tick_at
   from gone g;
+
   counts := jsonb_build_object('cancelled_jobs', cardinality(held));
-  select format('job %s, which %s', j.id, case j.state when 'running' then 'is running and was asked to stop'
+  select format('job %s, which %s', j.id, case j.state
+    when 'running' then 'is running and was asked to stop'
       else 'an open transaction holds' end)
     into waits_for from {schema}.job j
-    where j.id = any(ids || array(select {schema}.unfinished_row_of(i) from unnest(ids) i where i <> all(held)))
+    where j.id = any(ids || array(select {schema}.unfinished_row_of(i) from unnest(ids) i
+      where i <> all(held)))
     order by j.id limit 1;
   -- A job that has just ended may have created webhook deliveries, so read again.
   if not found and cardinality(held) < cardinality(ids) then
@@ -176,7 +195,9 @@ $$;
 -- copy would bring their payloads back. Raises `lock_not_available` if it is copying now.
 create or replace function {schema}.stop_copies(days date[]) returns void language plpgsql as $$
 begin
-  if not (select bool_and(pg_try_advisory_xact_lock_shared(hashtextextended({schema_literal} || l.name, 11)))
+  if not (
+      select bool_and(
+        pg_try_advisory_xact_lock_shared(hashtextextended({schema_literal} || l.name, 11)))
       from (select '.event_default' union all
         select format('.event_%s_kept', to_char(d, 'YYYYMMDD')) from unnest(days) d) l(name)) then
     raise lock_not_available;
@@ -185,8 +206,8 @@ end
 $$;
 
 -- Clears the payloads of the selected events, or deletes the events if `deletes`. Does the same in
--- the copies that maintenance has not attached yet. An event that committed too late to be cleared is
--- not deleted, because it may have jobs; the check finds it.
+-- the copies that maintenance has not attached yet. An event that committed too late to be cleared
+-- is not deleted, because it may have jobs; the check finds it.
 create or replace function {schema}.erase_events(w jsonb, after bigint, deletes boolean,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -199,37 +220,46 @@ declare
 begin
   select e.seq into last from {schema}.event e where e.seq > after and e.seq <= last_seq
     order by e.seq offset 1999 limit 1;
-  select array_agg(e.seq), array_agg(e.id), array_agg(distinct e.occurred_at::date) into seqs, ids, days
+  select array_agg(e.seq), array_agg(e.id), array_agg(distinct e.occurred_at::date)
+    into seqs, ids, days
     from {schema}.event e where e.seq > after and e.seq <= coalesce(last, last_seq)
       and {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers)
       and not {schema}.is_too_new(w, e.seq, e.headers)
-      and (deletes = (e.headers -> 'postrider-erased' is not null) or deletes and (w -> 'dry_run')::boolean);
-  counts := jsonb_build_object('events', case when deletes = (w -> 'delete')::boolean then cardinality(seqs) end);
+      and (deletes = (e.headers -> 'postrider-erased' is not null)
+        or deletes and (w -> 'dry_run')::boolean);
+
+  counts := jsonb_build_object('events', case when deletes = (w -> 'delete')::boolean
+    then cardinality(seqs) end);
   if (w -> 'dry_run')::boolean then
     return;
   end if;
+
   if seqs is not null then
     perform {schema}.stop_copies(days);
     delete from {schema}.listed_event x where x.seq = any(seqs) and x.subject_hash = any(array(
-      select {schema}.subject_hash(e.tenant, e.type, e.subject) from {schema}.event e where e.seq = any(seqs)));
+      select {schema}.subject_hash(e.tenant, e.type, e.subject) from {schema}.event e
+      where e.seq = any(seqs)));
     -- Events that committed after the first step are still owed.
     counts := counts || jsonb_build_object('skipped_events', {schema}.skip_erased(seqs));
   end if;
+
   for target in
     select 'event' where seqs is not null
     union all
     select c.relname::text from pg_class c
-    where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r' and not c.relispartition
-      and c.relname ~ '^event_[0-9]{8}'
+    where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r'
+      and not c.relispartition and c.relname ~ '^event_[0-9]{8}'
   loop
     execute format(case when deletes then 'delete from %1$s.%2$I e
           where e.headers -> ''postrider-erased'' is not null and'
         else 'update %1$s.%2$I e set data = ''null'', body = null, content_type = null, headers = $4
           where e.headers -> ''postrider-erased'' is null and' end
         || ' e.seq > $2 and e.seq <= $3 and ($5 is null or e.seq = any($5)) and not %1$s.is_too_new($1, e.seq, e.headers)
-          and %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers)', {schema_literal}, target)
+          and %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers)',
+            {schema_literal}, target)
       using w, after, coalesce(last, last_seq), mark, case target when 'event' then seqs end;
   end loop;
+
   if deletes and seqs is not null then
     delete from {schema}.fanout f where f.seq = any(seqs);
     delete from {schema}.record_key k where k.id = any(ids) and k.seq = any(seqs);
@@ -237,8 +267,8 @@ begin
 end
 $$;
 
--- Clears or deletes the selected finished jobs, their attempts and steps, and the copies of their errors.
--- The error `[erased]` keeps a job from being retried.
+-- Clears or deletes the selected finished jobs, their attempts and steps, and the copies of their
+-- errors. The error `[erased]` keeps a job from being retried.
 create or replace function {schema}.erase_finished(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -255,13 +285,16 @@ begin
       or h.id in (select a.job_id from {schema}.job_attempt a
         where a.job_id = any(ids) and (a.error <> '[erased]' or a.report is not null))));
   end if;
+
   counts := jsonb_build_object('jobs', cardinality(ids));
   if (w -> 'dry_run')::boolean or ids = '{}' then
     return;
   end if;
+
   update {schema}.subscription s set filter_error = null, filter_error_at = null
     where (s.id, s.filter_error) in (
       select h.subscription_id, h.last_error from {schema}.job_history h where h.id = any(ids));
+
   if deletes then
     perform {schema}.split_off_completed(ids);
     delete from {schema}.unique_key u where u.job_id = any(ids);
@@ -269,16 +302,21 @@ begin
     delete from {schema}.job_attempt a where a.job_id = any(ids);
   else
     update {schema}.job_history h
-      set output = null, headers = null, arguments = case when h.arguments is not null then 'null'::jsonb end,
-        last_error = case when h.last_error is not null or h.state <> 'completed' then '[erased]' end
+      set output = null, headers = null, arguments = case when h.arguments is not null
+        then 'null'::jsonb end,
+        last_error = case when h.last_error is not null or h.state <> 'completed'
+          then '[erased]' end
       where h.id = any(ids);
-    update {schema}.job_attempt a set report = null, error = case when a.error is not null then '[erased]' end
+    update {schema}.job_attempt a
+      set report = null, error = case when a.error is not null then '[erased]' end
       where a.job_id = any(ids);
   end if;
+
   delete from {schema}.job_step s where s.job_id = any(ids);
   delete from {schema}.endpoint_fanout f where f.job_id = any(ids);
   update {schema}.periodic p set last_error = null where p.last_job_id = any(ids);
-  -- A key that one of the jobs held continues with its next job.
+
+  -- A key that was held for one of these jobs continues with its next job.
   update {schema}.lane l
     set held = null, held_reason = null, held_until = null, held_at = null, held_job_id = null,
       next_due_at = now(), version = l.version + 1,
@@ -288,18 +326,20 @@ begin
 end
 $$;
 
--- Clears the texts that outlive the job or event which says whose they are: why a key is held, and the
--- last error of a filter. The key stays held.
+-- Clears the texts that outlive the job or event which says whose they are: why a key is held, and
+-- the last error of a filter. The key stays held.
 create or replace function {schema}.erase_copies(w jsonb, out last bigint, out counts jsonb)
   language plpgsql as $$
 declare
   lanes bigint[] := array(
     select l.id from {schema}.lane l join {schema}.subscription s on s.id = l.subscription_id
-    where l.held is not null and l.held_reason not in ('', '[erased]') and s.name <> 'webhook.delivery'
+    where l.held is not null and l.held_reason not in ('', '[erased]')
+      and s.name <> 'webhook.delivery'
       and ({schema}.is_selected(w, l.tenant, null, l.key, null, null)
         or coalesce(l.tenant = w ->> 'tenant', true) and l.held_job_id is not null
           and (select true from {schema}.job j where j.id = l.held_job_id) is null
-          and (select true from {schema}.job_history h where h.id = l.held_job_id limit 1) is null));
+          and (select true from {schema}.job_history h
+            where h.id = l.held_job_id limit 1) is null));
   subscriptions integer[] := array(
     select s.id from {schema}.subscription s
     where s.filter_error is not null and coalesce(s.tenant = w ->> 'tenant', true) and (
@@ -310,13 +350,15 @@ begin
   if not (w -> 'dry_run')::boolean then
     update {schema}.lane l set held_reason = '[erased]', version = l.version + 1
       where l.id = any(lanes) and l.held is not null;
-    update {schema}.subscription s set filter_error = null, filter_error_at = null where s.id = any(subscriptions);
+    update {schema}.subscription s set filter_error = null, filter_error_at = null
+      where s.id = any(subscriptions);
   end if;
 end
 $$;
 
 -- Deletes the attempts whose job has expired, because nothing says whose they were.
-create or replace function {schema}.erase_orphans(after bigint, out last bigint) language plpgsql as $$
+create or replace function {schema}.erase_orphans(after bigint, out last bigint)
+  language plpgsql as $$
 begin
   select a.job_id into last from {schema}.job_attempt a where a.job_id > after
     order by a.job_id offset 1999 limit 1;

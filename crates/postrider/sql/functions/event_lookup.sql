@@ -6,6 +6,10 @@
 -- events that they do not find there.
 --
 -- PostgreSQL inlines the SQL functions, provided that they have no SET clause and are not STRICT.
+--
+-- The parameters of `recent_event`, `event_at` and `events_at` must stay unnamed. Release 0.1.1
+-- installs its own unnamed versions after a load without rows, and `create or replace` fails if it
+-- would remove a parameter's name.
 
 -- The start of the UTC day that is `days` after the day on which the statement was planned. It is
 -- declared IMMUTABLE so that the planner evaluates it. Each new partition invalidates the plans,
@@ -17,7 +21,8 @@ begin
 end
 $$;
 
--- Returns the event if it is at most a week old. No row does not prove that the event is gone.
+-- Returns the event with the seq $1 and the time $2, if it is at most a week old. An empty result
+-- does not prove that the event is gone.
 create or replace function {schema}.recent_event(bigint, timestamptz)
   returns setof {schema}.event language sql stable as $$
   select * from {schema}.event e
@@ -27,7 +32,8 @@ $$;
 
 -- Returns the events with the given seqs that occurred between two times of one day, and keeps no
 -- lock. The calling statement must name `event`, so that no partition is replaced while it runs.
-create or replace function {schema}.events_of_day(seqs bigint[], first timestamptz, last timestamptz)
+create or replace function {schema}.events_of_day(
+  seqs bigint[], first timestamptz, last timestamptz)
   returns setof {schema}.event language plpgsql stable rows 1 cost 1
   set plan_cache_mode = force_custom_plan as $$
 begin
@@ -44,8 +50,8 @@ exception when no_data_found then
 end
 $$;
 
--- Returns the event, whatever its age. An older one costs a planning, so pass large batches of them
--- to `events_of_day`.
+-- Returns the event with the seq $1 and the time $2, whatever its age. Each event older than a week
+-- needs a new plan, so pass large numbers of them to `events_of_day`.
 create or replace function {schema}.event_at(bigint, timestamptz)
   returns setof {schema}.event language sql stable as $$
   select * from {schema}.recent_event($1, $2)
@@ -54,7 +60,8 @@ create or replace function {schema}.event_at(bigint, timestamptz)
   limit 1
 $$;
 
--- Returns the events with the given seqs that occurred between two times of one day, whatever their age.
+-- Returns the events with the seqs $1 that occurred between the times $2 and $3 of one day,
+-- whatever their age.
 create or replace function {schema}.events_at(bigint[], timestamptz, timestamptz)
   returns setof {schema}.event language sql stable as $$
   select * from {schema}.event e
@@ -66,10 +73,11 @@ create or replace function {schema}.events_at(bigint[], timestamptz, timestamptz
 $$;
 
 -- Returns an event as `postrider tail` prints it.
-create or replace function {schema}.event_json(e {schema}.event) returns jsonb language sql stable as $$
+create or replace function {schema}.event_json(e {schema}.event) returns jsonb
+  language sql stable as $$
   select jsonb_build_object(
-      'id', e.id, 'seq', e.seq, 'type', e.type, 'subject', e.subject, 'key', e.key, 'tenant', e.tenant,
-      'occurred_at', e.occurred_at, 'headers', coalesce(e.headers::jsonb, '{}'))
+      'id', e.id, 'seq', e.seq, 'type', e.type, 'subject', e.subject, 'key', e.key,
+      'tenant', e.tenant, 'occurred_at', e.occurred_at, 'headers', coalesce(e.headers::jsonb, '{}'))
     || case when e.body is null then jsonb_build_object('data', e.data)
        else jsonb_build_object('body', encode(e.body, 'hex'), 'content_type', e.content_type) end
 $$;

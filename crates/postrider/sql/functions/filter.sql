@@ -54,6 +54,7 @@ begin
       has_item[depth] := false;
     end if;
   end loop;
+
   lists := greatest(lists_here[1], lists_most[1], 1);
   levels := greatest(levels_here[1], levels_most[1]);
 end
@@ -83,6 +84,7 @@ begin
     select coalesce(sum(n::integer), 0) into items
       from jsonb_path_query(event, 'strict $.** ? (@.type() == "array").size()') n;
   end if;
+
   return (items / work.lists) ^ work.lists > 10000000;
 end
 $$;
@@ -120,7 +122,8 @@ begin
       when ({schema}.filter_work(filter)).lists > 3 then
       'it compares the items of more than three lists with each other, which takes too long'
       when {schema}.filter_looks_around(filter) then
-      'its `like_regex` uses lookaround (`(?=`) or a backreference (`\1`), which takes too long' end;
+      'its `like_regex` uses lookaround (`(?=`) or a backreference (`\1`), which takes too long'
+        end;
   elsif (path like '%.**%.**%' or path ~ '\?\(.*\$.*\?\(.*\$.*\?\(.*\$'
       or pg_column_size(event) > 2500 and path ~ '\?\(.*\$'
       or pg_column_size(event) > 25000 and path ~ '[=<>+*/%-] [$@(]')
@@ -130,6 +133,7 @@ begin
     and {schema}.filter_looks_around(filter) then
     return 'filter: its `like_regex` would take too long, due to lookaround or a backreference';
   end if;
+
   first := jsonb_path_query_first_tz(event, filter);
   return case when first is null or first in ('false', 'null') then 'no' end;
 exception when data_exception or program_limit_exceeded or feature_not_supported then
@@ -137,15 +141,16 @@ exception when data_exception or program_limit_exceeded or feature_not_supported
 end
 $$;
 
--- Returns an event's data without the members that none of the filters names. Each filter gets a copy
--- of the data, which for 25 MB takes far longer than to evaluate it.
+-- Returns an event's data without the members that none of the filters names. Each filter gets a
+-- copy of the data, which for 25 MB takes far longer than to evaluate it.
 create or replace function {schema}.data_for_filters(data jsonb, filters jsonpath[]) returns jsonb
   language plpgsql stable set search_path = pg_catalog, pg_temp as $$
 declare
   paths text := array_to_string(filters, ' ');
   -- A printed path quotes every name as a JSON string.
   quoted constant text := '"(?:[^"\\]|\\.)*"';
-  names text[] := array(select distinct m[1]::jsonb #>> '{}' from regexp_matches(paths, quoted, 'g') m);
+  names text[] := array(select distinct m[1]::jsonb #>> '{}'
+    from regexp_matches(paths, quoted, 'g') m);
 begin
   if regexp_replace(paths, quoted, '', 'g') ~ '\.\*|keyvalue' then
     return data;
@@ -158,6 +163,7 @@ begin
   if jsonb_typeof(data) <> 'object' then
     return data;
   end if;
-  return (select coalesce(jsonb_object_agg(n.name, data -> n.name), '{}') from unnest(names) n(name) where data ? n.name);
+  return (select coalesce(jsonb_object_agg(n.name, data -> n.name), '{}') from unnest(names) n(name)
+    where data ? n.name);
 end
 $$;

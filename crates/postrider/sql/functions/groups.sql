@@ -1,59 +1,71 @@
 -- Groups of jobs. A group has no counter: engines watch one unfinished member of each closed group,
 -- and count the members when none is left.
 --
--- Engines look only at groups with a `group_call`. Closing leaves one, which stays until the watched job is
--- marked `is_awaited`. The end of such a job leaves the next, by a trigger, so it does not matter who ends it.
--- A running job is not marked, because that would fail its handler's transaction under REPEATABLE READ.
+-- Engines look only at groups with a `group_call`. Closing leaves one, which stays until the
+-- watched job is marked `is_awaited`. The end of such a job leaves the next, by a trigger, so it
+-- does not matter who ends it. A running job is not marked, because that would fail its handler's
+-- transaction under REPEATABLE READ.
 --
--- A transaction that adds jobs shares a lock on the group's key, and finishing needs it exclusively.
+-- A transaction that adds jobs shares a lock on the group's key, and finishing needs it
+-- exclusively.
 
--- Returns a group that cannot finish during this transaction, unless it already has. Creates it if necessary.
+-- Returns a group that cannot finish during this transaction, unless it already has. Creates it if
+-- necessary.
 create or replace function {schema}.hold_group(tenant text, name text) returns {schema}.job_group
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
   held {schema}.job_group;
 begin
-  perform {schema}.check_text('group', $2, 1024, null), {schema}.check_text('tenant', $1, 255, null);
+  perform {schema}.check_text('group', name, 1024, null),
+    {schema}.check_text('tenant', tenant, 255, null);
   loop
-    select * into held from {schema}.job_group g where g.tenant = $1 and g.name = $2 for key share;
+    select * into held from {schema}.job_group g
+    where g.tenant = hold_group.tenant and g.name = hold_group.name for key share;
     if found then
       return held;
     end if;
-    insert into {schema}.job_group (tenant, name) values ($1, $2) on conflict do nothing;
+    insert into {schema}.job_group (tenant, name) values (hold_group.tenant, hold_group.name)
+      on conflict do nothing;
   end loop;
 end
 $$;
 
--- Adds the jobs of a batch to their groups. `ids` are theirs in order, and `found_ids` those that existed before.
-create or replace function {schema}.join_groups(jobs jsonb, ids bigint[], found_ids bigint[]) returns void
-  language plpgsql as $$
+-- Adds the jobs of a batch to their groups. `ids` are theirs in order, and `found_ids` those that
+-- existed before.
+create or replace function {schema}.join_groups(jobs jsonb, ids bigint[], found_ids bigint[])
+  returns void language plpgsql as $$
 declare
   joining record;
   held {schema}.job_group;
 begin
   for joining in
-    select coalesce(e.job ->> 'tenant', '') as tenant, e.job ->> 'group' as name, array_agg(ids[e.place]) as ids
+    select coalesce(e.job ->> 'tenant', '') as tenant, e.job ->> 'group' as name,
+      array_agg(ids[e.place]) as ids
     from jsonb_array_elements(jobs) with ordinality e(job, place)
     where e.job ->> 'group' is not null group by 1, 2 order by 1, 2
   loop
     held := {schema}.hold_group(joining.tenant, joining.name);
     if held.finished_at is not null then
-      perform {schema}.refuse('PR002', 'group', format('group: %s has finished', to_json(held.name)),
-        'Use a new name for a new group.');
+      perform {schema}.refuse('PR002', 'group',
+        format('group: %s has finished', to_json(held.name)), 'Use a new name for a new group.');
     end if;
     insert into {schema}.group_member (group_id, job_id, was_found)
-      select held.id, i.id, i.id = any(found_ids) from unnest(joining.ids) i(id) on conflict do nothing;
+      select held.id, i.id, i.id = any(found_ids) from unnest(joining.ids) i(id)
+      on conflict do nothing;
   end loop;
 end
 $$;
 
--- Rejects the closing of an empty group that was plainly meant for another tenant's unfinished one: only one
--- of the two has a tenant, or theirs differ only in case and blanks. Other tenants may use the same name.
-create or replace function {schema}.check_group_tenant(closing {schema}.job_group) returns void language plpgsql as $$
+-- Rejects the closing of an empty group that was plainly meant for another tenant's unfinished one:
+-- only one of the two has a tenant, or theirs differ only in case and blanks. Other tenants may use
+-- the same name.
+create or replace function {schema}.check_group_tenant(closing {schema}.job_group) returns void
+  language plpgsql as $$
 declare
   meant text;
 begin
-  if closing.closed_at is not null or exists (select from {schema}.group_member m where m.group_id = closing.id) then
+  if closing.closed_at is not null
+      or exists (select from {schema}.group_member m where m.group_id = closing.id) then
     return;
   end if;
 
@@ -64,33 +76,38 @@ begin
     select o.id, o.tenant from {schema}.job_group o
     where o.name = closing.name and o.name <> '' and o.finished_at is null
       and lower(btrim(o.tenant) collate "C") in ('', lower(btrim(closing.tenant) collate "C"))) g
-  where g.id <> closing.id and (select true from {schema}.group_member m where m.group_id = g.id limit 1) limit 1;
+  where g.id <> closing.id and (select true from {schema}.group_member m
+    where m.group_id = g.id limit 1) limit 1;
 
   if found then
     perform {schema}.refuse('PR002', 'tenant',
       format('tenant: the jobs of the group %s have %s, not %s', to_json(closing.name),
         coalesce('the tenant ' || to_json(nullif(meant, '')), 'no tenant'),
         coalesce('the tenant ' || to_json(nullif(closing.tenant, '')), 'an empty one')),
-      'Close the group with the tenant of its jobs. If you meant an empty group, give it another name.');
+      'Close the group with the tenant of its jobs. If you meant an empty group, '
+      'give it another name.');
   end if;
 end
 $$;
 
 -- Public API: closes a group. Once its jobs have ended, it finishes with an event of this type.
 -- `tenant` must be that of its jobs.
-create or replace function {schema}.close_group(name text, type text, tenant text default '') returns void
-  language plpgsql security definer
+create or replace function {schema}.close_group(name text, type text, tenant text default '')
+  returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  held {schema}.job_group := {schema}.hold_group($3, $1);
+  held {schema}.job_group := {schema}.hold_group(tenant, name);
 begin
-  perform {schema}.check_undeclared($2, null) where starts_with($2, 'postrider.');
-  perform {schema}.check_unfit($2, '{"total": 1, "completed": 1, "discarded": 0, "cancelled": 0}', null);
+  perform {schema}.check_undeclared(type, null) where starts_with(type, 'postrider.');
+  perform {schema}.check_unfit(type, '{"total": 1, "completed": 1, "discarded": 0, "cancelled": 0}',
+    null);
   perform {schema}.check_group_tenant(held);
-  update {schema}.job_group g set closed_at = clock_timestamp(), type = $2 where g.id = held.id and g.closed_at is null;
+  update {schema}.job_group g set closed_at = clock_timestamp(), type = close_group.type
+    where g.id = held.id and g.closed_at is null;
   select * into held from {schema}.job_group g where g.id = held.id;
-  if held.type <> $2 then
-    perform {schema}.refuse('PR002', 'type', format('type: the group was closed with the type %s', held.type));
+  if held.type <> type then
+    perform {schema}.refuse('PR002', 'type',
+      format('type: the group was closed with the type %s', held.type));
   end if;
 end
 $$;
@@ -101,52 +118,67 @@ create or replace function {schema}.count_group(group_id bigint) returns jsonb
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
   return (
-    select jsonb_build_object('total', count(*), 'completed', count(*) filter (where m.state is null),
-      'discarded', count(*) filter (where m.state = 'discarded'), 'cancelled', count(*) filter (where m.state = 'cancelled'))
+    select jsonb_build_object('total', count(*),
+      'completed', count(*) filter (where m.state is null),
+      'discarded', count(*) filter (where m.state = 'discarded'), 'cancelled',
+      count(*) filter (where m.state = 'cancelled'))
     from (
       select coalesce((select j.state from {schema}.job j where j.id = m.job_id), m.ended_as,
-        -- Such a job may have ended before it was seen to be a member.
-        case when m.was_found then (select h.state from {schema}.job_discarded h where h.id = m.job_id limit 1) end) as state
-      from {schema}.group_member m where m.group_id = $1 offset 0) m);
+        -- A job that existed before it joined may have ended before it was seen to be a member.
+        case when m.was_found then (select h.state from {schema}.job_discarded h
+          where h.id = m.job_id limit 1) end) as state
+      from {schema}.group_member m where m.group_id = count_group.group_id offset 0) m);
 end
 $$;
 
--- Public API: returns a group's state (`open`, `closed` or `finished`) and counts its jobs. Returns no
--- row if there is no such group.
+-- Public API: returns a group's state (`open`, `closed` or `finished`) and counts its jobs. Returns
+-- no row if there is no such group.
 create or replace function {schema}.group_status(name text, tenant text default '')
-  returns table (state text, total bigint, unfinished bigint, completed bigint, discarded bigint, cancelled bigint)
+  returns table (state text, total bigint, unfinished bigint, completed bigint, discarded bigint,
+    cancelled bigint)
   language sql stable security definer set search_path = pg_catalog, pg_temp as $$
-  select case when g.finished_at is not null then 'finished' when g.closed_at is not null then 'closed' else 'open' end,
-    c.total, c.total - c.completed - c.discarded - c.cancelled, c.completed, c.discarded, c.cancelled
+  select case when g.finished_at is not null then 'finished'
+    when g.closed_at is not null then 'closed' else 'open' end,
+    c.total, c.total - c.completed - c.discarded - c.cancelled, c.completed, c.discarded,
+    c.cancelled
   from {schema}.job_group g, jsonb_to_record(coalesce(g.counts, {schema}.count_group(g.id)))
     c(total bigint, completed bigint, discarded bigint, cancelled bigint)
-  where g.name = $1 and g.tenant = $2
+  where g.name = group_status.name and g.tenant = group_status.tenant
 $$;
 
--- Finishes a closed group, or finds another member to watch. Skips a group to which jobs are being added.
-create or replace function {schema}.try_finish_group(g {schema}.job_group) returns void language plpgsql as $$
+-- Finishes a closed group, or finds another member to watch. Skips a group to which jobs are being
+-- added.
+create or replace function {schema}.try_finish_group(g {schema}.job_group) returns void
+  language plpgsql as $$
 declare
-  -- The newest members tend to end last. Going down from the previous one reads the others only once.
+  -- The newest members tend to end last. Going down from the previous one reads the others only
+  -- once.
   awaited bigint := coalesce((
     select m.job_id from (
-      (select n.job_id from {schema}.group_member n where n.group_id = g.id order by n.job_id desc limit 100)
+      (select n.job_id from {schema}.group_member n where n.group_id = g.id
+        order by n.job_id desc limit 100)
       union all
       (select o.job_id from {schema}.group_member o
-        where o.group_id = g.id and o.job_id < coalesce(g.awaited_job_id, 9223372036854775807) order by o.job_id desc)) m
+        where o.group_id = g.id and o.job_id < coalesce(g.awaited_job_id, 9223372036854775807)
+        order by o.job_id desc)) m
     where (select true from {schema}.job j where j.id = m.job_id) limit 1), 0);
   totals jsonb;
 begin
-  update {schema}.job_group u set awaited_job_id = awaited where u.id = (select l.id from {schema}.job_group l
+  update {schema}.job_group u set awaited_job_id = awaited
+    where u.id = (select l.id from {schema}.job_group l
     where l.id = g.id and l.awaited_job_id is distinct from awaited for no key update skip locked);
-  perform from {schema}.job_group l where l.id = g.id and l.finished_at is null and awaited = 0 for update skip locked;
+  perform from {schema}.job_group l
+    where l.id = g.id and l.finished_at is null and awaited = 0 for update skip locked;
   -- During its tenant's move, a group may have members in another database.
   if not found or exists (select from {schema}.tenant_move m
       where m.finished_at is null and {schema}.tenant_moves(g.tenant, m.tenant, m.shard)) then
     return;
   end if;
+
   totals := {schema}.count_group(g.id);
   if totals @@ '$.total == $.completed + $.discarded + $.cancelled' then
-    update {schema}.job_group u set finished_at = clock_timestamp(), counts = totals where u.id = g.id;
+    update {schema}.job_group u set finished_at = clock_timestamp(), counts = totals
+      where u.id = g.id;
     perform {schema}.record_unchecked(g.type, g.name, g.name, g.tenant, totals, null, null, null);
   else
     -- A member was added or retried among those already read.
@@ -155,39 +187,45 @@ begin
 end
 $$;
 
--- Replaces the calls for ended jobs, among some above the id `after`, by calls for their groups. Returns
--- their ids. The trigger cannot do this, because a group that the job is just joining is invisible to it.
-create or replace function {schema}.call_groups_of_jobs(after bigint) returns bigint[] language plpgsql as $$
+-- Replaces the calls for ended jobs, among some above the id `after`, by calls for their groups.
+-- Returns their ids. The trigger cannot do this, because a group that the job is just joining is
+-- invisible to it.
+create or replace function {schema}.call_groups_of_jobs(after bigint) returns bigint[]
+  language plpgsql as $$
 declare
   ids bigint[];
 begin
   with ended as (
     delete from {schema}.group_call d
-    where d.id = any(array(select c.id from {schema}.next_group_calls(1000, after) c where c.job_id is not null))
+    where d.id = any(array(select c.id from {schema}.next_group_calls(1000, after) c
+      where c.job_id is not null))
     returning d.id, d.job_id
   ), called as (
     insert into {schema}.group_call (group_id)
     select distinct m.group_id from ended e cross join lateral (
-      select m.group_id from {schema}.group_member m where m.job_id = e.job_id and m.job_id > 0 offset 0) m
+      select m.group_id from {schema}.group_member m
+      where m.job_id = e.job_id and m.job_id > 0 offset 0) m
   )
   select array_agg(e.id) into ids from ended e;
   return ids;
 end
 $$;
 
--- Finishes a closed group if it can. Returns the job to watch, 0 to try again, or null if it needs no call.
-create or replace function {schema}.check_group(group_id bigint) returns bigint language plpgsql as $$
+-- Finishes a closed group if it can. Returns the job to watch, 0 to try again, or null if it needs
+-- no call.
+create or replace function {schema}.check_group(group_id bigint) returns bigint
+  language plpgsql as $$
 declare
   g {schema}.job_group;
 begin
-  select * into g from {schema}.job_group o where o.id = $1;
+  select * into g from {schema}.job_group o where o.id = group_id;
   if g.closed_at is null or g.finished_at is not null then
     return null;
   end if;
 
   if not exists (select from {schema}.job j where j.id = g.awaited_job_id) then
     perform {schema}.try_finish_group(g);
-    select * into g from {schema}.job_group o where o.id = $1;
+    select * into g from {schema}.job_group o where o.id = group_id;
   end if;
   return case when g.finished_at is null then coalesce(g.awaited_job_id, 0) end;
 end
@@ -195,13 +233,14 @@ $$;
 
 -- Marks the pending ones among the watched jobs, and deletes the calls that are no longer needed.
 -- The arrays pair each call with the result of `check_group`. Returns the ids of the deleted calls.
-create or replace function {schema}.watch_members(call_ids bigint[], job_ids bigint[]) returns bigint[]
-  language plpgsql as $$
+create or replace function {schema}.watch_members(call_ids bigint[], job_ids bigint[])
+  returns bigint[] language plpgsql as $$
 declare
   ids bigint[];
 begin
   update {schema}.job j set is_awaited = true where j.ctid = any(array(
-    select p.ctid from {schema}.job p where p.id = any(job_ids) and p.state = 'pending' and p.is_awaited is null
+    select p.ctid from {schema}.job p
+    where p.id = any(job_ids) and p.state = 'pending' and p.is_awaited is null
     for no key update skip locked));
 
   with answered as (
@@ -247,7 +286,7 @@ begin
     end if;
   end loop;
 
-  -- Jobs are locked last, so that no count of a large group holds them.
+  -- Jobs are locked last, so that they are not locked while a large group is counted.
   perform {schema}.note_handled('group_call', handled || {schema}.watch_members(call_ids, job_ids));
   return resume_after;
 end

@@ -3,7 +3,7 @@
 -- Returns the parameter that determines an event's day: the id for a UUIDv7, otherwise the time.
 create or replace function {schema}.inbox_field(event_id uuid) returns text
   language sql immutable as $$
-  select case when replace($1::text, '-', '') ~ '^.{12}7.{3}[89ab]' then 'event_id'
+  select case when replace(event_id::text, '-', '') ~ '^.{12}7.{3}[89ab]' then 'event_id'
     else 'occurred_at' end
 $$;
 
@@ -11,32 +11,36 @@ $$;
 create or replace function {schema}.inbox_day(event_id uuid, occurred_at timestamptz) returns date
   language plpgsql stable as $$
 declare
-  digits text := replace($1::text, '-', '');
+  digits text := replace(event_id::text, '-', '');
   day date;
 begin
   if digits ~ '^(0{32}|f{32})$' then
-    perform {schema}.refuse('PR002', 'event_id', format('event_id: %s is a placeholder UUID', $1));
+    perform {schema}.refuse('PR002', 'event_id',
+      format('event_id: %s is a placeholder UUID', event_id));
   elsif digits ~ '^.{12}7.{3}[89ab]' then
     day := date '1970-01-01' + (('x' || left(digits, 12))::bit(48)::bigint / 86400000)::integer;
-  elsif $2 is null or not isfinite($2) then
+  elsif occurred_at is null or not isfinite(occurred_at) then
     perform {schema}.refuse('PR002', 'occurred_at',
-      format('occurred_at: is required because the id %s is not a UUIDv7', $1),
+      format('occurred_at: is required because the id %s is not a UUIDv7', event_id),
       'Pass the time of the event (`time` in a CloudEvent), not the time it arrived.');
   else
-    day := ($2 at time zone 'UTC')::date;
+    day := (occurred_at at time zone 'UTC')::date;
   end if;
+
   if day > (clock_timestamp() at time zone 'UTC')::date + 1 then
-    perform {schema}.refuse('PR002', {schema}.inbox_field($1),
-      format('%s: the event %s is dated %s, which is in the future', {schema}.inbox_field($1), $1, day),
+    perform {schema}.refuse('PR002', {schema}.inbox_field(event_id),
+      format('%s: the event %s is dated %s, which is in the future', {schema}.inbox_field(event_id),
+        event_id, day),
       'Check the clocks of this database and of the one that recorded the event.');
   end if;
+
   return day;
 end
 $$;
 
--- Public API: returns true if `consumer` has not applied the event yet. The inbox row is written in the
--- caller's transaction, so it commits if and only if the work does. Waits for any open transaction that
--- has asked about the same event.
+-- Public API: returns true if `consumer` has not applied the event yet. The inbox row is written in
+-- the caller's transaction, so it commits if and only if the work does. Waits for any open
+-- transaction that has asked about the same event.
 -- - `consumer`: A name that you choose. Consumers are independent of each other.
 -- - `event_id`: The event's `id`, or the header `webhook-id` or `ce-id`.
 -- - `occurred_at`: The event's time. It is required only if the id is not a UUIDv7.
@@ -48,45 +52,49 @@ declare
   day date;
   is_first boolean;
 begin
-  if $1 is null or $1 !~ '^[A-Za-z0-9._-]{1,128}$' then
+  if consumer is null or consumer !~ '^[A-Za-z0-9._-]{1,128}$' then
     perform {schema}.refuse('PR002', 'consumer',
       'consumer: must be 1 to 128 characters from letters, digits, ., _ and -');
-  elsif $2 is null then
+  elsif event_id is null then
     perform {schema}.refuse('PR002', 'event_id', 'event_id: is empty',
       'The id is required to detect whether the event was already applied.');
-  elsif octet_length($4) > 128 or $4 = '' then
+  elsif octet_length(replay) > 128 or replay = '' then
     perform {schema}.refuse('PR002', 'replay', 'replay: must be 1 to 128 bytes long');
   end if;
-  day := {schema}.inbox_day($2, $3);
-  insert into {schema}.inbox as i (day, id, consumer, replay) values (day, $2, $1, coalesce($4, ''))
+
+  day := {schema}.inbox_day(event_id, occurred_at);
+  insert into {schema}.inbox as i (day, id, consumer, replay)
+    values (day, event_id, first_time.consumer, coalesce(first_time.replay, ''))
     on conflict do nothing;
   is_first := found;
+
   -- Check after the insert: its lock blocks retention, and an earlier run has already raised the
   -- floor.
   if day - date '1970-01-01' < (select f.last_value from {schema}.inbox_floor f) then
-    perform {schema}.refuse('PR009', {schema}.inbox_field($2),
+    perform {schema}.refuse('PR009', {schema}.inbox_field(event_id),
       format('%s: the event %s is dated %s, which is older than the inbox retention',
-        {schema}.inbox_field($2), $2, day),
+        {schema}.inbox_field(event_id), event_id, day),
       'The event may already have been applied; check manually. See inbox_retention.');
   end if;
+
   return is_first;
 end
 $$;
 
--- Public API: the id can also be text, as found in a header. This form ignores case, and rejects empty,
--- blank and malformed ids.
+-- Public API: the id can also be text, as found in a header. This form ignores case, and rejects
+-- empty, blank and malformed ids.
 create or replace function {schema}.first_time(
   consumer text, event_id text, occurred_at timestamptz default null, replay text default null)
   returns boolean language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
-  if $2 is null or $2 !~ '[^[:space:]]' then
+  if event_id is null or event_id !~ '[^[:space:]]' then
     perform {schema}.refuse('PR002', 'event_id', 'event_id: is empty',
       'The id is required to detect whether the event was already applied.');
-  elsif $2 !~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
+  elsif event_id !~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
     perform {schema}.refuse('PR002', 'event_id', format('event_id: %s is not a UUID',
-      to_json(case when length($2) > 60 then left($2, 60) || '...' else $2 end)));
+      to_json(case when length(event_id) > 60 then left(event_id, 60) || '...' else event_id end)));
   end if;
-  return {schema}.first_time($1, $2::uuid, $3, $4);
+  return {schema}.first_time(consumer, event_id::uuid, occurred_at, replay);
 end
 $$;
 
@@ -94,8 +102,9 @@ $$;
 -- call it only in a database without one. Returns `done`, `more` (call again now) or `busy` (retry
 -- later).
 --
--- Daily partitions are first truncated, which locks nothing that consumers use, and then dropped, which
--- waits up to 50 ms for consumers. Rows in the default partition are deleted in batches of `rows_max`.
+-- Daily partitions are first truncated, which locks nothing that consumers use, and then dropped,
+-- which waits up to 50 ms for consumers. Rows in the default partition are deleted in batches of
+-- `rows_max`.
 create or replace function {schema}.forget_inbox(at timestamptz, rows_max integer) returns text
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
@@ -111,10 +120,12 @@ begin
   exception when lock_not_available then
     return 'busy';
   end;
+
   select greatest((at - s.inbox_retention)::date, date '1970-01-01' + f.last_value::integer)
     into first_day from {schema}.setting s, {schema}.inbox_floor f;
   -- Takes effect immediately in all sessions, even if this transaction rolls back.
   perform setval('{schema_in_literal}.inbox_floor', first_day - date '1970-01-01');
+
   for part in select p.name from {schema}.partitions_of('inbox') p where p.day < first_day loop
     begin
       execute format('truncate %s.%I', {schema_literal}, part.name);
@@ -128,6 +139,7 @@ begin
       when undefined_table then null; -- already dropped by another process
     end;
   end loop;
+
   delete from {schema}.inbox_default i where i.ctid = any(array(
     select o.ctid from {schema}.inbox_default o where o.day < first_day limit rows_max));
   get diagnostics gone = row_count;

@@ -5,15 +5,16 @@
 
 -- Returns the key of a job, or null for one that a fan-out created, whose event identifies it.
 --
--- A job that is enqueued gets a random key. A replay, and a job that an older program created, store
--- none, and their time and id stand in. Whatever changes one of these must store the key first.
--- The planner inlines this function.
+-- A job that is enqueued gets a random key. A replay, and a job that an older program created,
+-- store none, and their time and id stand in. Whatever changes one of these must store the key
+-- first. The planner inlines this function.
 create or replace function {schema}.job_idempotency_key(
   stored uuid, origin {schema}.job_origin, id bigint, created_at timestamptz)
   returns uuid language sql stable as $$
   -- The bytes 0x80 are the version and the variant of a custom UUID.
-  select coalesce($1, case when $2 <> 'fanout' then encode(
-    set_byte(set_byte(substr(sha256(timestamptz_send($4) || int8send($3)), 1, 16), 6, 128), 8, 128),
+  select coalesce(stored, case when origin <> 'fanout' then encode(
+    set_byte(set_byte(substr(sha256(timestamptz_send(created_at) || int8send(id)), 1, 16), 6, 128),
+      8, 128),
     'hex')::uuid end)
 $$;
 
@@ -34,7 +35,8 @@ create or replace function {schema}.restore_job_context() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  update {schema}.job j set idempotency_key = old.idempotency_key, headers = old.headers where j.id = old.id;
+  update {schema}.job j set idempotency_key = old.idempotency_key, headers = old.headers
+    where j.id = old.id;
   return null;
 end
 $$;

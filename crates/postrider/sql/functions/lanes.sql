@@ -13,32 +13,34 @@ create or replace function {schema}.lane_of(
     when 'subscription' then subscription_id end
 $$;
 
+-- Returns whether a subscription's keys share lanes, as they do if it is batched.
 create or replace function {schema}.shares_lanes(subscription_id integer) returns boolean
   language plpgsql stable cost 1 as $$
 begin
-  return exists (select from {schema}.subscription s where s.id = $1 and s.batch_max is not null and s.lane_by = 'key');
+  return exists (select from {schema}.subscription s
+    where s.id = subscription_id and s.batch_max is not null and s.lane_by = 'key');
 end
 $$;
 
--- The same, with a lookup of the subscription.
+-- Like the `lane_of` above, but looks up whether the subscription is batched.
 create or replace function {schema}.lane_of(
   subscription_id integer, lane_by text, tenant text, key text) returns bigint
   language plpgsql stable cost 10 as $$
 declare
-  is_batched boolean := $2 = 'key' and {schema}.shares_lanes($1);
+  is_batched boolean := lane_by = 'key' and {schema}.shares_lanes(subscription_id);
 begin
-  return {schema}.lane_of($1, $2, $3, $4, is_batched);
+  return {schema}.lane_of(subscription_id, lane_by, tenant, key, is_batched);
 end
 $$;
 
--- Public API: locks a key until the transaction ends, and returns the key. Use it in writers that do
--- not already serialise on a row: `record(..., key => lock_key('account:7'))` numbers the event after
--- taking the lock, so the key's events are in commit order. Lock multiple keys in a consistent order to
--- avoid deadlocks.
+-- Public API: locks a key until the transaction ends, and returns the key. Use it in writers that
+-- do not already serialise on a row: `record(..., key => lock_key('account:7'))` numbers the event
+-- after taking the lock, so the key's events are in commit order. Lock multiple keys in a
+-- consistent order to avoid deadlocks.
 create or replace function {schema}.lock_key(key text, tenant text default '') returns text
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
-  perform pg_advisory_xact_lock(hashtextextended($1, hashtextextended($2, 7)));
-  return $1;
+  perform pg_advisory_xact_lock(hashtextextended(key, hashtextextended(tenant, 7)));
+  return key;
 end
 $$;

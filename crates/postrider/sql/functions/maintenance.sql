@@ -48,17 +48,20 @@ begin
   if to_regclass(format('%s.%I', {schema_literal}, child)) is not null then
     return false;
   end if;
+
   execute format('select count(*) from (select from %s where %s limit 5001) found', net, in_range)
     into rows_found;
   if rows_found > 5000 then
     return false;
   end if;
+
   perform {schema}.make_day(parent, column_name, child, day);
   -- A second process waits here, before the two could deadlock.
   execute format('lock table %s in share update exclusive mode', net);
   if rows_found > 0 then
     execute format('lock table only %s.%I in access exclusive mode', {schema_literal}, parent);
   end if;
+
   execute format('lock table %s in access exclusive mode', net);
   perform {schema}.keep_batches_whole(true);
   -- Deleting through the parent does not fire `protect_retained`.
@@ -70,6 +73,7 @@ begin
   if rows_moved > 0 and rows_found = 0 then
     raise lock_not_available using message = 'new rows arrived in the default partition; retry';
   end if;
+
   perform {schema}.attach_day(parent, child, day);
   return true;
 end
@@ -95,9 +99,10 @@ create or replace function {schema}.days_apart() returns table (name text, day d
   order by 2
 $$;
 
--- Chooses the days that leave the default partition together. Each costs locks while writers wait, so
--- they are at most 30, besides those too large for `make_partition`. An expired day is worth a partition
--- only if it has many events. Returns null if more would stay behind than can be carried over quickly.
+-- Chooses the days that leave the default partition together. Each costs locks while writers wait,
+-- so they are at most 30, besides those too large for `make_partition`. An expired day is worth a
+-- partition only if it has many events. Returns null if more would stay behind than can be carried
+-- over quickly.
 create or replace function {schema}.net_days() returns date[] language plpgsql stable as $$
 declare
   days date[];
@@ -111,10 +116,12 @@ begin
      where d.events > 1000 or d.day >= (now() - ({schema}.retention_range()).longest)::date
      order by d.day = current_date desc, d.events desc limit 30)
     union
-    select d.day from day d where d.events > 5000 and d.day >= (now() - ({schema}.retention_range()).longest)::date
+    select d.day from day d
+    where d.events > 5000 and d.day >= (now() - ({schema}.retention_range()).longest)::date
   )
   select array(table chosen) into days from day d where d.day not in (table chosen)
   having coalesce(sum(d.events), 0) <= 10000 and coalesce(sum(d.bytes), 0) <= 2e7;
+
   return days;
 end
 $$;
@@ -130,15 +137,16 @@ begin
   loop
     execute format('insert into %1$s.%2$I select * from %1$s.event_default e
         where e.seq > $1 and e.seq <= $2 and e.occurred_at >= $3 and e.occurred_at < $4',
-      {schema_literal}, part.name) using after, up_to, part.day::timestamptz, (part.day + 1)::timestamptz;
+      {schema_literal}, part.name) using after, up_to, part.day::timestamptz,
+        (part.day + 1)::timestamptz;
   end loop;
 end
 $$;
 
 -- Replaces the default partition's events by the copies of their `days`, which are complete up to
 -- `copied_to`. Events of other days stay: those in `staying`, and any later ones.
-create or replace function {schema}.swap_net(days date[], copied_to bigint, staying bigint[]) returns void
-  language plpgsql as $$
+create or replace function {schema}.swap_net(days date[], copied_to bigint, staying bigint[])
+  returns void language plpgsql as $$
 declare
   rest {schema}.event_default[];
   part record;
@@ -147,7 +155,8 @@ begin
   perform {schema}.copy_net(copied_to, 9223372036854775807);
   rest := array(select e from {schema}.event_default e where e.seq = any(staying)
     union all
-    select e from {schema}.event_default e where e.seq > copied_to and e.occurred_at::date <> all(days));
+    select e from {schema}.event_default e
+    where e.seq > copied_to and e.occurred_at::date <> all(days));
   truncate {schema}.event_default;
   for part in select * from {schema}.days_apart() loop
     perform {schema}.attach_day('event', part.name, part.day);
@@ -156,9 +165,9 @@ begin
 end
 $$;
 
--- Empties the default event partition of the `net_days`, after days without maintenance. Events never
--- change, so they are first copied without blocking, 20,000 per call. The copies then replace them
--- under a lock that is awaited for 50 ms and held only to copy a few thousand events. Returns
+-- Empties the default event partition of the `net_days`, after days without maintenance. Events
+-- never change, so they are first copied without blocking, 20,000 per call. The copies then replace
+-- them under a lock that is awaited for 50 ms and held only to copy a few thousand events. Returns
 -- whether there is more to do: false if another process is doing this, or if an earlier transaction
 -- stays open for over 20 seconds.
 create or replace function {schema}.empty_net() returns boolean
@@ -178,10 +187,12 @@ begin
        hashtextextended({schema_literal} || '.event_default', 11)) then
     return false;
   end if;
+
   -- An event gets its seq after its transaction id. Once the current transactions have ended, no
   -- further event up to this seq can appear.
   select s.last_value into settled from {schema}.event_seq s;
   horizon := pg_snapshot_xmax(pg_current_snapshot());
+
   for n in 1..200 loop
     exit when not exists (
       select from pg_snapshot_xip(pg_current_snapshot()) x where x < horizon and not exists (
@@ -193,18 +204,22 @@ begin
     end if;
     perform pg_sleep(0.1);
   end loop;
+
   if not exists (select from {schema}.days_apart()) then
     perform {schema}.make_day('event', 'occurred_at', 'event_' || to_char(d, 'YYYYMMDD'), d)
       from unnest({schema}.net_days()) d;
   end if;
+
   days := array(select d.day from {schema}.days_apart() d);
   if days = '{}' then
     return false;
   end if;
+
   for part in select * from {schema}.days_apart() loop
     execute format('select greatest($1, max(seq)) from %s.%I', {schema_literal}, part.name)
       into copied_to using copied_to;
   end loop;
+
   select max(p.seq) as up_to, count(*) as events into piece from (
     select e.seq from {schema}.event_default e
     where e.seq > copied_to and e.seq <= settled and e.occurred_at::date = any(days)
@@ -213,10 +228,13 @@ begin
     perform {schema}.copy_net(copied_to, piece.up_to);
     copied_to := piece.up_to;
   end if;
+
   if piece.events = 20000 then
     return true;
   end if;
-  staying := array(select e.seq from {schema}.event_default e where e.occurred_at::date <> all(days) limit 15001);
+
+  staying := array(select e.seq from {schema}.event_default e
+    where e.occurred_at::date <> all(days) limit 15001);
   -- A new day has begun, or one of the copies was dropped. Choose again.
   if cardinality(staying) > 15000 then
     for part in select * from {schema}.days_apart() loop
@@ -224,6 +242,7 @@ begin
     end loop;
     return true;
   end if;
+
   copied_to := greatest(copied_to, settled);
   staying := array(select s from unnest(staying) s where s <= copied_to);
   for n in 1..10 loop
@@ -238,16 +257,18 @@ begin
       perform pg_sleep(0.1 * n);
     end;
   end loop;
+
   return false;
 end
 $$;
 
 -- Public API: creates partitions of every partitioned table for the day of `at` and the next
--- `days_ahead` days, and returns how many it created. Call it until it returns 0. Engines do this, so
--- you need it only in a database without one.
+-- `days_ahead` days, and returns how many it created. Call it until it returns 0. Engines do this,
+-- so you need it only in a database without one.
 --
--- It skips partitions that are locked or created concurrently. If the default partition holds thousands
--- of events, it creates the other tables' partitions first and then moves one batch of events per call.
+-- It skips partitions that are locked or created concurrently. If the default partition holds
+-- thousands of events, it creates the other tables' partitions first and then moves one batch of
+-- events per call.
 create or replace function {schema}.make_partitions(at timestamptz, days_ahead integer)
   returns integer language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
@@ -257,7 +278,8 @@ declare
   has_rules boolean := exists (select from {schema}.retention_rule);
   net_is_full boolean := (select count(*) > 5000 from (
     select from {schema}.event_default e
-    where e.occurred_at >= at - case when has_rules then {schema}.retention_of(e.type) else by_default end
+    where e.occurred_at >= at - case when has_rules then {schema}.retention_of(e.type)
+      else by_default end
     limit 5001) fell);
   -- Events that only a rule keeps must leave the default partition, where `protect_retained` would
   -- fail a deletion that includes them. One day moves per call.
@@ -277,11 +299,13 @@ begin
       group by 1 having count(*) <= 5000 order by count(*) desc limit 1;
     end if;
   end if;
+
   -- Wait briefly for a concurrent call, before taking any table lock.
   for n in 1..20 loop
     exit when pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' partitions', 11));
     perform pg_sleep(0.1);
   end loop;
+
   for part in
     select p.parent, p.column_name, d.day
     -- Tables that applications write come last, because locks are held until commit.
@@ -306,9 +330,11 @@ begin
         or unique_violation then null;
     end;
   end loop;
+
   if made = 0 and net_is_full then
     return {schema}.empty_net()::integer;
   end if;
+
   return made;
 end
 $$;

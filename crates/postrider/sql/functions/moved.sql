@@ -5,8 +5,8 @@
 
 -- Returns the highest value of an indexed column in a partitioned table. With `days_max`, it reads
 -- only the default partition and the newest days that have rows, which takes few locks.
-create or replace function {schema}.highest_of(parent text, name text, days_max integer) returns bigint
-  language plpgsql as $$
+create or replace function {schema}.highest_of(parent text, name text, days_max integer)
+  returns bigint language plpgsql as $$
 declare
   part text;
   value bigint;
@@ -28,41 +28,49 @@ begin
 end
 $$;
 
--- Returns the highest number from a sequence that other rows still refer to after its own row is gone.
--- Drawing it again would show a deleted endpoint's deliveries to a new one. Reads whole tables.
-create or replace function {schema}.highest_referred(sequence name) returns bigint language sql as $$
-  select case $1
+-- Returns the highest number from a sequence that other rows still refer to after its own row is
+-- gone. Using that number again would show a deleted endpoint's deliveries to a new one. Reads
+-- whole tables.
+create or replace function {schema}.highest_referred(sequence name) returns bigint
+  language sql as $$
+  select case sequence
     when 'endpoint_id_seq' then (
       select max(k.key::bigint) from (
         select j.key, j.subscription_id from {schema}.job j
         union select h.key, h.subscription_id from {schema}.job_history h
         union select r.key, null from {schema}.routing_history r where r.source = 'endpoint') k
       where k.key ~ '^[0-9]{1,18}$' and (k.subscription_id is null
-        or k.subscription_id in (select s.id from {schema}.subscription s where s.name = 'webhook.delivery')))
+        or k.subscription_id in (select s.id from {schema}.subscription s
+          where s.name = 'webhook.delivery')))
     when 'replay_id_seq' then (select max(r.replay_id) from {schema}.replay_job r)
     when 'listing_seq' then greatest((select max(x.id) from {schema}.listed_event x),
       (select max(s.listed_up_to) from {schema}.job_step s))
     when 'event_seq' then (select max(s.event_seq) from {schema}.job_step s)
     when 'job_id_seq' then greatest((select max(u.job_id) from {schema}.unique_key u),
-      (select max(s.job_id) from {schema}.job_step s), (select max(m.job_id) from {schema}.group_member m where m.job_id > 0),
-      (select max(a.job_id) from {schema}.job_attempt a), (select max(id) from {schema}.fanout f, unnest(f.job_ids) id))
+      (select max(s.job_id) from {schema}.job_step s), (
+        select max(m.job_id) from {schema}.group_member m where m.job_id > 0),
+      (select max(a.job_id) from {schema}.job_attempt a), (
+        select max(id) from {schema}.fanout f, unnest(f.job_ids) id))
     end
 $$;
 
 -- Returns the sequences that would draw a number which is already stored, with the highest stored.
--- With `days_max` it is a quick check, and without it a thorough one.
+-- With `days_max` the check is quick and reads only that many days; without it, the check reads all
+-- rows.
 create or replace function {schema}.sequences_behind(days_max integer)
   returns table (sequence regclass, highest bigint) language plpgsql as $$
 declare
   owner record;
 begin
   for owner in
-    select s.oid::regclass as sequence, s.relname as name, d.refobjid::regclass as relation, a.attname
+    select s.oid::regclass as sequence, s.relname as name,
+      d.refobjid::regclass as relation, a.attname
     from pg_class s
-    left join pg_depend d on d.classid = 'pg_class'::regclass and d.objid = s.oid and d.deptype in ('a', 'i')
+    left join pg_depend d on d.classid = 'pg_class'::regclass and d.objid = s.oid
+      and d.deptype in ('a', 'i')
     left join pg_attribute a on a.attrelid = d.refobjid and a.attnum = d.refobjsubid
     where s.relnamespace = {schema_literal}::regnamespace and s.relkind = 'S'
-      -- These number no rows.
+      -- Skips the sequences that are not compared with stored ids.
       and s.relname not in ('batched_count', 'inbox_floor', 'lease_token_seq', 'watch_id_seq')
     order by s.relname
   loop
@@ -72,13 +80,16 @@ begin
       highest := {schema}.highest_of('event', 'seq', days_max);
     elsif owner.name = 'job_id_seq' then
       highest := greatest((select max(j.id) from {schema}.job j),
-        {schema}.highest_of('job_completed', 'id', days_max), {schema}.highest_of('job_discarded', 'id', days_max));
+        {schema}.highest_of('job_completed', 'id', days_max),
+        {schema}.highest_of('job_discarded', 'id', days_max));
     elsif owner.attname is not null then
       execute format('select max(%I) from %s', owner.attname, owner.relation) into highest;
     end if;
+
     if days_max is null then
       highest := greatest(highest, {schema}.highest_referred(owner.name));
     end if;
+
     -- The sequence is read last, so that a row which is being added cannot be ahead of it.
     if highest > coalesce(pg_sequence_last_value(sequence), 0) then
       return next;
@@ -87,15 +98,18 @@ begin
 end
 $$;
 
--- Returns what is wrong after a move or a load: a 'sequence' that is behind, a table without its one
--- 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored.
--- Also returns the `citus_faults`, and the unfinished move of a 'tenant'.
+-- Returns what is wrong after a move or a load: a 'sequence' that is behind, a table without its
+-- one 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored. Also
+-- returns the `citus_faults`, and the unfinished move of a 'tenant'.
 create or replace function {schema}.move_faults() returns table (fault text, name text)
-  language sql security definer set search_path = pg_catalog, pg_temp set jit = off set lock_timeout = '1s' as $$
-  select 'sequence', c.relname::text from {schema}.sequences_behind(2) s join pg_class c on c.oid = s.sequence
+  language sql security definer
+  set search_path = pg_catalog, pg_temp set jit = off set lock_timeout = '1s' as $$
+  select 'sequence', c.relname::text from {schema}.sequences_behind(2) s
+  join pg_class c on c.oid = s.sequence
   union all
   select 'row', t.name from (values
-    ('setting', exists (select from {schema}.setting)), ('routing', exists (select from {schema}.routing)),
+    ('setting', exists (select from {schema}.setting)),
+      ('routing', exists (select from {schema}.routing)),
     ('access_key', exists (select from {schema}.access_key))) t(name, has_row) where not t.has_row
   union all
   select distinct u.kind, u.relation::text from {schema}.unlisted_triggers() u
@@ -103,7 +117,8 @@ create or replace function {schema}.move_faults() returns table (fault text, nam
   select * from {schema}.citus_faults()
   union all
   select case when m.started_at < now() - interval '1 hour' then 'tenant_late' else 'tenant' end,
-    format('%s from %s to %s', to_json(m.tenant), m.source, m.target) from {schema}.tenant_move m where m.finished_at is null
+    format('%s from %s to %s', to_json(m.tenant), m.source, m.target) from {schema}.tenant_move m
+      where m.finished_at is null
 $$;
 
 -- Advances the sequences that are behind, and discards checkpoints from another server. Returns one
@@ -114,16 +129,21 @@ declare
   is_behind boolean := exists (select from {schema}.sequences_behind(2));
 begin
   if is_behind then
-    return query select format('advanced the sequence %s to %s', s.sequence, setval(s.sequence, s.highest))
+    return query select format('advanced the sequence %s to %s', s.sequence,
+      setval(s.sequence, s.highest))
       from {schema}.sequences_behind(null) s;
-    -- The sequences of empty queues stay behind, and draw handled ids again.
+    -- Forgets which ids of the queues were handled, because the sequence of an empty queue is not
+    -- advanced and will return those ids again.
     delete from {schema}.scan_position;
-    -- Older events may have been applied and forgotten.
+    -- Raises the inbox's floor, because events older than the retention may have been applied and
+    -- their inbox rows deleted.
     perform setval('{schema_in_literal}.inbox_floor',
         greatest(f.last_value, (now() - s.inbox_retention)::date - date '1970-01-01'))
       from {schema}.inbox_floor f, {schema}.setting s;
   end if;
-  -- A relay would wait for a transaction that this server has not begun, and pass over its events.
+
+  -- Discards checkpoints from another server. With one, a relay would wait for a transaction that
+  -- this server has not begun, and would skip events.
   update {schema}.session s set floor = null where s.floor is not null and (is_behind or exists (
     select from generate_series(2, cardinality(s.floor), 2) p
     where case when s.floor[p] >= pg_snapshot_xmax(pg_current_snapshot())::text::bigint

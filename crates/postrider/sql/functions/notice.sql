@@ -5,24 +5,30 @@ create or replace function {schema}.record_unchecked(type text, subject text, ke
   data jsonb, body bytea, content_type text, headers jsonb) returns void language plpgsql as $$
 declare
   -- The transaction id first, the sequence second, as in `record`.
-  seq bigint := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
+  seq bigint := case when pg_current_xact_id() is not null
+    then nextval('{schema_in_literal}.event_seq') end;
   occurred_at timestamptz := clock_timestamp();
 begin
-  insert into {schema}.event as e (seq, occurred_at, id, type, subject, key, tenant, data, body, content_type, headers)
-    values (seq, occurred_at, {schema}.event_id(occurred_at), $1, $2, $3, $4, $5, $6, $7, $8);
+  insert into {schema}.event as e (seq, occurred_at, id, type, subject, key, tenant, data, body,
+    content_type, headers)
+    values (seq, occurred_at, {schema}.event_id(occurred_at), record_unchecked.type,
+      record_unchecked.subject, record_unchecked.key, record_unchecked.tenant,
+      record_unchecked.data, record_unchecked.body, record_unchecked.content_type,
+      record_unchecked.headers);
   insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
   perform {schema}.wake_relay('owed');
 end
 $$;
 
 -- Records an event of a reserved type, which `record` would reject.
-create or replace function {schema}.notice(type text, subject text, tenant text, data jsonb) returns void
-  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+create or replace function {schema}.notice(type text, subject text, tenant text, data jsonb)
+  returns void language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
   -- An engine may call this function, but must not record the application's events.
-  if starts_with($1, 'postrider.') is not true then
+  if starts_with(type, 'postrider.') is not true then
     raise insufficient_privilege using message = 'notice records only the types postrider.*';
   end if;
-  perform {schema}.record_unchecked($1, $2, $2, $3, $4, null, null, null);
+  perform {schema}.record_unchecked(type, subject, key => subject, tenant => tenant, data => data,
+    body => null, content_type => null, headers => null);
 end
 $$;

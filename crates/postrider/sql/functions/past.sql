@@ -1,12 +1,13 @@
--- What replays to a subscription and redeliveries to an endpoint share: which past events can be sent
--- again, and that live events do not suffer for it.
+-- What replays to a subscription and redeliveries to an endpoint share: which past events can be
+-- sent again, and that live events do not suffer for it.
 
 -- Returns the events with `after` < seq <= `up_to` that a recipient with these `types`, `of_tenant`
--- and `filter` can get again. Null means any. An event that awaits fan-out will be delivered live, and
--- one that was skipped or erased never. `verdict` is that of `filter_verdict`.
--- The planner inlines this, so the caller's settings and limit apply.
-create or replace function {schema}.past_events(after bigint, up_to bigint, since timestamptz, until timestamptz,
-    types text[], of_tenant text, filter jsonpath)
+-- and `filter` can get again. Null means any. An event that awaits fan-out will be delivered live,
+-- and one that was skipped or erased never. `verdict` is that of `filter_verdict`. The planner
+-- inlines this, so the caller's settings and limit apply.
+create or replace function {schema}.past_events(
+  after bigint, up_to bigint, since timestamptz, until timestamptz, types text[], of_tenant text,
+  filter jsonpath)
   returns table (seq bigint, occurred_at timestamptz, tenant text, subject text, key text,
     fanned_out_at timestamptz, routing_version bigint, subscription_ids integer[], verdict text)
   language sql stable as $$
@@ -24,21 +25,25 @@ create or replace function {schema}.past_events(after bigint, up_to bigint, sinc
     and not f.skipped and e.headers -> 'postrider-erased' is null
 $$;
 
--- Returns whether a lane's jobs wait for an operator, or for an earlier job that has failed or is suspended.
+-- Returns whether a lane's jobs wait for an operator, or for an earlier job that has failed or is
+-- suspended.
 create or replace function {schema}.is_stuck(lane_id bigint, at timestamptz) returns boolean
   language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin
-  return exists (select from {schema}.lane l where l.id = $1 and l.held is not null) or coalesce((
-    select j.state = 'pending' and j.due_at > $2
-      and (j.attempt > 0 or (select true from {schema}.job_step s where s.job_id = j.id and s.finished_at is null limit 1))
+  return exists (select from {schema}.lane l where l.id = is_stuck.lane_id and l.held is not null)
+    or coalesce((
+    select j.state = 'pending' and j.due_at > at
+      and (j.attempt > 0 or (select true from {schema}.job_step s
+        where s.job_id = j.id and s.finished_at is null limit 1))
     from {schema}.job j
-    where j.lane_id = $1 and j.place is not null order by j.place, j.id limit 1), false);
+    where j.lane_id = is_stuck.lane_id and j.place is not null order by j.place, j.id limit 1),
+      false);
 end
 $$;
 
 -- Returns an object from subscription id to the last of its live jobs that count towards no backlog
--- limit. While a consumer works its way through a replay, that is all of them. Otherwise their number
--- can only shrink, so a consumer that stops or falls behind again causes refusals as usual.
+-- limit. While a consumer works its way through a replay, that is all of them. Otherwise their
+-- number can only shrink, so a consumer that stops or falls behind again causes refusals as usual.
 create or replace function {schema}.excuse_backlogs() returns jsonb
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
@@ -48,7 +53,8 @@ declare
 begin
   for r in
     select o.id, o.subscription_id, w.jobs, case
-        when w.jobs <> greatest(o.unstarted, 0) or o.is_backfill and num_nonnulls(o.finished_at, o.paused_at) = 0
+        when w.jobs <> greatest(o.unstarted, 0)
+          or o.is_backfill and num_nonnulls(o.finished_at, o.paused_at) = 0
         then 2000000 else o.excused end as excused
     from {schema}.replay o join {schema}.subscription s on s.id = o.subscription_id
     cross join lateral (select count(*) from {schema}.job j
@@ -64,8 +70,10 @@ begin
       order by j.id limit r.excused) j;
     last_ids := last_ids || jsonb_build_object(r.subscription_id, live.last_id);
     update {schema}.replay o set excused = live.jobs, unstarted = r.jobs
-      where o.id = (select l.id from {schema}.replay l where l.id = r.id for no key update skip locked);
+      where o.id = (
+        select l.id from {schema}.replay l where l.id = r.id for no key update skip locked);
   end loop;
+
   return last_ids;
 end
 $$;

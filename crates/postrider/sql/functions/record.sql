@@ -36,12 +36,12 @@ create or replace function {schema}.nearest_types(wanted text) returns text
     (select t.type from {schema}.event_type t where right(t.type, 6) = right(wanted, 6) limit 100)))
 $$;
 
--- Raises a Postrider error. The code is repeated as the constraint name, because Diesel exposes that
--- but not the SQLSTATE. The manual's list of codes is generated from this one.
+-- Raises a Postrider error. The code is repeated as the constraint name, because Diesel exposes
+-- that but not the SQLSTATE. The manual's list of codes is generated from this one.
 -- - PR001: The event type is not declared. The hint suggests similar names.
 -- - PR002: An argument is invalid, or a payload violates its type's enforced schema.
--- - PR003: A payload or result is too large. As PostgreSQL prints it, it exceeds `data_bytes_max`, or
---   exponents expand it to over thirty times its stored size. Also, a job has too many steps.
+-- - PR003: A payload or result is too large. As PostgreSQL prints it, it exceeds `data_bytes_max`,
+--   or exponents expand it to over thirty times its stored size. Also, a job has too many steps.
 -- - PR004: The event id was already recorded with different content.
 -- - PR005: The job's lease was lost, and another worker may have the job. Roll back.
 -- - PR006: An invariant is broken, for example because an event was deleted by hand.
@@ -49,14 +49,16 @@ $$;
 -- - PR008: The relay met types that it must declare first. It does so and tries again.
 -- - PR009: The event is older than the inbox retention, so it may have been applied already.
 -- - PR010: The backlog of the tenant or type is at its limit. Try again later.
--- - PR090: The relay met a subscription that needs its general statement, and tries again with that.
+-- - PR090: The relay met a subscription that needs its general statement, and tries again with
+--   that.
 create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
 begin
   -- Negative positions refer to jobs, positive ones to events.
   problem := coalesce(case when batch_position < 0 then 'job ' || -batch_position
-    when batch_position > 0 then 'event ' || batch_position end || ' of the batch: ', '') || problem;
+    when batch_position > 0 then 'event ' || batch_position end || ' of the batch: ', '')
+      || problem;
   if hint is null then
     raise exception using errcode = code, message = problem, column = field, constraint = code;
   end if;
@@ -66,8 +68,8 @@ end
 $$;
 
 -- Rejects headers that are not an object of strings, are too large, or use reserved names.
-create or replace function {schema}.check_headers(headers jsonb, batch_position integer) returns void
-  language plpgsql as $$
+create or replace function {schema}.check_headers(headers jsonb, batch_position integer)
+  returns void language plpgsql as $$
 declare
   header record;
 begin
@@ -76,22 +78,29 @@ begin
       format('headers: must be an object of strings, not a JSON %s', jsonb_typeof(headers)),
       null, batch_position);
   end if;
+
   -- Stored strings take at most twice their text size, so reject early what is far over the limit.
   if pg_column_size(headers) > 20000 then
     perform {schema}.refuse('PR002', 'headers',
-      format('headers: take over %s bytes in total; the limit is 8192', pg_column_size(headers) / 2),
+      format('headers: take over %s bytes in total; the limit is 8192',
+        pg_column_size(headers) / 2),
       null, batch_position);
   end if;
+
   for header in select h.key as name, h.value from jsonb_each(headers) h loop
     if header.name !~ '^[A-Za-z0-9!#$%&''*+.^_`|~-]{1,128}$' then
       perform {schema}.refuse('PR002', 'headers',
-        format('headers: %s is not a valid header name', to_json(header.name)), null, batch_position);
-    end if;
-    if lower(header.name) = 'content-type' or lower(header.name) ~ '^(postrider-|webhook-|ce-)' then
-      perform {schema}.refuse('PR002', 'headers', format('headers: %s is reserved', header.name),
-        'Names that begin with postrider-, webhook- or ce-, and content-type, are set by Postrider.',
+        format('headers: %s is not a valid header name', to_json(header.name)), null,
         batch_position);
     end if;
+
+    if lower(header.name) = 'content-type' or lower(header.name) ~ '^(postrider-|webhook-|ce-)' then
+      perform {schema}.refuse('PR002', 'headers', format('headers: %s is reserved', header.name),
+        'Names that begin with postrider-, webhook- or ce-, and content-type, '
+        'are set by Postrider.',
+        batch_position);
+    end if;
+
     if jsonb_typeof(header.value) <> 'string'
        or (header.value #>> '{}') ~ '[\u0001-\u001f\u007f-\u009f]' then
       perform {schema}.refuse('PR002', 'headers',
@@ -99,6 +108,7 @@ begin
         null, batch_position);
     end if;
   end loop;
+
   -- All values are strings, so the text is about as long as the input.
   if octet_length(headers::text) > 8192 then
     perform {schema}.refuse('PR002', 'headers',
@@ -112,14 +122,14 @@ $$;
 -- The planner inlines this function.
 create or replace function {schema}.is_trace_only(headers jsonb) returns boolean
   language sql stable as $$
-  select pg_column_size($1) <= 100 and $1::text ~ '^{"traceparent": "[0-9a-f-]{55}"}$'
+  select pg_column_size(headers) <= 100 and headers::text ~ '^{"traceparent": "[0-9a-f-]{55}"}$'
 $$;
 
 -- Returns whether a text is a valid name: not empty, within `bytes_max`, and free of control
 -- characters. The planner inlines this function.
 create or replace function {schema}.is_name(value text, bytes_max integer) returns boolean
   language sql immutable as $$
-  select $1 ~ '^[^\u0001-\u001f\u007f-\u009f]+$' and octet_length($1) <= $2
+  select value ~ '^[^\u0001-\u001f\u007f-\u009f]+$' and octet_length(value) <= bytes_max
 $$;
 
 -- Rejects a text that fails `is_name`, and says why.
@@ -145,15 +155,18 @@ create or replace function {schema}.check_bytes(
   data jsonb, body bytea, content_type text, batch_position integer) returns void
   language plpgsql as $$
 begin
-  if $2 is null then
-    perform {schema}.refuse('PR002', 'body', 'body: is required with content_type', null, $4);
-  elsif $1 is distinct from '{}' then
-    perform {schema}.refuse('PR002', 'data', 'data: an event has data or a body, not both', null, $4);
+  if body is null then
+    perform {schema}.refuse('PR002', 'body', 'body: is required with content_type', null,
+      batch_position);
+  elsif data is distinct from '{}' then
+    perform {schema}.refuse('PR002', 'data', 'data: an event has data or a body, not both', null,
+      batch_position);
   end if;
-  perform {schema}.check_text('content_type', $3, 255, $4);
-  if $3 !~ '^[^/]+/[^/]+$' then
+  perform {schema}.check_text('content_type', content_type, 255, batch_position);
+  if content_type !~ '^[^/]+/[^/]+$' then
     perform {schema}.refuse('PR002', 'content_type',
-      format('content_type: %s is not a media type such as image/png', to_json($3)), null, $4);
+      format('content_type: %s is not a media type such as image/png', to_json(content_type)), null,
+      batch_position);
   end if;
 end
 $$;
@@ -168,14 +181,18 @@ begin
   perform {schema}.check_text('type', check_undeclared.type, 255, batch_position);
   if check_undeclared.type !~ '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$' then
     perform {schema}.refuse('PR002', 'type',
-      format('type: %s is not a dotted name of letters, digits, _ and -', to_json(check_undeclared.type)),
+      format('type: %s is not a dotted name of letters, digits, _ and -',
+        to_json(check_undeclared.type)),
       null, batch_position);
   end if;
+
   if check_undeclared.type ~ '^postrider(\.|$)' then
     perform {schema}.refuse('PR002', 'type',
-      format('type: %s is reserved: only Postrider uses the prefix postrider.', check_undeclared.type),
+      format('type: %s is reserved: only Postrider uses the prefix postrider.',
+        check_undeclared.type),
       null, batch_position);
   end if;
+
   if not (select s.undeclared_types from {schema}.setting s) then
     nearest := {schema}.nearest_types(check_undeclared.type);
     perform {schema}.refuse('PR001', 'type',
@@ -206,8 +223,8 @@ $$;
 
 -- Returns whether the data satisfies a compiled schema. Written in PL/pgSQL to prevent inlining,
 -- which would slow down types without a schema too.
-create or replace function {schema}.data_fit(data jsonb, broken jsonpath, texts jsonb) returns boolean
-  language plpgsql immutable as $$
+create or replace function {schema}.data_fit(data jsonb, broken jsonpath, texts jsonb)
+  returns boolean language plpgsql immutable as $$
 begin
   if texts is null then
     return jsonb_path_match(data, broken, '{}', true) is not true;
@@ -220,34 +237,39 @@ $$;
 -- schema. Returns normally if only a warning is due. Schema violations from a watched table
 -- (position 0) always just warn, because the write must not fail. That exemption applies only
 -- inside a trigger, so that other callers cannot use it to bypass a schema.
-create or replace function {schema}.check_unfit(type text, data jsonb, batch_position integer) returns void
-  language plpgsql as $$
+create or replace function {schema}.check_unfit(type text, data jsonb, batch_position integer)
+  returns void language plpgsql as $$
 declare
   declared {schema}.event_type;
   problem text;
 begin
-  select * into declared from {schema}.event_type t where t.type = $1;
+  select * into declared from {schema}.event_type t where t.type = check_unfit.type;
   if not found then
-    perform {schema}.check_undeclared($1, $3);
+    perform {schema}.check_undeclared(type, batch_position);
     return;
-  elsif declared.rules is null or {schema}.data_fit($2, declared.broken, declared.texts) then
+  elsif declared.rules is null or {schema}.data_fit(data, declared.broken, declared.texts) then
     -- The event is valid: its type has a backlog limit, or the relay has just declared it.
     return;
   end if;
-  select format('data: %s must %s', case r ->> 'at' when '' then 'it' else r ->> 'at' end, r ->> 'must')
+
+  select format('data: %s must %s', case r ->> 'at' when '' then 'it' else r ->> 'at' end,
+    r ->> 'must')
     into problem
     from jsonb_array_elements(declared.rules || coalesce(declared.texts, '[]')) r
-    where case when r ? 'length' then not {schema}.texts_fit($2, jsonb_build_array(r))
-      else jsonb_path_match($2, ('strict ' || (r ->> 'path'))::jsonpath, '{}', true) end
+    where case when r ? 'length' then not {schema}.texts_fit(data, jsonb_build_array(r))
+      else jsonb_path_match(data, ('strict ' || (r ->> 'path'))::jsonpath, '{}', true) end
     limit 1;
   if problem is null then
     return;
   end if;
-  if declared.schema_check = 'enforce' and ($3 is distinct from 0 or pg_trigger_depth() = 0) then
+
+  if declared.schema_check = 'enforce'
+      and (batch_position is distinct from 0 or pg_trigger_depth() = 0) then
     perform {schema}.refuse('PR002', 'data', problem,
-      format('See the schema of %s: postrider types show %1$s', $1), $3);
+      format('See the schema of %s: postrider types show %1$s', type), batch_position);
   end if;
-  raise warning '%: %', $1, problem;
+
+  raise warning '%: %', type, problem;
 end
 $$;
 
@@ -256,8 +278,9 @@ $$;
 create or replace function {schema}.content_hash(
   type text, subject text, data jsonb, key text, tenant text, headers jsonb, body bytea,
   content_type text) returns bytea language sql stable as $$
-  select sha256(convert_to(jsonb_build_array($1, $2, $3, encode($7, 'base64'), $8, coalesce($4, $2), $5,
-    nullif($6 - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'))
+  select sha256(convert_to(jsonb_build_array(type, subject, data, encode(body, 'base64'),
+    content_type, coalesce(key, subject), tenant,
+    nullif(headers - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'))
 $$;
 
 -- Stores a caller-chosen id and returns whether the event is new. Rejects a known id with different
@@ -268,29 +291,34 @@ create or replace function {schema}.claim_record_key(
 declare
   known bytea;
 begin
-  perform {schema}.check_id_time($1, $5);
+  perform {schema}.check_id_time(id, batch_position);
   loop
     insert into {schema}.record_key as k (id, content_hash, seq, occurred_at)
-      values ($1, $2, $3, $4) on conflict do nothing;
+      values (claim_record_key.id, hash, claim_record_key.seq, claim_record_key.occurred_at)
+      on conflict do nothing;
     if found then
       return true;
     end if;
-    select k.content_hash into known from {schema}.record_key k where k.id = $1;
+    select k.content_hash into known from {schema}.record_key k where k.id = claim_record_key.id;
     exit when found;
     -- The row was deleted between the two statements, so the id is free again.
   end loop;
-  if known = $2 then
+
+  if known = hash then
     return false;
   end if;
-  perform {schema}.refuse('PR004', 'id', format('id: %s was already recorded with different content', $1),
+
+  perform {schema}.refuse('PR004', 'id',
+    format('id: %s was already recorded with different content', id),
     'An id identifies one event; use a new id for a new event.', batch_position);
 end
 $$;
 
 -- Returns the time in a UUIDv7, or null for another version. The planner inlines this function.
-create or replace function {schema}.id_time(id text) returns timestamptz language sql immutable as $$
-  select case when $1 ~* '^.{14}7.{4}[89ab]'
-    then to_timestamp(('x' || left(replace($1, '-', ''), 12))::bit(48)::bigint / 1000.0) end
+create or replace function {schema}.id_time(id text) returns timestamptz
+  language sql immutable as $$
+  select case when id ~* '^.{14}7.{4}[89ab]'
+    then to_timestamp(('x' || left(replace(id, '-', ''), 12))::bit(48)::bigint / 1000.0) end
 $$;
 
 -- Rejects a caller-chosen UUIDv7 whose timestamp is not recent, because inboxes rely on it and
@@ -298,7 +326,7 @@ $$;
 create or replace function {schema}.check_id_time(id uuid, batch_position integer) returns void
   language plpgsql as $$
 declare
-  made_at timestamptz := {schema}.id_time($1::text);
+  made_at timestamptz := {schema}.id_time(id::text);
 begin
   if made_at is null then
     return;
@@ -306,8 +334,9 @@ begin
   if made_at < clock_timestamp() - (select s.idempotency_window from {schema}.setting s)
      or made_at > clock_timestamp() + interval '1 day' then
     perform {schema}.refuse('PR002', 'id',
-      format('id: %s is a UUIDv7 dated %s', $1, to_char(made_at at time zone 'UTC', 'YYYY-MM-DD')),
-      'Consumers read the age of an event from its id. Use a new UUIDv7, or a UUID of another version.', $2);
+      format('id: %s is a UUIDv7 dated %s', id, to_char(made_at at time zone 'UTC', 'YYYY-MM-DD')),
+      'Consumers read the age of an event from its id. Use a new UUIDv7, '
+      'or a UUID of another version.', batch_position);
   end if;
 end
 $$;
@@ -327,34 +356,39 @@ create or replace function {schema}.checked_data(
   content_type text, batch_position integer) returns jsonb
   language plpgsql as $$
 begin
-  if starts_with($1, 'postrider.') then
-    perform {schema}.check_undeclared($1, $9);
+  if starts_with(type, 'postrider.') then
+    perform {schema}.check_undeclared(type, batch_position);
   end if;
-  if ({schema}.is_name($2, 1024) and {schema}.is_name(coalesce($4, $2), 1024)
-      and ($5 = '' or {schema}.is_name($5, 255))) is not true then
-    perform {schema}.check_text('subject', $2, 1024, $9);
-    perform {schema}.check_text('key', coalesce($4, $2), 1024, $9);
-    perform {schema}.check_text('tenant', $5, 255, $9);
+
+  if ({schema}.is_name(subject, 1024) and {schema}.is_name(coalesce(key, subject), 1024)
+      and (tenant = '' or {schema}.is_name(tenant, 255))) is not true then
+    perform {schema}.check_text('subject', subject, 1024, batch_position);
+    perform {schema}.check_text('key', coalesce(key, subject), 1024, batch_position);
+    perform {schema}.check_text('tenant', tenant, 255, batch_position);
   end if;
-  if $7 is not null or $8 is not null then
-    perform {schema}.check_bytes($3, $7, $8, $9);
-    perform {schema}.check_size('data', octet_length($7), $9);
-  elsif $3 is null then
+
+  if body is not null or content_type is not null then
+    perform {schema}.check_bytes(data, body, content_type, batch_position);
+    perform {schema}.check_size('data', octet_length(body), batch_position);
+  elsif data is null then
     perform {schema}.refuse('PR002', 'data', 'data: is missing',
-      'JSON null is written ''null''::jsonb.', $9);
-  elsif not {schema}.is_short($3) then
-    perform {schema}.check_json('data', $3, $9);
+      'JSON null is written ''null''::jsonb.', batch_position);
+  elsif not {schema}.is_short(data) then
+    perform {schema}.check_json('data', data, batch_position);
   end if;
-  if not {schema}.is_trace_only($6) then
-    perform {schema}.check_headers($6, $9);
+
+  if not {schema}.is_trace_only(headers) then
+    perform {schema}.check_headers(headers, batch_position);
   end if;
-  return case when $7 is null then $3 end;
+
+  return case when body is null then data end;
 end
 $$;
 
 -- Obsolete functions. Dropped here rather than in a migration, so that their callers are replaced
 -- in the same transaction.
-drop function if exists {schema}.check_event(text, text, jsonb, text, text, jsonb, bytea, text, integer);
+drop function if exists {schema}.check_event(text, text, jsonb, text, text, jsonb, bytea,
+  text, integer);
 drop function if exists {schema}.check_size(integer, integer);
 
 -- Public API: records an event in the caller's transaction, and returns its id.
@@ -381,38 +415,47 @@ declare
 begin
   -- Typical events pass in one expression; each extra one would slow down every event. The limit on
   -- `data` is never below 1024 bytes.
-  if ($4 is null and $5 = '' and $6 is null and $8 is null and $9 is null
-      and {schema}.is_name($2, 1024) and not starts_with($1, 'postrider.')
-      and {schema}.is_short($3)) is not true then
-    data := {schema}.checked_data($1, $2, $3, $4, $5, $6, $8, $9, $10);
-    headers := nullif($6, '{}');
+  if (key is null and tenant = '' and headers is null and body is null and content_type is null
+      and {schema}.is_name(subject, 1024) and not starts_with(type, 'postrider.')
+      and {schema}.is_short(data)) is not true then
+    data := {schema}.checked_data(type, subject, data, key, tenant, headers, body, content_type,
+      batch_position);
+    headers := nullif(headers, '{}');
   end if;
 
   -- The transaction id first, the sequence second: the relay's watermark relies on this order.
-  seq := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
+  seq := case when pg_current_xact_id() is not null
+    then nextval('{schema_in_literal}.event_seq') end;
   occurred_at := clock_timestamp();
-  if $7 is null then
+
+  if id is null then
     event_id := {schema}.event_id(occurred_at);
-  elsif {schema}.claim_record_key($7, {schema}.content_hash($1, $2, $3, $4, $5, $6, $8, $9),
-      seq, occurred_at, $10) then
-    event_id := $7;
+  elsif {schema}.claim_record_key(id,
+      {schema}.content_hash(type, subject, data, key, tenant, headers, body, content_type),
+      seq, occurred_at, batch_position) then
+    event_id := id;
   else
-    return $7;
+    return id;
   end if;
 
   -- Look up the type within the insert: a separate statement costs more than the lookup itself.
   insert into {schema}.event as e
       (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
-    select seq, occurred_at, event_id, $5, t.type, $2, coalesce($4, $2), $3, $8, $9, $6
-    from {schema}.event_type t where t.type = $1 and not t.is_limited
-      and (t.rules is null or {schema}.data_fit($3, t.broken, t.texts));
+    select seq, occurred_at, event_id, record.tenant, t.type, record.subject,
+      coalesce(record.key, record.subject), record.data, record.body, record.content_type,
+      record.headers
+    from {schema}.event_type t where t.type = record.type and not t.is_limited
+      and (t.rules is null or {schema}.data_fit(record.data, t.broken, t.texts));
   if not found then
-    perform {schema}.check_unfit($1, $3, $10);
-    perform {schema}.check_backlog($1, $5, seq, $10);
+    perform {schema}.check_unfit(type, data, batch_position);
+    perform {schema}.check_backlog(type, tenant, seq, batch_position);
     insert into {schema}.event as e
         (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
-      values (seq, occurred_at, event_id, $5, $1, $2, coalesce($4, $2), $3, $8, $9, $6);
+      values (seq, occurred_at, event_id, record.tenant, record.type, record.subject,
+        coalesce(record.key, record.subject), record.data, record.body, record.content_type,
+        record.headers);
   end if;
+
   insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
 
   -- Every writer tries to share the wake lock. That fails only while a relay is asleep or about to
@@ -424,6 +467,7 @@ begin
       perform pg_notify({channel}, 'owed');
     end if;
   end if;
+
   return event_id;
 end
 $$;

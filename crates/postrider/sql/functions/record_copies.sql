@@ -1,7 +1,8 @@
 -- `record_copies`: records printed events again that `record` would refuse.
 --
--- A source may have taken an event over `data_bytes_max`, and some types are reserved or declared only
--- by their first event. A producer must not get around these limits, so only operators may call this.
+-- A source may have taken an event over `data_bytes_max`, and some types are reserved or declared
+-- only by their first event. A producer must not get around these limits, so only operators may
+-- call this.
 
 -- Records a batch element like `record_element`, but with a payload of up to 64 MiB, the highest
 -- `data_bytes_max`. Its type may be a reserved one, and need not be declared if it is a source's or
@@ -15,56 +16,69 @@ declare
   seq bigint;
   occurred_at timestamptz;
 begin
-  perform {schema}.check_element($1, $2);
-  select $1 ->> 'type' as type, $1 ->> 'subject' as subject, $1 ->> 'key' as key,
-      coalesce($1 ->> 'tenant', '') as tenant, ($1 ->> 'id')::uuid as id,
-      case when $1 ->> 'body' is null then coalesce($1 -> 'data', '{}') end as data,
-      decode($1 ->> 'body', 'hex') as body, $1 ->> 'content_type' as content_type,
-      nullif(nullif($1 -> 'headers', 'null'), '{}') as headers
+  perform {schema}.check_element(event, batch_position);
+  select event ->> 'type' as type, event ->> 'subject' as subject, event ->> 'key' as key,
+      coalesce(event ->> 'tenant', '') as tenant, (event ->> 'id')::uuid as id,
+      case when event ->> 'body' is null then coalesce(event -> 'data', '{}') end as data,
+      decode(event ->> 'body', 'hex') as body, event ->> 'content_type' as content_type,
+      nullif(nullif(event -> 'headers', 'null'), '{}') as headers
     into copied;
-  perform {schema}.check_large_event(copied.subject, copied.data, copied.key, copied.tenant, copied.headers,
-    copied.body, copied.content_type, 64 << 20, $2);
+
+  perform {schema}.check_large_event(copied.subject, copied.data, copied.key, copied.tenant,
+    copied.headers, copied.body, copied.content_type, 64 << 20, batch_position);
 
   is_declared := exists (select from {schema}.event_type t where t.type = copied.type);
-  is_left_to_relay := copied.type ~ '^incoming([.][A-Za-z0-9_-]+){2,}$' and length(copied.type) <= 255
+  is_left_to_relay := copied.type ~ '^incoming([.][A-Za-z0-9_-]+){2,}$'
+    and length(copied.type) <= 255
     or exists (select from {schema}.subscription s where s.discard_event = copied.type);
+
   if not is_declared and starts_with(copied.type, 'postrider.endpoint.') then
-    perform {schema}.refuse('PR001', 'type', format('type: %s is not declared', to_json(copied.type)),
-      'Postrider declares its types for endpoints when the first endpoint is created.', $2);
+    perform {schema}.refuse('PR001', 'type',
+      format('type: %s is not declared', to_json(copied.type)),
+      'Postrider declares its types for endpoints when the first endpoint is created.',
+      batch_position);
   elsif is_declared or is_left_to_relay is not true then
-    perform {schema}.check_unfit(copied.type, copied.data, $2);
+    perform {schema}.check_unfit(copied.type, copied.data, batch_position);
   end if;
 
   -- The transaction id first, the sequence second, as in `record`.
-  seq := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
+  seq := case when pg_current_xact_id() is not null
+    then nextval('{schema_in_literal}.event_seq') end;
   occurred_at := clock_timestamp();
+
   if copied.id is null then
     copied.id := {schema}.event_id(occurred_at);
-  elsif not {schema}.claim_record_key(copied.id, {schema}.content_hash(copied.type, copied.subject, copied.data,
-      copied.key, copied.tenant, copied.headers, copied.body, copied.content_type), seq, occurred_at, $2) then
+  elsif not {schema}.claim_record_key(copied.id,
+      {schema}.content_hash(copied.type, copied.subject, copied.data,
+      copied.key, copied.tenant, copied.headers, copied.body, copied.content_type), seq,
+        occurred_at, batch_position) then
     return copied.id;
   end if;
 
-  perform {schema}.check_backlog(copied.type, copied.tenant, seq, $2);
-  insert into {schema}.event as e (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
+  perform {schema}.check_backlog(copied.type, copied.tenant, seq, batch_position);
+  insert into {schema}.event as e (seq, occurred_at, id, tenant, type, subject, key, data, body,
+    content_type, headers)
     values (seq, occurred_at, copied.id, copied.tenant, copied.type, copied.subject,
-      coalesce(copied.key, copied.subject), copied.data, copied.body, copied.content_type, copied.headers);
+      coalesce(copied.key, copied.subject), copied.data, copied.body, copied.content_type,
+      copied.headers);
+
   insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
   perform {schema}.wake_relay('owed');
   return copied.id;
 end
 $$;
 
--- Public API: records a batch like `record_many`, for `postrider record --ndjson`. `is_copy` says for each
--- element whether Postrider has printed it. A copy may be over the payload limit, and have the type of a
--- source or of a discard event.
+-- Public API: records a batch like `record_many`, for `postrider record --ndjson`. `is_copy` says
+-- for each element whether Postrider has printed it. A copy may be over the payload limit, and have
+-- the type of a source or of a discard event.
 create or replace function {schema}.record_copies(events jsonb, is_copy boolean[]) returns uuid[]
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
   if jsonb_typeof(events) is distinct from 'array' or jsonb_array_length(events) > 10000 then
     perform {schema}.refuse('PR002', 'events', 'events: must be an array of up to 10000 objects');
   elsif {schema}.citus_router() is not null and {schema}.citus_is_coordinator() then
-    raise feature_not_supported using message = 'record_copies does not route events to the nodes of their tenants';
+    raise feature_not_supported
+      using message = 'record_copies does not route events to the nodes of their tenants';
   end if;
 
   return array(

@@ -1,12 +1,12 @@
 -- `record_many`: records a batch of events with a few statements.
 --
 -- One scan finds the elements that need the full checks of `record`, and one statement writes the
--- batch. A batch with an invalid event, an undeclared type, a backlog limit or a schema warning goes
--- through `record` event by event, because the outcome may then depend on the events before.
+-- batch. A batch with an invalid event, an undeclared type, a backlog limit or a schema warning
+-- goes through `record` event by event, because the outcome may then depend on the events before.
 
 -- Returns whether a text is a UUID in its standard form. The planner inlines this function.
 create or replace function {schema}.is_uuid(value text) returns boolean language sql immutable as $$
-  select $1 ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'
+  select value ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'
 $$;
 
 -- Rejects a batch element with unknown or malformed fields.
@@ -19,20 +19,28 @@ begin
     perform {schema}.refuse('PR002', 'events',
       format('must be an object, not a JSON %s', jsonb_typeof(event)), null, batch_position);
   end if;
+
   select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(event) k
-    where k not in ('type', 'subject', 'data', 'body', 'content_type', 'key', 'tenant', 'headers', 'id');
+    where k not in ('type', 'subject', 'data', 'body', 'content_type', 'key', 'tenant',
+      'headers', 'id');
   if odd is not null then
     perform {schema}.refuse('PR002', 'events', 'unknown field: ' || odd, null, batch_position);
   end if;
+
   select f.key into odd from jsonb_each(event) f
-    where f.key not in ('data', 'headers') and jsonb_typeof(f.value) not in ('string', 'null') limit 1;
+    where f.key not in ('data', 'headers')
+      and jsonb_typeof(f.value) not in ('string', 'null') limit 1;
   if odd is not null then
     perform {schema}.refuse('PR002', odd,
-      format('%s: must be a string, not a JSON %s', odd, jsonb_typeof(event -> odd)), null, batch_position);
+      format('%s: must be a string, not a JSON %s', odd, jsonb_typeof(event -> odd)), null,
+      batch_position);
   end if;
+
   if not {schema}.is_uuid(event ->> 'id') then
-    perform {schema}.refuse('PR002', 'id', format('id: %s is not a UUID', event -> 'id'), null, batch_position);
+    perform {schema}.refuse('PR002', 'id', format('id: %s is not a UUID', event -> 'id'), null,
+      batch_position);
   end if;
+
   if event ->> 'body' ~* '[^0-9a-f]' or length(event ->> 'body') % 2 = 1 then
     perform {schema}.refuse('PR002', 'body', 'body: is not valid hex', null, batch_position);
   end if;
@@ -43,20 +51,21 @@ $$;
 create or replace function {schema}.record_element(event jsonb, batch_position integer) returns uuid
   language plpgsql as $$
 begin
-  perform {schema}.check_element($1, $2);
+  perform {schema}.check_element(event, batch_position);
   return {schema}.record(
-    $1 ->> 'type', $1 ->> 'subject', coalesce($1 -> 'data', '{}'), $1 ->> 'key',
-    coalesce($1 ->> 'tenant', ''), nullif($1 -> 'headers', 'null'),
-    ($1 ->> 'id')::uuid, decode($1 ->> 'body', 'hex'), $1 ->> 'content_type', $2);
+    event ->> 'type', event ->> 'subject', coalesce(event -> 'data', '{}'), event ->> 'key',
+    coalesce(event ->> 'tenant', ''), nullif(event -> 'headers', 'null'),
+    (event ->> 'id')::uuid, decode(event ->> 'body', 'hex'), event ->> 'content_type',
+    batch_position);
 end
 $$;
 
 -- Returns whether a field of a batch element is missing, null, or a string that passes `is_name`.
 -- The planner inlines this function.
-create or replace function {schema}.is_name_or_absent(field jsonb, bytes_max integer) returns boolean
-  language sql immutable as $$
-  select case jsonb_typeof($1) when 'string' then {schema}.is_name($1 ->> 0, $2)
-    else $1 is null or $1 = 'null' end
+create or replace function {schema}.is_name_or_absent(field jsonb, bytes_max integer)
+  returns boolean language sql immutable as $$
+  select case jsonb_typeof(field) when 'string' then {schema}.is_name(field ->> 0, bytes_max)
+    else field is null or field = 'null' end
 $$;
 
 -- Returns whether a batch can be written as a set. It cannot if an event is invalid: an earlier
@@ -72,7 +81,7 @@ declare
   -- Most batches have one type. If it has neither a schema nor a limit, it is looked up once.
   usual jsonb := (
     select to_jsonb(t.type) from {schema}.event_type t
-    where t.type = $1 -> 0 ->> 'type' and t.rules is null and not t.is_limited);
+    where t.type = events -> 0 ->> 'type' and t.rules is null and not t.is_limited);
 begin
   for event, place in
     select b.event, b.place
@@ -80,7 +89,7 @@ begin
       select e.event, e.place, e.event -> 'type' as type, e.event -> 'subject' as subject,
         e.event -> 'key' as key, nullif(e.event -> 'tenant', '""') as tenant, e.event -> 'id' as id,
         coalesce(e.event -> 'data', '{}') as data, e.event -> 'headers' as headers
-      from jsonb_array_elements($1) with ordinality e(event, place) offset 0) b
+      from jsonb_array_elements(events) with ordinality e(event, place) offset 0) b
     -- Typical events pass here. In doubt, leave an event to the loop.
     where case when jsonb_typeof(b.event) = 'object'
         and jsonb_typeof(b.type) = 'string' and jsonb_typeof(b.subject) = 'string'
@@ -107,15 +116,16 @@ begin
       return false;
     end if;
   end loop;
+
   return true;
 exception when sqlstate 'PR002' or sqlstate 'PR003' then
   return false;
 end
 $$;
 
--- Public API: records an array of up to 10,000 events in order, all or none, and returns their ids in
--- the same order. Each is an object with the arguments of `record`, and a `body` is written in hex. An
--- error gives the position in the array, starting at 1.
+-- Public API: records an array of up to 10,000 events in order, all or none, and returns their ids
+-- in the same order. Each is an object with the arguments of `record`, and a `body` is written in
+-- hex. An error gives the position in the array, starting at 1.
 create or replace function {schema}.record_many(events jsonb) returns uuid[]
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -129,6 +139,7 @@ begin
     perform {schema}.refuse('PR002', 'events',
       format('events: %s in one batch; the limit is 10000', jsonb_array_length(events)));
   end if;
+
   -- Setting up the statements below costs more than recording one event.
   if jsonb_array_length(events) < 2 or not {schema}.check_events(events) then
     return array(
@@ -153,7 +164,8 @@ begin
   ), claimed as (
     insert into {schema}.record_key (id, content_hash, seq, occurred_at)
     select b.chosen_id,
-      {schema}.content_hash(b.type, b.subject, b.data, b.key, b.tenant, b.headers, b.body, b.content_type),
+      {schema}.content_hash(b.type, b.subject, b.data, b.key, b.tenant, b.headers, b.body,
+        b.content_type),
       b.seq, b.occurred_at
     from batch b where b.chosen_id is not null
     on conflict do nothing
@@ -168,9 +180,11 @@ begin
       n.data, n.body, n.content_type, n.headers
     from new n where n.is_new
   ), marked as (
-    insert into {schema}.owed (seq, occurred_at) select n.seq, n.occurred_at from new n where n.is_new
+    insert into {schema}.owed (seq, occurred_at) select n.seq, n.occurred_at from new n
+      where n.is_new
   )
-  select array_agg(n.id), array_agg(n.place) filter (where not n.is_new) into ids, repeats from new n;
+  select array_agg(n.id), array_agg(n.place) filter (where not n.is_new) into ids, repeats
+  from new n;
 
   -- `record` accepts a known id with the same content, and refuses it with another.
   if repeats is not null then
@@ -178,9 +192,11 @@ begin
     events := events || '[]';
     perform {schema}.record_element(events -> (r.place - 1), r.place) from unnest(repeats) r(place);
   end if;
+
   if cardinality(ids) > coalesce(cardinality(repeats), 0) then
     perform {schema}.wake_relay('owed');
   end if;
+
   return ids;
 end
 $$;

@@ -19,13 +19,15 @@ $$;
 -- transaction with a lower bound for its rows. Once such a transaction finishes, owed rows may
 -- appear above its bound. A checkpoint is written after the facts that it describes, so it is valid
 -- in a copy of the database too.
-create or replace function {schema}.relay_checkpoint() returns bigint[] language plpgsql stable as $$
+create or replace function {schema}.relay_checkpoint() returns bigint[]
+  language plpgsql stable as $$
 begin
   return coalesce(
     (select s.floor from {schema}.session s where s.ended_at is null and s.floor is not null
      order by s.expires_at desc limit 1),
     -- No relay runs.
-    (select s.floor from {schema}.session s where s.floor is not null order by s.expires_at desc limit 1));
+    (select s.floor from {schema}.session s where s.floor is not null
+      order by s.expires_at desc limit 1));
 end
 $$;
 

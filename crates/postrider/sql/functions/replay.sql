@@ -1,8 +1,8 @@
 -- Replays. A replay first counts its events, then sends them by creating their jobs in `seq` order,
--- then waits for those jobs. Each batch commits together with the replay's position, so any process
--- can run the next batch, and a crash neither skips nor repeats an event.
+-- then waits for those jobs. Each chunk commits together with the replay's position, so any process
+-- can run the next chunk, and a crash neither skips nor repeats an event.
 
--- Returns the range of sequence numbers in each day of a replay's period, so that a batch can name
+-- Returns the range of sequence numbers in each day of a replay's period, so that a chunk can name
 -- its days and lock only their partitions. A day extends to the next partition, which covers the
 -- default partition too. The result stays valid, because a replay's events are fixed at its start.
 create or replace function {schema}.replay_days(r {schema}.replay) returns jsonb
@@ -19,7 +19,8 @@ begin
   perform from only {schema}.event;
   for starts, ends in
     select d.at, lead(d.at, 1, 'infinity') over (order by d.at) from (
-      select right(c.relname, 8)::timestamptz from pg_inherits i join pg_class c on c.oid = i.inhrelid
+      select right(c.relname, 8)::timestamptz from pg_inherits i
+      join pg_class c on c.oid = i.inhrelid
       where i.inhparent = '{schema_in_literal}.event'::regclass and c.relname ~ '^event_[0-9]{8}$'
       union all select '-infinity') d(at)
   loop
@@ -33,18 +34,21 @@ begin
       raise no_data_found;
     exception when no_data_found then
       if last_seq > r.after_seq then
-        days := days || jsonb_build_object('starts', starts, 'ends', ends, 'first', first_seq, 'last', last_seq);
+        days := days || jsonb_build_object('starts', starts, 'ends', ends, 'first', first_seq,
+          'last', last_seq);
       end if;
     end;
   end loop;
+
   return to_jsonb(days);
 end
 $$;
 
--- Returns the sequence number at which the next batch ends. A batch begins at the next event, however
--- long the gap before it, and enters at most seven new days.
+-- Returns the sequence number at which the next chunk ends. A chunk begins at the next event,
+-- however long the gap before it, and enters at most seven new days.
 create or replace function {schema}.replay_batch_end(r {schema}.replay) returns bigint
-  language plpgsql stable set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
+  language plpgsql stable
+  set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
 declare
   size integer := (
     select case when s.filter is null then 10000 else 500 end
@@ -53,7 +57,8 @@ declare
   next_seq bigint;
 begin
   for day in
-    select * from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint, last bigint)
+    select * from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint,
+      last bigint)
     where d.last > r.after_seq order by d.first
   loop
     exit when day.first >= next_seq or next_seq = r.after_seq + 1;
@@ -62,6 +67,7 @@ begin
       where e.occurred_at >= day.starts and e.occurred_at < day.ends and e.seq > r.after_seq
       order by e.seq limit 1) end);
   end loop;
+
   return (
     select least(r.last_seq, next_seq - 1 + size,
       (array_agg(d.first order by d.first) filter (where d.first > r.after_seq))[8] - 1)
@@ -81,7 +87,8 @@ declare
   upper_bound timestamptz;
   types text[] := array(
     select t.type from {schema}.route t
-    where t.subscription_id = r.subscription_id and (r.type_pattern is null or t.type ~ r.type_pattern));
+    where t.subscription_id = r.subscription_id
+      and (r.type_pattern is null or t.type ~ r.type_pattern));
 begin
   select greatest(r.since, min(d.starts)), least(r.until, max(d.ends)) into lower_bound, upper_bound
   from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint, last bigint)
@@ -89,23 +96,26 @@ begin
   if not found then
     return;
   end if;
+
   return query
   select m.* from (
     select e.seq, e.occurred_at, e.tenant, e.key, e.verdict as failure
     -- The settings above force a merge join of two index ranges, whatever the statistics say.
-    from {schema}.past_events(r.after_seq, batch_end, lower_bound, upper_bound, types, s.tenant, s.filter) e
+    from {schema}.past_events(r.after_seq, batch_end, lower_bound, upper_bound, types, s.tenant,
+      s.filter) e
     where (r.key is null or e.key = r.key) and (r.tenant is null or e.tenant = r.tenant)
       and e.routing_version < r.routing_version
       and (not r.missed_only or s.id <> all(e.subscription_ids) and (
         select true from {schema}.replay_job j where j.event_seq = e.seq and not j.is_cancelled
-          and s.id = (select o.subscription_id from {schema}.replay o where o.id = j.replay_id) limit 1) is null)
+          and s.id = (select o.subscription_id from {schema}.replay o where o.id = j.replay_id)
+            limit 1) is null)
     order by e.seq offset 0) m
   where m.failure is distinct from 'no'
   order by m.seq limit most;
 end
 $$;
 
--- Counts one batch and returns the updated replay, without storing it. Dry runs use this too.
+-- Counts one chunk and returns the updated replay, without storing it. Dry runs use this too.
 create or replace function {schema}.replay_count(r {schema}.replay) returns {schema}.replay
   language plpgsql as $$
 declare
@@ -136,7 +146,8 @@ declare
   batch_end bigint := {schema}.replay_batch_end(r);
   job_priority smallint := case when r.is_backfill then s.priority else 4 end;
   -- A fan-out may have begun just before the subscription was created, and waited for it.
-  job_due_at timestamptz := case when r.is_backfill then r.created_at - interval '1 second' else at end;
+  job_due_at timestamptz := case when r.is_backfill then r.created_at - interval '1 second'
+    else at end;
   created bigint;
   stuck bigint;
 begin
@@ -152,7 +163,8 @@ begin
     from wanted w where w.failure is null
   ), called as (
     insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-    select distinct s.id, w.lane_id, job_due_at from wanted w where w.lane_id is not null and w.failure is null
+    select distinct s.id, w.lane_id, job_due_at from wanted w
+    where w.lane_id is not null and w.failure is null
   ), failed_filters as (
     insert into {schema}.job_history (id, event_seq, event_occurred_at, finished_at, created_at,
       subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
@@ -160,19 +172,25 @@ begin
       w.tenant, w.failure
     from wanted w where w.failure is not null
   ), recorded as (
-    insert into {schema}.replay_job (event_seq, replay_id, job_id) select w.seq, r.id, w.job_id from wanted w
+    insert into {schema}.replay_job (event_seq, replay_id, job_id)
+      select w.seq, r.id, w.job_id from wanted w
   )
   select count(*), case when count(*) = most then max(w.seq) else batch_end end, (
     select coalesce(sum(l.jobs - 1), 0) from (
-      select n.lane_id, count(*) as jobs from wanted n where n.failure is null group by 1 offset 0) l
-    where l.jobs > 1 and l.lane_id is not null and not r.is_backfill and {schema}.is_stuck(l.lane_id, at))
+      select n.lane_id, count(*) as jobs from wanted n where n.failure is null
+      group by 1 offset 0) l
+    where l.jobs > 1 and l.lane_id is not null and not r.is_backfill
+      and {schema}.is_stuck(l.lane_id, at))
   into created, r.after_seq, stuck from wanted w;
+
   r.stuck := r.stuck + stuck;
   r.jobs := r.jobs + created;
   r.backlog := r.backlog + case when r.is_backfill then 0 else created end;
-  -- A late batch may catch up by a tenth of a second at most.
+
+  -- A late chunk may catch up by a tenth of a second at most.
   r.due_at := coalesce(
-    greatest(r.due_at, at - interval '100 milliseconds') + interval '1 second' * created / r.rate, at);
+    greatest(r.due_at, at - interval '100 milliseconds') + interval '1 second' * created / r.rate,
+    at);
   return r;
 end
 $$;
@@ -183,11 +201,13 @@ create or replace function {schema}.replay_backlog(r {schema}.replay) returns se
   select j.id from {schema}.job j
   where j.subscription_id = r.subscription_id and j.priority = 4 and j.origin = 'replay'
     -- `+ 0` rules out the index on replay_id, which looks selective for a new replay.
-    and j.id = (select m.job_id from {schema}.replay_job m where m.event_seq = j.event_seq and m.replay_id + 0 = r.id)
+    and j.id = (select m.job_id from {schema}.replay_job m
+      where m.event_seq = j.event_seq and m.replay_id + 0 = r.id)
 $$;
 
--- Counts a replay's unfinished jobs anew, and returns the updated replay. All jobs of a stuck lane but
--- one are `stuck`. So one key cannot fill the backlog, while an outage that hits every key still does.
+-- Counts a replay's unfinished jobs anew, and returns the updated replay. All jobs of a stuck lane
+-- but one are `stuck`. So one key cannot fill the backlog, while an outage that hits every key
+-- still does.
 create or replace function {schema}.replay_recount(r {schema}.replay, at timestamptz)
   returns {schema}.replay language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin
@@ -204,7 +224,7 @@ begin
 end
 $$;
 
--- Does a replay's next batch of work, if there is room for it, and returns the updated replay.
+-- Does a replay's next chunk of work, if there is room for it, and returns the updated replay.
 create or replace function {schema}.replay_step(r {schema}.replay, at timestamptz)
   returns {schema}.replay language plpgsql as $$
 declare
@@ -217,25 +237,31 @@ begin
     r.due_at := at;
     return {schema}.replay_count(r);
   end if;
+
   -- A large backlog is counted only when the result matters.
   if r.backlog > 0 and (r.backlog <= 1000 or r.phase = 'finishing' or case r.stuck
     when 0 then r.backlog + most > r.backlog_max else r.backlog - r.stuck > r.backlog_max * 0.9 end)
   then
     r := {schema}.replay_recount(r, at);
-    -- Nothing limits the number of stuck jobs, so counting them takes a rest in proportion.
+    -- Nothing limits the number of stuck jobs, so the replay rests after a count, in proportion to
+    -- that number.
     rests_until := at + r.stuck * interval '10 microseconds';
   end if;
+
   if r.after_seq < r.last_seq and r.backlog - r.stuck <= r.backlog_max * 0.9 then
     r := {schema}.replay_send(r, least(most, r.backlog_max - r.backlog + r.stuck), at);
   else
     -- The longer nothing has changed, and the more a count costs, the rarer the checks.
     r.due_at := at + least(interval '1 second',
-      interval '20 milliseconds' + (at - r.advanced_at) / 2 + r.backlog * interval '10 microseconds');
+      interval '20 milliseconds' + (at - r.advanced_at) / 2 + r.backlog
+        * interval '10 microseconds');
   end if;
+
   r.due_at := greatest(r.due_at, rests_until);
   if r.after_seq < r.last_seq then
     return r;
   end if;
+
   -- Before an ordered subscription exists, relays may fan out a key's events in any order. An event
   -- that was overtaken is delivered live, and must have its job before any job starts.
   if r.is_backfill and s.lane_on_failure is not null and (
@@ -244,15 +270,16 @@ begin
   then
     return r;
   end if;
+
   r.phase := case r.backlog when 0 then 'completed' else 'finishing' end;
   return r;
 end
 $$;
 
--- Advances the replay that has been due longest by one batch. Returns the microseconds until the
+-- Advances the replay that has been due longest by one chunk. Returns the microseconds until the
 -- next call is useful, or null if no replay is running, and whether workers have new jobs. A failed
--- batch is noted on its replay and retried, so that it delays no other replay. With `yields`, the
--- replay then rests for three times as long as the batch took.
+-- chunk is noted on its replay and retried, so that it delays no other replay. With `yields`, the
+-- replay then rests for three times as long as the chunk took.
 create or replace function {schema}.advance_replay(
   shift_us bigint, yields boolean, out wait_us bigint, out has_jobs boolean)
   language plpgsql set lock_timeout = '50ms' as $$
@@ -266,47 +293,58 @@ begin
   where o.finished_at is null and o.paused_at is null and o.due_at <= at
   order by o.due_at limit 1 for no key update skip locked;
   if old.id is null then
-    select greatest(0.02, extract(epoch from o.due_at - at)) * 1000000 into wait_us from {schema}.replay o
+    select greatest(0.02, extract(epoch from o.due_at - at)) * 1000000 into wait_us
+    from {schema}.replay o
     where o.finished_at is null and o.paused_at is null order by o.due_at limit 1;
     return;
   end if;
+
   -- The routing lock keeps retention from deleting an event while its job is created.
-  -- Only one batch runs at a time, which limits the load of all replays together.
+  -- Only one chunk runs at a time, which limits the load of all replays together.
   if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' replay', 11))
     or not {schema}.share_routing((select version from {schema}.routing))
   then
     wait_us := 20000;
     return;
   end if;
+
   -- As in a fan-out: a crash undoes jobs and position together, and a claim commits later.
   perform set_config('synchronous_commit', 'off', true);
   wait_us := 0;
   r := old;
+
   begin
-    if exists (select from {schema}.subscription s where s.id = r.subscription_id and s.deleted_at is null) then
+    if exists (select from {schema}.subscription s
+        where s.id = r.subscription_id and s.deleted_at is null) then
       r := {schema}.replay_step(r, at);
     else
       r.phase := 'cancelled';
     end if;
+
     if r.is_backfill and r.phase = 'completed' and not r.keeps_paused then
       update {schema}.subscription s set paused_at = null where s.id = r.subscription_id;
     end if;
+
     update {schema}.replay o
     set phase = r.phase, after_seq = r.after_seq, last_seq = r.last_seq, events = r.events,
       min_seq = r.min_seq, max_seq = r.max_seq, oldest_at = r.oldest_at, newest_at = r.newest_at,
       jobs = r.jobs, backlog = r.backlog, stuck = r.stuck, measured_since = r.measured_since,
       days = coalesce(o.days, r.days),
-      due_at = greatest(r.due_at, case when yields then at + least(4 * (clock_timestamp() - now()), '10 seconds') end),
-      advanced_at = case when (r.phase, r.after_seq, r.backlog) = (old.phase, old.after_seq, old.backlog)
+      due_at = greatest(r.due_at,
+        case when yields then at + least(4 * (clock_timestamp() - now()), '10 seconds') end),
+      advanced_at = case when (r.phase, r.after_seq, r.backlog) = (old.phase, old.after_seq,
+        old.backlog)
         then o.advanced_at else at end,
       finished_at = case when r.phase in ('completed', 'cancelled') then at end, last_error = null
     where o.id = r.id;
+
     has_jobs := case when r.is_backfill then r.phase = 'completed' else r.jobs > old.jobs end;
   exception
     when lock_not_available then
       update {schema}.replay o set due_at = at + interval '100 milliseconds' where o.id = old.id;
     when others then
-      update {schema}.replay o set due_at = at + interval '5 seconds', last_error = left(sqlerrm, 1000)
+      update {schema}.replay o set due_at = at + interval '5 seconds', last_error =
+        left(sqlerrm, 1000)
       where o.id = old.id;
   end;
 end

@@ -42,6 +42,7 @@ begin
     if to_regclass(format('%s.%I', {schema_literal}, copy)) is null then
       perform {schema}.make_day(parent, 'occurred_at', copy, day);
     end if;
+
     execute format('insert into %1$s.%2$I select e.* from %3$s e
         join %1$s.pinned_events($1, $2) p on p.seq = e.seq
         where not exists (select from %1$s.%2$I c where c.seq = e.seq)
@@ -53,14 +54,15 @@ begin
       return false;
     end if;
   end loop;
+
   return true;
 end
 $$;
 
 -- Lists up to 100,001 copied events whose fan-out record is not in the copy. The `retained` types
 -- are left out, because the day's inventory lists those.
-create or replace function {schema}.copied_without_fanout(day date, retained text[]) returns bigint[]
-  language plpgsql as $$
+create or replace function {schema}.copied_without_fanout(day date, retained text[])
+  returns bigint[] language plpgsql as $$
 declare
   seqs bigint[];
 begin
@@ -86,6 +88,7 @@ begin
   if old is null then
     return;
   end if;
+
   execute format('alter table %s.%I detach partition %s', {schema_literal}, parent, old);
   execute format('alter table %s rename to %I', old, name || '_over');
   if to_regclass(copy) is not null then
@@ -97,6 +100,7 @@ begin
       execute format('drop table %s', copy);
     end if;
   end if;
+
   -- Fan-out records are copied after the events, so the copy may hold that of a late event.
   execute format('insert into %1$s.%2$I select * from %1$s.%3$I e where e.seq = any($1)
       on conflict do nothing', {schema_literal}, parent, name || '_over') using late;
@@ -105,14 +109,15 @@ end
 $$;
 
 -- Drops the events of one day that have expired by `at`, and their fan-out records, except pinned
--- events. Fan-outs wait meanwhile, so no job can appear for the day. Writers wait only for the final
--- exchange of tables, whose lock is awaited for at most 50 ms.
+-- events. Fan-outs wait meanwhile, so no job can appear for the day. Writers wait only for the
+-- final exchange of tables, whose lock is awaited for at most 50 ms.
 --
 -- If some types are still retained, a copy of them and of the pinned events replaces the partition.
 -- Otherwise up to 2,000 pinned events (at most `pinned_max`, and 1 MB) move to the default
 -- partitions. If there are more, a copy of them replaces the partition, unless they make up half of
 -- it or more. Returns 'dropped', 'kept' (nothing has expired), 'pinned' (the day stays for now),
--- 'more' (call again now), 'busy' (a lock was unavailable; retry later) or 'gone' (already dropped).
+-- 'more' (call again now), 'busy' (a lock was unavailable; retry later) or 'gone' (already
+-- dropped).
 create or replace function {schema}.expire_event_day(day date, pinned_max integer, at timestamptz)
   returns table (result text, pinned bigint) language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
@@ -136,29 +141,34 @@ begin
     return query select 'busy', 0::bigint;
     return;
   end if;
+
   if {schema}.replay_needs(lower_bound, upper_bound) then
     return query select 'pinned', 0::bigint;
     return;
   end if;
+
   events := {schema}.partition_of('event', day);
   if coalesce(events, {schema}.partition_of('fanout', day)) is null then
     return query select 'gone', 0::bigint;
     return;
   end if;
+
   retained := {schema}.retained_types(day, at);
   step := case
     -- The day has only fan-out records, of events that are retained in the default partition.
     when events is null and exists (
       select from {schema}.event_default e
-      where e.occurred_at::date = day and upper_bound + {schema}.retention_of(e.type) > at) then 'kept'
+      where e.occurred_at::date = day and upper_bound + {schema}.retention_of(e.type) > at)
+        then 'kept'
     when retained is not null then {schema}.copy_retained(day, retained)
     when {schema}.take_inventory(day) then 'more'
     else 'busy' end;
   if step <> 'copied' then
     return query select step, coalesce(sum(i.pinned), 0)::bigint
-      from {schema}.day_inventory i where i.day = $1;
+      from {schema}.day_inventory i where i.day = expire_event_day.day;
     return;
   end if;
+
   -- Jobs for old events get their ids under the shared routing lock. Once it is acquired here, all
   -- such jobs up to this id are visible, and later ones get greater ids.
   begin
@@ -172,32 +182,39 @@ begin
       return query select 'busy', 0::bigint;
       return;
   end;
+
   -- Only single jobs pin events, because maintenance deletes those that no row names.
   if {schema}.split_period(lower_bound, upper_bound, 0) then
     return query select 'more', 0::bigint;
     return;
   end if;
+
   -- Count without holding the lock, so that a day that must stay delays no other session.
   select count(*) into held from {schema}.pinned_events(lower_bound, upper_bound);
   is_much := held > least(pinned_max, 2000);
   if held > 0 and not is_much and events is not null then
-    execute format('select coalesce(sum(coalesce(pg_column_size(e.body), pg_column_size(e.data))), 0) > 1e6
+    execute format(
+      'select coalesce(sum(coalesce(pg_column_size(e.body), pg_column_size(e.data))), 0) > 1e6
         from %s e join %s.pinned_events($1, $2) p on p.seq = e.seq', events, {schema_literal})
       into is_much using lower_bound, upper_bound;
   end if;
+
   if is_much and retained = '{}' then
     execute format('select count(*) <= 2 * $1 from (select from %s limit 2 * $1 + 1) e',
       coalesce(events, {schema}.partition_of('fanout', day))) into is_half using held;
     if is_half then
-      update {schema}.day_inventory i set pinned = held where i.day = $1 and i.pinned <> held;
+      update {schema}.day_inventory i set pinned = held
+        where i.day = expire_event_day.day and i.pinned <> held;
       return query select 'pinned', held;
       return;
     end if;
   end if;
+
   if (held > 0 or to_regclass(copy) is not null) and not {schema}.copy_pinned(day) then
     return query select 'more', held;
     return;
   end if;
+
   if to_regclass(copy) is not null then
     not_copied := format('where not exists (select from %s c where c.seq = p.seq)', copy);
     -- An earlier copy may contain rows that are no longer pinned; they count too.
@@ -205,25 +222,31 @@ begin
       into is_much using is_much or retained <> '{}';
     unfanned := {schema}.copied_without_fanout(day, retained);
     if cardinality(unfanned) > 100000 then
-      -- Too many to look up under the lock. Those that were fanned out will not count next time.
+      -- These events are too many to look up under the lock. Copies their fan-out records first, so
+      -- that those which were fanned out do not count in the next call.
       perform {schema}.copy_fanouts(day, unfanned);
       return query select 'pinned', held;
       return;
     end if;
   end if;
+
   begin
     perform pg_advisory_xact_lock({routing_key});
     -- Rules change only under the routing lock.
     if {schema}.retained_types(day, at) is distinct from retained then
-      raise lock_not_available using message = 'the rules or the day changed during the copy; retry';
+      raise lock_not_available
+        using message = 'the rules or the day changed during the copy; retry';
     end if;
+
     if {schema}.split_period(lower_bound, upper_bound, last_job) then
       return query select 'more', held;
       return;
     end if;
+
     -- Events that were owed when they were copied may have been fanned out since.
     perform {schema}.copy_fanouts(day,
-      unfanned || (select i.owed from {schema}.day_inventory i where i.day = $1));
+      unfanned || (select i.owed from {schema}.day_inventory i where i.day = expire_event_day.day));
+
     -- Owed, failing and discarded work was copied above; only newer jobs can pin more old events.
     execute format('select array(select p.seq from (
           select distinct j.event_seq as seq from (
@@ -232,14 +255,17 @@ begin
             select id, event_seq, event_occurred_at from %1$s.job_discarded where id > $3) j
           where j.event_occurred_at >= $1 and j.event_occurred_at < $2) p %2$s)',
       {schema_literal}, not_copied) into late using lower_bound, upper_bound, last_job;
+
     -- Wait for autovacuum and other maintenance before any writer has to wait for us.
     execute format('lock table %s in share update exclusive mode',
       concat_ws(', ', events, {schema}.partition_of('fanout', day)));
+
     -- Locking the parent tables is enough, because every writer locks them.
     lock table only {schema}.event in access exclusive mode;
     -- Writers are waiting now, and further timeouts would add up.
     set local lock_timeout = '5ms';
     lock table only {schema}.fanout in access exclusive mode;
+
     if events is not null then
       -- Events that were still being recorded during the copy are now committed or rolled back.
       execute format('select $3 || array(select p.seq from (
@@ -252,19 +278,23 @@ begin
           case not_copied when '' then 'where' else 'and' end)
         into late using lower_bound, upper_bound, late;
     end if;
+
     if {schema}.replay_needs(lower_bound, upper_bound) then
       raise lock_not_available using message = 'a replay of this day has just started';
     end if;
     if cardinality(late) > 2000 then
-      raise lock_not_available using message = 'over 2000 events were pinned during the copy; retry';
+      raise lock_not_available
+        using message = 'over 2000 events were pinned during the copy; retry';
     end if;
-    delete from {schema}.day_inventory i where i.day = $1;
+
+    delete from {schema}.day_inventory i where i.day = expire_event_day.day;
     perform {schema}.replace_day('event', day, late, is_much);
     perform {schema}.replace_day('fanout', day, late, is_much);
   exception when lock_not_available or deadlock_detected then
     return query select 'busy', held;
     return;
   end;
+
   return query select 'dropped', held + cardinality(late);
 exception when lock_not_available then
   return query select 'busy', 0::bigint;
@@ -281,15 +311,18 @@ begin
   if parent not in ('job_completed', 'job_discarded', 'job_attempt') then
     perform {schema}.refuse('PR002', 'parent', format('parent: %s is not a history table', parent));
   end if;
+
   -- One caller at a time, because concurrent drops of a table cause a catalog error.
   if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || parent || day, 11)) then
     return 'busy';
   end if;
+
   if parent = 'job_discarded' then
     -- A unique key may outlive its job's history, and still needs the job's final state.
     update {schema}.unique_key u set ended_as = h.state from {schema}.job_discarded h
       where h.id = u.job_id and u.kept_until is not null and h.finished_at < (day + 1)::timestamptz;
   end if;
+
   perform {schema}.keep_batches_whole(true);
   execute format('delete from %1$s.%2$I n where n.ctid = any(array(
       select o.ctid from %1$s.%2$I o where o.finished_at < $1 limit 10000))',

@@ -1,14 +1,16 @@
 -- Retention by type. When some of a day's types expire, the other events are copied into side
 -- tables, which then replace the day's partitions (see retention.sql). Recording pays nothing for
--- this, and the space is freed at once. Each call commits its progress with the rows that it copied,
--- so any process can continue after a crash.
+-- this, and the space is freed at once. Each call commits its progress with the rows that it
+-- copied, so any process can continue after a crash.
 
--- A type's retention: that of the rule that names it, else the longest matching one, else the default.
+-- A type's retention: that of the rule that names it, else the longest matching one, else the
+-- default.
 create or replace function {schema}.retention_of(type text) returns interval
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(
-    (select r.retention from {schema}.retention_rule r where r.glob = $1),
-    (select max(r.retention) from {schema}.retention_rule r where r.glob like '%*%' and $1 ~ r.pattern),
+    (select r.retention from {schema}.retention_rule r where r.glob = type),
+    (select max(r.retention) from {schema}.retention_rule r
+      where r.glob like '%*%' and type ~ r.pattern),
     (select s.event_retention from {schema}.setting s))
 $$;
 
@@ -35,7 +37,8 @@ begin
   return (
     select array(select t from jsonb_object_keys(i.types) t
       where (i.day + 1)::timestamptz + {schema}.retention_of(t) > at order by t)
-    from {schema}.day_inventory i where i.day = $1 and i.last_seq is not distinct from highest);
+    from {schema}.day_inventory i
+    where i.day = retained_types.day and i.last_seq is not distinct from highest);
 end
 $$;
 
@@ -45,7 +48,8 @@ create or replace function {schema}.discard_copy(day date) returns void
 begin
   execute format('drop table if exists %1$s.event_%2$s_kept, %1$s.fanout_%2$s_kept',
     {schema_literal}, to_char(day, 'YYYYMMDD'));
-  update {schema}.day_inventory i set copying = null, copied_to = null, owed = null where i.day = $1;
+  update {schema}.day_inventory i set copying = null, copied_to = null, owed = null
+    where i.day = discard_copy.day;
 end
 $$;
 
@@ -60,17 +64,19 @@ declare
 begin
   execute format('select max(seq) from %s', events) into highest;
   if exists (
-    select from pg_locks l join pg_database d on d.oid = l.database and d.datname = current_database()
+    select from pg_locks l join pg_database d on d.oid = l.database
+      and d.datname = current_database()
     where l.relation = events::regclass and l.mode = 'RowExclusiveLock'
       and l.pid is distinct from pg_backend_pid())
   then
     return false;
   end if;
+
   execute format('select jsonb_object_agg(type, count) from (
       select type, count(*) from %s group by type) t', events) into counts;
   perform {schema}.discard_copy(day);
-  delete from {schema}.day_inventory i where i.day = $1;
-  insert into {schema}.day_inventory values ($1, coalesce(counts, '{}'), highest);
+  delete from {schema}.day_inventory i where i.day = take_inventory.day;
+  insert into {schema}.day_inventory values (take_inventory.day, coalesce(counts, '{}'), highest);
   return true;
 end
 $$;
@@ -82,7 +88,7 @@ create or replace function {schema}.start_copy(day date, retained text[]) return
 declare
   expired bigint := (select coalesce(sum(t.value::bigint), 0)
     from {schema}.day_inventory i, jsonb_each_text(i.types) t
-    where i.day = $1 and t.key <> all(retained));
+    where i.day = start_copy.day and t.key <> all(retained));
   held bigint := 0;
   unfanned bigint[];
 begin
@@ -96,17 +102,21 @@ begin
       select f.seq from {schema}.fanout_failure f where f.occurred_at::date = day
       limit 100001);
   end if;
-  update {schema}.day_inventory i set pinned = held where i.day = $1 and i.pinned <> held;
+
+  update {schema}.day_inventory i set pinned = held
+    where i.day = start_copy.day and i.pinned <> held;
   if expired = 0 then
     return 'kept';
   elsif 2 * held > expired or cardinality(unfanned) > 100000 then
     return 'pinned';
   end if;
+
   perform {schema}.discard_copy(day);
-  perform {schema}.make_day(p, 'occurred_at', format('%s_%s_kept', p, to_char(day, 'YYYYMMDD')), day)
+  perform {schema}.make_day(p, 'occurred_at', format('%s_%s_kept', p, to_char(day, 'YYYYMMDD')),
+    day)
     from unnest(array['event', 'fanout']) p where {schema}.partition_of(p, day) is not null;
   update {schema}.day_inventory i set copying = retained, copied_to = -1, owed = unfanned
-    where i.day = $1;
+    where i.day = start_copy.day;
   return 'more';
 end
 $$;
@@ -134,7 +144,7 @@ declare
   up_to bigint;
   copied bigint[];
 begin
-  select * into progress from {schema}.day_inventory i where i.day = $1;
+  select * into progress from {schema}.day_inventory i where i.day = copy_retained.day;
   -- Start over if a rule has changed or a side table is missing.
   if progress.copying is not null and (progress.copying <> retained or exists (
     select from unnest(array['event', 'fanout']) p, {schema}.partition_of(p, day) name
@@ -147,17 +157,22 @@ begin
   elsif progress.copying is null then
     return {schema}.start_copy(day, retained);
   end if;
-  execute format('select max(seq) from (select seq from %s where seq > $1 order by seq limit 20000) e',
+
+  execute format(
+    'select max(seq) from (select seq from %s where seq > $1 order by seq limit 20000) e',
     events) into up_to using progress.copied_to;
   if up_to is null then
     return 'copied';
   end if;
+
   execute format('with copied as (
         insert into %1$s_kept select * from %1$s where seq > $1 and seq <= $2 and type = any($3)
         returning seq)
-      select array_agg(seq) from copied', events) into copied using progress.copied_to, up_to, retained;
+      select array_agg(seq) from copied', events) into copied
+    using progress.copied_to, up_to, retained;
+
   perform {schema}.copy_fanouts(day, copied);
-  update {schema}.day_inventory i set copied_to = up_to where i.day = $1;
+  update {schema}.day_inventory i set copied_to = up_to where i.day = copy_retained.day;
   return 'more';
 end
 $$;

@@ -5,8 +5,8 @@
 -- text, so the text is measured after the cheap tests. The planner inlines this function.
 create or replace function {schema}.is_short(data jsonb) returns boolean
   language sql stable as $$
-  select pg_column_size($1) <= 1536 and pg_column_compression($1) is null
-    and octet_length($1::text) <= 1024
+  select pg_column_size(data) <= 1536 and pg_column_compression(data) is null
+    and octet_length(data::text) <= 1024
 $$;
 
 -- Returns the text size of JSON, and whether exponents expand it to over 32 times its stored size:
@@ -30,6 +30,7 @@ begin
       from jsonb_path_query(data, 'strict $.** ? (@.abs() >= 1e32 || @.abs() < 1e-32)') n
       cross join numeric_send(n::numeric) b;
   end if;
+
   is_expanded := coalesce(bytes > 32 * stored, false);
   -- The count is approximate, but twice the limit leaves no doubt.
   if not is_expanded
@@ -74,16 +75,19 @@ end
 $$;
 
 -- Validates an event whose payload has a limit of its own, above `data_bytes_max`.
-create or replace function {schema}.check_large_event(subject text, data jsonb, key text, tenant text,
-  headers jsonb, body bytea, content_type text, bytes_max integer, batch_position integer)
+create or replace function {schema}.check_large_event(
+  subject text, data jsonb, key text, tenant text, headers jsonb, body bytea, content_type text,
+  bytes_max integer, batch_position integer)
   returns void language plpgsql as $$
 declare
   bytes bigint := octet_length(body);
   is_expanded boolean;
 begin
   -- An empty payload stands in for the real one.
-  perform {schema}.checked_data(null, subject, case when body is null then '{}' else coalesce(data, '{}') end,
-    key, tenant, headers, case when body is not null then bytea '' end, content_type, batch_position);
+  perform {schema}.checked_data(null, subject, case when body is null then '{}'
+    else coalesce(data, '{}') end,
+    key, tenant, headers, case when body is not null then bytea '' end, content_type,
+    batch_position);
 
   if body is null and not {schema}.is_short(data) then
     select z.bytes, z.is_expanded into bytes, is_expanded from {schema}.json_size(data) z;

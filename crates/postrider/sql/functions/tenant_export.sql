@@ -1,104 +1,130 @@
--- In the source of a move: reads the tenant's rows. Nothing changes them once the tenant has switched.
+-- In the source of a move: reads the tenant's rows. Nothing changes them once the tenant has
+-- switched.
 --
--- An export has the `kind` of its `rows`. Each is a pair of an id and a copy; the id is null where nothing
--- refers to the row. JSON values go as text, which keeps a JSON null.
+-- An export has the `kind` of its `rows`. Each is a pair of an id and a copy; the id is null where
+-- nothing refers to the row. JSON values go as text, which keeps a JSON null.
 
 -- Returns whether a finished job of the moving tenant goes with it.
-create or replace function {schema}.tenant_history_moves(h {schema}.job_history) returns boolean language sql stable as $$
-  select h.tick_at is null and h.batch_size is null and not {schema}.is_moved_job(h.state, h.last_error)
+create or replace function {schema}.tenant_history_moves(h {schema}.job_history) returns boolean
+  language sql stable as $$
+  select h.tick_at is null and h.batch_size is null
+    and not {schema}.is_moved_job(h.state, h.last_error)
     and {schema}.tenant_subscription_moves(h.subscription_id)
 $$;
 
--- Returns an error of a job for its copy. One that a batch handler gave may quote other tenants, whose
--- erasure would not find it in the target.
-create or replace function {schema}.tenant_error(job_id bigint, error text) returns text language plpgsql stable as $$
+-- Returns an error of a job for its copy. One that a batch handler gave may quote other tenants,
+-- whose erasure would not find it in the target.
+create or replace function {schema}.tenant_error(job_id bigint, error text) returns text
+  language plpgsql stable as $$
 begin
-  if $2 is not null and exists (
-      select from {schema}.job_attempt a where a.job_id = $1 and a.error = $2 and a.report ? 'neighbours') then
+  if tenant_error.error is not null and exists (
+      select from {schema}.job_attempt a
+      where a.job_id = tenant_error.job_id and a.error = tenant_error.error
+        and a.report ? 'neighbours') then
     return '[left behind with its batch]';
   end if;
-  return $2;
+  return error;
 end
 $$;
 
 -- Returns a job, finished or not, with its attempts and steps. Null: it is gone, or stays.
-create or replace function {schema}.tenant_job_row(wanted bigint) returns jsonb language plpgsql as $$
+create or replace function {schema}.tenant_job_row(wanted bigint) returns jsonb
+  language plpgsql as $$
 declare
   copy jsonb := coalesce(
     (select to_jsonb(j) || jsonb_build_object('arguments', j.arguments::text,
-        'idempotency_key', {schema}.job_idempotency_key(j.idempotency_key, j.origin, j.id, j.created_at),
-        'after_endpoint', (select x.after_endpoint_id from {schema}.endpoint_fanout x where x.job_id = j.id))
+        'idempotency_key',
+        {schema}.job_idempotency_key(j.idempotency_key, j.origin, j.id, j.created_at),
+        'after_endpoint', (select x.after_endpoint_id from {schema}.endpoint_fanout x
+          where x.job_id = j.id))
       from {schema}.job j
-      where j.id = wanted and j.due_at > {schema}.tenant_horizon() and {schema}.tenant_subscription_moves(j.subscription_id)),
-    (select to_jsonb(h) || jsonb_build_object('arguments', h.arguments::text, 'output', h.output::text,
-        'idempotency_key', {schema}.job_idempotency_key(h.idempotency_key, h.origin, h.id, h.created_at))
-      from {schema}.job_history h where h.id = wanted and {schema}.tenant_history_moves(h) limit 1));
+      where j.id = wanted and j.due_at > {schema}.tenant_horizon()
+        and {schema}.tenant_subscription_moves(j.subscription_id)),
+    (select to_jsonb(h) || jsonb_build_object('arguments', h.arguments::text,
+        'output', h.output::text, 'idempotency_key',
+        {schema}.job_idempotency_key(h.idempotency_key, h.origin, h.id, h.created_at))
+      from {schema}.job_history h
+      where h.id = wanted and {schema}.tenant_history_moves(h) limit 1));
 begin
   return copy || jsonb_build_object(
-    'name', (select s.name from {schema}.subscription s where s.id = (copy ->> 'subscription_id')::integer),
+    'name', (select s.name from {schema}.subscription s
+      where s.id = (copy ->> 'subscription_id')::integer),
     'last_error', {schema}.tenant_error(wanted, copy ->> 'last_error'),
     'attempts', array(
       select to_jsonb(a) || case when a.report ? 'neighbours'
-        then jsonb_build_object('error', {schema}.tenant_error(wanted, a.error), 'report', null) else '{}' end
+        then jsonb_build_object('error', {schema}.tenant_error(wanted, a.error), 'report', null)
+          else '{}' end
       from {schema}.job_attempt a where a.job_id = wanted),
     'steps', array(select t from {schema}.job_step t where t.job_id = wanted));
 end
 $$;
 
--- Returns an event with its fan-out, the keys that make it a repetition, and its rows in these inboxes.
-create or replace function {schema}.tenant_event_row(e {schema}.event, consumers text[]) returns jsonb
-  language plpgsql as $$
+-- Returns an event with its fan-out, the keys that make it a repetition, and its rows in these
+-- inboxes.
+create or replace function {schema}.tenant_event_row(e {schema}.event, consumers text[])
+  returns jsonb language plpgsql as $$
 declare
   fanout jsonb := (
     select to_jsonb(f) || jsonb_build_object('names', array(
-      select s.name from {schema}.subscription s where s.id = any(f.subscription_ids) and s.deleted_at is null))
+      select s.name from {schema}.subscription s
+      where s.id = any(f.subscription_ids) and s.deleted_at is null))
     from {schema}.fanout f where f.seq = e.seq and f.occurred_at = e.occurred_at);
   data text := e.data;
 begin
   e.data := null;
-  return to_jsonb(e) || jsonb_build_object('data', data, 'fanout', fanout, 'is_owed', fanout is null,
-    'record_keys', array(select k from {schema}.record_key k where k.occurred_at = e.occurred_at and k.seq = e.seq),
-    'inbox', array(select i from {schema}.inbox i where consumers <> '{}' and i.consumer = any(consumers) and i.id = e.id));
+  return to_jsonb(e) || jsonb_build_object('data', data, 'fanout', fanout,
+    'is_owed', fanout is null, 'record_keys', array(
+      select k from {schema}.record_key k where k.occurred_at = e.occurred_at and k.seq = e.seq),
+    'inbox', array(select i from {schema}.inbox i
+      where consumers <> '{}' and i.consumer = any(consumers) and i.id = e.id));
 end
 $$;
 
 -- Returns the names of the consumers that have an inbox, with one probe for each.
-create or replace function {schema}.tenant_inbox_consumers() returns text[] language sql stable as $$
+create or replace function {schema}.tenant_inbox_consumers() returns text[]
+  language sql stable as $$
   with recursive found(name) as (
     select min(i.consumer) from {schema}.inbox i
     union all
-    select (select min(i.consumer) from {schema}.inbox i where i.consumer > f.name) from found f where f.name is not null)
+    select (select min(i.consumer) from {schema}.inbox i where i.consumer > f.name) from found f
+    where f.name is not null)
   select array(select f.name::text from found f where f.name is not null)
 $$;
 
 -- Returns a row of another kind, with all that belongs to it.
-create or replace function {schema}.tenant_row(kind text, wanted bigint) returns jsonb language plpgsql as $$
+create or replace function {schema}.tenant_row(kind text, wanted bigint) returns jsonb
+  language plpgsql as $$
 begin
   case kind
   when 'job' then return {schema}.tenant_job_row(wanted);
   when 'group' then return (select to_jsonb(g) from {schema}.job_group g where g.id = wanted);
   when 'endpoint' then return (
     select to_jsonb(n) || jsonb_build_object(
-      'secrets', array(select s from {schema}.endpoint_secret s where s.endpoint_id = n.id order by s.id),
+      'secrets', array(select s from {schema}.endpoint_secret s where s.endpoint_id = n.id
+        order by s.id),
       'planned', (select array[a.file, a.name] from {schema}.applied a where a.endpoint_id = n.id))
     from {schema}.endpoint n where n.id = wanted);
   when 'lane' then return (
-    select to_jsonb(l) || jsonb_build_object('name', s.name, 'held_reason', {schema}.tenant_error(l.held_job_id, l.held_reason))
+    select to_jsonb(l) || jsonb_build_object('name', s.name,
+      'held_reason', {schema}.tenant_error(l.held_job_id, l.held_reason))
     from {schema}.lane l join {schema}.subscription s on s.id = l.subscription_id
-    where l.id = wanted and s.deleted_at is null and s.lane_by <> 'subscription' and not {schema}.shares_lanes(s.id));
+    where l.id = wanted and s.deleted_at is null and s.lane_by <> 'subscription'
+      and not {schema}.shares_lanes(s.id));
   end case;
 end
 $$;
 
 -- Returns about 4 MB of the rows with these `ids`, which are in ascending order.
-create or replace function {schema}.tenant_rows(kind text, ids bigint[]) returns jsonb[] language plpgsql as $$
+create or replace function {schema}.tenant_rows(kind text, ids bigint[]) returns jsonb[]
+  language plpgsql as $$
 declare
   consumers text[] := case when kind = 'event' then {schema}.tenant_inbox_consumers() end;
   id bigint;
   e {schema}.event;
   events no scroll cursor for
     select * from {schema}.event v
-    where v.seq between ids[1] and ids[cardinality(ids)] and (v.seq in (select unnest(ids))) is true order by v.seq;
+    where v.seq between ids[1] and ids[cardinality(ids)] and (v.seq in (select unnest(ids))) is true
+    order by v.seq;
   pairs jsonb[] := '{}';
   bytes bigint := 0;
   copy jsonb;
@@ -125,19 +151,23 @@ begin
   if kind = 'event' then
     close events;
   end if;
+
   return pairs;
 end
 $$;
 
--- Returns the tenant's sources. They are copied before the switch too, so that senders can follow it.
-create or replace function {schema}.tenant_export_sources(plan jsonb) returns jsonb language sql as $$
+-- Returns the tenant's sources. They are copied before the switch too, so that senders can follow
+-- it.
+create or replace function {schema}.tenant_export_sources(plan jsonb) returns jsonb
+  language sql as $$
   select jsonb_build_object('kind', 'source', 'rows', array(
     select jsonb_build_array(null, s) from {schema}.source s, {schema}.tenant_moving() m
     where {schema}.tenant_moves(s.tenant, m.tenant, m.shard)))
 $$;
 
 -- Returns the members of the tenant's groups among the next ones.
-create or replace function {schema}.tenant_member_rows(m {schema}.tenant_move, out last text, out pairs jsonb[])
+create or replace function {schema}.tenant_member_rows(
+  m {schema}.tenant_move, out last text, out pairs jsonb[])
   language plpgsql as $$
 declare
   after bigint[] := coalesce(m.after_key, '{0,0}');
@@ -147,15 +177,19 @@ begin
     order by b.group_id, b.job_id limit {schema}.tenant_rows_max()
   ), moving as materialized (
     select g.id from {schema}.job_group g
-    where g.id = any(array(select distinct s.group_id from scanned s)) and {schema}.tenant_moves(g.tenant, m.tenant, m.shard))
-  select (select array[s.group_id, s.job_id] from scanned s order by 1 offset {schema}.tenant_rows_max() - 1),
-    array(select jsonb_build_array(null, s) from scanned s where s.group_id = any(array(table moving)))
+    where g.id = any(array(select distinct s.group_id from scanned s))
+      and {schema}.tenant_moves(g.tenant, m.tenant, m.shard))
+  select (select array[s.group_id, s.job_id] from scanned s
+    order by 1 offset {schema}.tenant_rows_max() - 1),
+    array(select jsonb_build_array(null, s) from scanned s
+      where s.group_id = any(array(table moving)))
   into last, pairs;
 end
 $$;
 
 -- Returns the next rows of the table that is the move's `pass`.
-create or replace function {schema}.tenant_page(m {schema}.tenant_move, out last text, out kind text, out pairs jsonb[])
+create or replace function {schema}.tenant_page(
+  m {schema}.tenant_move, out last text, out kind text, out pairs jsonb[])
   language plpgsql as $$
 declare
   ids bigint[];
@@ -181,8 +215,8 @@ begin
 end
 $$;
 
--- Returns the export that follows a `place`, which is the target's `pass` and `after_key`, with the `next`
--- place. A table comes after those that it refers to.
+-- Returns the export that follows a `place`, which is the target's `pass` and `after_key`, with the
+-- `next` place. A table comes after those that it refers to.
 create or replace function {schema}.tenant_export_next(place jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
@@ -193,7 +227,8 @@ declare
 begin
   m.pass := coalesce(place ->> 'pass', tables[1]);
   m.after_key := place ->> 'after_key';
-  -- Most rows may be those of other tenants. That the tenant has no source is news to the target.
+  -- Reads on past empty pages, because most rows may be those of other tenants. An empty page of
+  -- sources is still returned, because the target must learn that the tenant has none.
   for try in 1..20 loop
     page := {schema}.tenant_page(m);
     m.after_key := page.last;
@@ -217,7 +252,8 @@ declare
   listed bigint[] := '{}';
 begin
   foreach source in array case request ->> 'kind'
-    when 'job' then '{job,job_history}' when 'group' then '{job_group}' else array[request ->> 'kind'] end
+    when 'job' then '{job,job_history}' when 'group' then '{job_group}'
+    else array[request ->> 'kind'] end
   loop
     m.after_key := null;
     loop
@@ -234,8 +270,10 @@ $$;
 create or replace function {schema}.tenant_export(request jsonb) returns jsonb
   language sql set enable_seqscan = off set jit = off as $$
   select jsonb_build_object('kind', request -> 'kind', 'rows', array(
-    select case when request ->> 'kind' = 'group' and pair -> 1 <> 'null' then jsonb_set(pair, '{1,members}',
-        to_jsonb(array(select b from {schema}.group_member b where b.group_id = (pair ->> 0)::bigint))) else pair end
+    select case when request ->> 'kind' = 'group' and pair -> 1 <> 'null'
+      then jsonb_set(pair, '{1,members}',
+        to_jsonb(array(select b from {schema}.group_member b
+          where b.group_id = (pair ->> 0)::bigint))) else pair end
     from unnest({schema}.tenant_rows(request ->> 'kind',
       array(select jsonb_array_elements_text(request -> 'ids')::bigint))) pair))
 $$;

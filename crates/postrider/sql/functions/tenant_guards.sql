@@ -5,16 +5,19 @@ create or replace function {schema}.refuse_moved_job() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  if {schema}.is_moved_job(old.state, old.last_error) and exists (select from {schema}.job j where j.id = old.id) then
-    raise object_not_in_prerequisite_state using message = format('job %s has %s', old.id, old.last_error),
+  if {schema}.is_moved_job(old.state, old.last_error) and exists (
+      select from {schema}.job j where j.id = old.id) then
+    raise object_not_in_prerequisite_state
+      using message = format('job %s has %s', old.id, old.last_error),
       hint = 'It continues there, and cannot be retried here.';
   end if;
   return null;
 end
 $$;
 
--- Refuses a change of an endpoint, a source or a group that a move would lose: in the source once the copy
--- may have begun, and in the target to the endpoint of a plan file, which the copy replaces.
+-- Refuses a change of an endpoint, a source or a group that a move would lose: in the source once
+-- the copy may have begun, and in the target to the endpoint of a plan file, which the copy
+-- replaces.
 create or replace function {schema}.refuse_change_in_move() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -25,7 +28,8 @@ begin
   if m.id is null or current_setting('postrider.moving', true) = 'on' then
     return null;
   elsif tg_table_name = 'endpoint_secret' then
-    select n.id, n.tenant into endpoint, changed_tenant from {schema}.endpoint n where n.id = new.endpoint_id;
+    select n.id, n.tenant into endpoint, changed_tenant from {schema}.endpoint n
+    where n.id = new.endpoint_id;
   else
     changed_tenant := coalesce(new.tenant, old.tenant);
     if tg_table_name = 'endpoint' then
@@ -38,22 +42,27 @@ begin
   elsif m.switched_at is not null and tg_table_name = 'job_group' then
     raise serialization_failure using message = 'the tenant has moved to the database ' || m.target,
       hint = 'Repeat the transaction there.';
-  elsif m.switched_at is not null or m.is_target and exists (select from {schema}.applied a where a.endpoint_id = endpoint) then
-    perform {schema}.refuse('PR002', 'tenant', format('tenant: is moving from %s to %s', m.source, m.target),
+  elsif m.switched_at is not null or m.is_target and exists (
+      select from {schema}.applied a where a.endpoint_id = endpoint) then
+    perform {schema}.refuse('PR002', 'tenant',
+      format('tenant: is moving from %s to %s', m.source, m.target),
       'Make the change in the new database, once the move has finished.');
   end if;
+
   return null;
 end
 $$;
 
--- Refuses an erasure while the rows of its tenant, or of any for null, are on their way. It could look in
--- the target before they arrive, and in the source after they have left, or miss events that get new numbers.
-create or replace function {schema}.refuse_erasure_in_move(tenant text) returns void language plpgsql as $$
+-- Refuses an erasure while the rows of its tenant, or of any for null, are on their way. It could
+-- look in the target before they arrive, and in the source after they have left, or miss events
+-- that get new numbers.
+create or replace function {schema}.refuse_erasure_in_move(tenant text) returns void
+  language plpgsql as $$
 declare
   m {schema}.tenant_move := {schema}.tenant_moving();
 begin
   if (m.switched_at is not null or m.is_releasing or m.is_target and m.pass is not null)
-      and ($1 is null or {schema}.tenant_moves($1, m.tenant, m.shard)) then
+      and (tenant is null or {schema}.tenant_moves(tenant, m.tenant, m.shard)) then
     perform {schema}.refuse('PR002', 'tenant',
       format('tenant: %s is moving from %s to %s', to_json(m.tenant), m.source, m.target),
       'Repeat the erasure once `postrider tenants move` has finished.');
@@ -61,17 +70,20 @@ begin
 end
 $$;
 
--- Refuses a request to a source whose tenant has left. Saving the source again takes it back into use.
-create or replace function {schema}.refuse_moved_source(name text) returns void language plpgsql as $$
+-- Refuses a request to a source whose tenant has left. Saving the source again takes it back into
+-- use.
+create or replace function {schema}.refuse_moved_source(name text) returns void
+  language plpgsql as $$
 declare
   last record;
 begin
   select not m.is_target and m.finished_at > s.updated_at as has_left, m.target into last
-    from {schema}.source s join {schema}.tenant_move m on m.tenant_hash = sha256(convert_to(s.tenant, 'UTF8'))
-    where s.name = $1 order by m.started_at desc limit 1;
+    from {schema}.source s
+    join {schema}.tenant_move m on m.tenant_hash = sha256(convert_to(s.tenant, 'UTF8'))
+    where s.name = refuse_moved_source.name order by m.started_at desc limit 1;
   if last.has_left then
     perform {schema}.refuse('PR002', 'tenant',
-      format('tenant: has moved to %1$s; send to /db/%1$s/incoming/%2$s', last.target, $1));
+      format('tenant: has moved to %1$s; send to /db/%1$s/incoming/%2$s', last.target, name));
   end if;
 end
 $$;

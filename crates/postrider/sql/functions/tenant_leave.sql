@@ -2,7 +2,8 @@
 --
 -- Nothing of the tenant stays that could run again, or that an erasure would have to find twice.
 
--- Ends the unfinished jobs among the pairs of old and new id in `jobs`. Each keeps only where it has gone.
+-- Ends the unfinished jobs among the pairs of old and new id in `jobs`. Each keeps only where it
+-- has gone.
 create or replace function {schema}.tenant_end_jobs(plan jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
@@ -12,6 +13,7 @@ begin
   if m.id is distinct from (plan ->> 'id')::uuid then
     return null;
   end if;
+
   perform set_config('postrider.moving', 'on', true);
   with emptied as (
     update {schema}.job j
@@ -19,33 +21,39 @@ begin
       arguments = case when j.arguments is not null then 'null'::jsonb end,
       key = case when j.event_seq is not null then j.key end
     from jsonb_array_elements(plan -> 'jobs') p
-    where j.id = (p ->> 0)::bigint and p ->> 1 is not null and j.due_at > {schema}.tenant_horizon() returning j.id)
+    where j.id = (p ->> 0)::bigint and p ->> 1 is not null and j.due_at > {schema}.tenant_horizon()
+    returning j.id)
   select array_agg(e.id) into ids from emptied e;
+
   perform {schema}.cancel_unfinished(id, null, now()) from unnest(ids) id;
   perform {schema}.tenant_delete_job_parts(ids);
   return null;
 end
 $$;
 
-create or replace function {schema}.tenant_delete_job_parts(ids bigint[]) returns void language sql as $$
+create or replace function {schema}.tenant_delete_job_parts(ids bigint[]) returns void
+  language sql as $$
   delete from {schema}.endpoint_fanout x where x.job_id = any(ids);
   delete from {schema}.job_step s where s.job_id = any(ids);
   delete from {schema}.job_attempt a where a.job_id = any(ids)
 $$;
 
--- The endpoints of a plan file stay, as in every database of the fleet.
-create or replace function {schema}.tenant_pass_delete_endpoints(m {schema}.tenant_move, out last text, out waits_for text)
+-- Deletes the tenant's endpoints. Those of a plan file stay, as in every database of the fleet.
+create or replace function {schema}.tenant_pass_delete_endpoints(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_window(m, 'endpoint');
   delete from {schema}.endpoint n
-    where n.id = any(ids) and not exists (select from {schema}.applied a where a.endpoint_id = n.id);
+    where n.id = any(ids) and not exists (
+      select from {schema}.applied a where a.endpoint_id = n.id);
 end
 $$;
 
-create or replace function {schema}.tenant_pass_delete_members(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_delete_members(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   pairs jsonb[];
@@ -56,7 +64,8 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_delete_groups(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_delete_groups(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
@@ -66,7 +75,8 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_delete_unique_keys(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_delete_unique_keys(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   hashes bytea[];
@@ -77,40 +87,48 @@ end
 $$;
 
 -- Clears the errors of other tenants that may quote this one, since a later erasure could not tell.
-create or replace function {schema}.tenant_pass_clear_neighbours(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_clear_neighbours(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language sql as $$
   select e.last::text, null::text from {schema}.erase_neighbours(
-    jsonb_build_object('tenant', m.tenant, 'delete', false, 'dry_run', false, 'last_seq', 9223372036854775807),
+    jsonb_build_object('tenant', m.tenant, 'delete', false, 'dry_run', false,
+      'last_seq', 9223372036854775807),
     coalesce(m.after_key::bigint, 0)) e
 $$;
 
 -- Cancels the deliveries that were not copied, because their endpoint or subscription is deleted.
-create or replace function {schema}.tenant_pass_cancel_deliveries(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_cancel_deliveries(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job');
-  perform {schema}.cancel_unfinished(j.id, 'its tenant has moved, and its recipient is deleted', now())
+  perform {schema}.cancel_unfinished(j.id, 'its tenant has moved, and its recipient is deleted',
+    now())
     from {schema}.job j where j.id = any(ids) and j.event_seq is not null and j.batch_size is null;
 end
 $$;
 
-create or replace function {schema}.tenant_pass_delete_history(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_delete_history(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job_history');
   with gone as (
-    delete from {schema}.job_history h where h.id = any(ids) and {schema}.tenant_history_moves(h) returning h.id)
+    delete from {schema}.job_history h where h.id = any(ids) and {schema}.tenant_history_moves(h)
+      returning h.id)
   select array_agg(g.id) into ids from gone g;
   perform {schema}.tenant_delete_job_parts(ids);
 end
 $$;
 
--- Also deletes from the copies that maintenance has not attached yet, which would bring the events back.
-create or replace function {schema}.tenant_pass_delete_events(m {schema}.tenant_move, out last text, out waits_for text)
+-- Deletes the tenant's events, also from the copies that maintenance has not attached yet, which
+-- would bring the events back.
+create or replace function {schema}.tenant_pass_delete_events(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   seqs bigint[];
@@ -121,17 +139,20 @@ begin
   if seqs = '{}' then
     return;
   end if;
+
   times := array(select distinct e.occurred_at from {schema}.event e
-    where e.seq between seqs[1] and seqs[cardinality(seqs)] and (e.seq in (select unnest(seqs))) is true);
+    where e.seq between seqs[1] and seqs[cardinality(seqs)]
+      and (e.seq in (select unnest(seqs))) is true);
   perform {schema}.stop_copies(array(select distinct t::date from unnest(times) t));
 
-  delete from {schema}.record_key k where k.occurred_at = any(times) and (k.seq in (select unnest(seqs))) is true;
+  delete from {schema}.record_key k
+    where k.occurred_at = any(times) and (k.seq in (select unnest(seqs))) is true;
   for target in
     select unnest('{fanout_failure,fanout,event}'::text[])
     union all
     select c.relname::text from pg_class c
-    where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r' and not c.relispartition
-      and c.relname ~ '^(event|fanout)_[0-9]{8}'
+    where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r'
+      and not c.relispartition and c.relname ~ '^(event|fanout)_[0-9]{8}'
   loop
     execute format('delete from %s.%I t where t.seq between $1[1] and $1[cardinality($1)]
         and (t.seq in (select unnest($1))) is true', {schema_literal}, target) using seqs;
@@ -139,8 +160,10 @@ begin
 end
 $$;
 
--- Lanes are reset, not deleted, because some have other tenants' jobs. Engines delete empty lanes.
-create or replace function {schema}.tenant_pass_reset_lanes(m {schema}.tenant_move, out last text, out waits_for text)
+-- Resets the tenant's lanes. They are not deleted, because some have other tenants' jobs. Engines
+-- delete empty lanes.
+create or replace function {schema}.tenant_pass_reset_lanes(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
@@ -151,11 +174,13 @@ begin
       held = null, held_reason = null, held_until = null, held_at = null, held_job_id = null,
       running_max = null, rate_jobs = null, rate_per_ms = null
     where l.id = any(ids)
-      and (select s.lane_by from {schema}.subscription s where s.id = l.subscription_id) <> 'subscription';
+      and (select s.lane_by from {schema}.subscription s
+        where s.id = l.subscription_id) <> 'subscription';
 end
 $$;
 
-create or replace function {schema}.tenant_pass_delete_limits(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_delete_limits(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 begin
   perform {schema}.limit_backlog(l.scope, l.name, null) from {schema}.backlog_limit l
@@ -175,11 +200,12 @@ begin
     return {schema}.tenant_advance(plan, '{delete_unique_keys,delete_limits}'::text[] || passes);
   end if;
 
-  -- Programs before schema 63 pass the `jobs` to end here. They copy no unique keys, limits or sources, so
-  -- those stay in use.
+  -- Programs before schema 63 pass the `jobs` to end here. They copy no unique keys, limits or
+  -- sources, so those stay in use.
   perform {schema}.tenant_end_jobs(plan);
   perform {schema}.tenant_advance(plan, passes);
-  update {schema}.source s set updated_at = clock_timestamp() where {schema}.tenant_moves(s.tenant, m.tenant, m.shard);
+  update {schema}.source s set updated_at = clock_timestamp()
+    where {schema}.tenant_moves(s.tenant, m.tenant, m.shard);
   return null;
 end
 $$;

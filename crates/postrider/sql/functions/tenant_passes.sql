@@ -1,19 +1,22 @@
 -- Runs the steps of a move in short transactions, and holds the work from before its triggers.
 --
--- A step is a list of passes, and a pass is a function `tenant_pass_NAME` that reads the next rows after
--- the move's `after_key`. It returns the `last` key that it read, which is null at its end, or what it
--- `waits_for` if the same rows must be read again. The move's row keeps the progress, so any command can
--- continue.
+-- A step is a list of passes, and a pass is a function `tenant_pass_NAME` that reads the next rows
+-- after the move's `after_key`. It returns the `last` key that it read, which is null at its end,
+-- or what it `waits_for` if the same rows must be read again. The move's row keeps the progress, so
+-- any command can continue.
 
 -- Returns how many rows one transaction reads. Tests lower it.
 create or replace function {schema}.tenant_rows_max() returns integer language sql stable as $$
   select coalesce(nullif(current_setting('postrider.move_rows', true), '')::integer, 2000)
 $$;
 
--- Continues a step. Returns null at its end, and otherwise what it waits for. If the plan is `in_steps`,
--- it returns 'more rows' after each part. Programs before schema 63 expect all of it in one call.
-create or replace function {schema}.tenant_advance(plan jsonb, passes text[]) returns jsonb language plpgsql
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off set timezone = 'UTC' as $$
+-- Continues a step. Returns null at its end, and otherwise what it waits for. If the plan is
+-- `in_steps`, it returns 'more rows' after each part. Programs before schema 63 expect all of it in
+-- one call.
+create or replace function {schema}.tenant_advance(plan jsonb, passes text[]) returns jsonb
+  language plpgsql
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set timezone = 'UTC' as $$
 declare
   m {schema}.tenant_move;
   progress record;
@@ -29,13 +32,17 @@ begin
       m.after_key := null;
     end if;
 
-    execute format('select * from %s.%I($1)', {schema_literal}, 'tenant_pass_' || m.pass) into progress using m;
+    execute format('select * from %s.%I($1)', {schema_literal}, 'tenant_pass_' || m.pass)
+      into progress using m;
     if progress.waits_for is not null then
       return to_jsonb(progress.waits_for);
     end if;
 
-    next_pass := case when progress.last is null then passes[array_position(passes, m.pass) + 1] else m.pass end;
-    update {schema}.tenant_move u set pass = coalesce(next_pass, m.pass), after_key = progress.last where u.id = m.id;
+    next_pass := case when progress.last is null then passes[array_position(passes, m.pass) + 1]
+      else m.pass end;
+    update {schema}.tenant_move u set pass = coalesce(next_pass, m.pass), after_key = progress.last
+      where u.id = m.id;
+
     if next_pass is null then
       return null;
     elsif plan ? 'in_steps' then
@@ -46,7 +53,8 @@ end
 $$;
 
 -- Returns the moving tenant's ids among the next rows of the table `source`, in order.
-create or replace function {schema}.tenant_window(m {schema}.tenant_move, source text, out last text, out ids bigint[])
+create or replace function {schema}.tenant_window(
+  m {schema}.tenant_move, source text, out last text, out ids bigint[])
   language plpgsql as $$
 begin
   execute format('with scanned as materialized (
@@ -57,11 +65,12 @@ begin
         array(select id from scanned where tenant = any(array(table moving)) order by id)',
       {schema_literal}, source, case source when 'event' then 'seq' else 'id' end)
     into last, ids
-    using coalesce(m.after_key, '-9223372036854775808')::bigint, {schema}.tenant_rows_max(), m.tenant, m.shard;
+    using coalesce(m.after_key, '-9223372036854775808')::bigint, {schema}.tenant_rows_max(),
+      m.tenant, m.shard;
 end
 $$;
 
--- The same for the jobs in the next batches of `job` or `job_history`.
+-- Like `tenant_window`, for the jobs in the next batches of `job` or `job_history`.
 create or replace function {schema}.tenant_batch_window(m {schema}.tenant_move, source text,
   out last text, out ids bigint[]) language plpgsql as $$
 begin
@@ -73,25 +82,32 @@ begin
       select (select max(id) from scanned having sum(batch_size) >= $2),
         array(select b.id from scanned s, %1$s.members(s.batch) b where %1$s.tenant_moves(b.tenant, $3, $4))',
       {schema_literal}, source)
-    into last, ids using coalesce(m.after_key::bigint, 0), {schema}.tenant_rows_max(), m.tenant, m.shard;
+    into last, ids using coalesce(m.after_key::bigint, 0), {schema}.tenant_rows_max(),
+      m.tenant, m.shard;
 end
 $$;
 
--- Holds the events that await fan-out. The newest go first, so that none overtakes a held one of its key.
-create or replace function {schema}.tenant_pass_hold_events(m {schema}.tenant_move, out last text, out waits_for text)
+-- Holds the events that await fan-out. The newest go first, so that none overtakes a held one of
+-- its key.
+create or replace function {schema}.tenant_pass_hold_events(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   below bigint := coalesce(m.after_key::bigint, 9223372036854775807);
   lowest bigint := (
     select w.seq from (
-      (select o.seq from {schema}.owed o where o.seq < below order by 1 desc limit {schema}.tenant_rows_max())
+      (select o.seq from {schema}.owed o where o.seq < below
+        order by 1 desc limit {schema}.tenant_rows_max())
       union all
-      (select f.seq from {schema}.fanout_failure f where f.seq < below order by 1 desc limit {schema}.tenant_rows_max())) w
+      (select f.seq from {schema}.fanout_failure f where f.seq < below
+        order by 1 desc limit {schema}.tenant_rows_max())) w
     order by 1 desc offset {schema}.tenant_rows_max() - 1 limit 1);
 begin
   perform {schema}.tenant_hold_event(x.seq, x.occurred_at, x.tenant, x.key) from (
-    select o.seq, o.occurred_at, e.tenant, e.key from {schema}.owed o, {schema}.event_at(o.seq, o.occurred_at) e
-    where o.seq >= coalesce(lowest, 0) and o.seq < below and {schema}.tenant_moves(e.tenant, m.tenant, m.shard)
+    select o.seq, o.occurred_at, e.tenant, e.key
+    from {schema}.owed o, {schema}.event_at(o.seq, o.occurred_at) e
+    where o.seq >= coalesce(lowest, 0) and o.seq < below
+      and {schema}.tenant_moves(e.tenant, m.tenant, m.shard)
     order by o.seq for update of o) x;
   -- This statement also sees the events that a relay has set aside meanwhile.
   update {schema}.fanout_failure f
@@ -102,7 +118,8 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_split_batches(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_split_batches(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
@@ -112,11 +129,15 @@ begin
 end
 $$;
 
--- Returns those of the tenant's jobs that must be held and are not. The planner inlines this function.
-create or replace function {schema}.tenant_unheld_jobs(ids bigint[]) returns setof {schema}.job language sql stable as $$
+-- Returns those of the tenant's jobs that must be held and are not. The planner inlines this
+-- function.
+create or replace function {schema}.tenant_unheld_jobs(ids bigint[]) returns setof {schema}.job
+  language sql stable as $$
   select * from {schema}.job j
-  where j.id = any(ids) and j.due_at < (select {schema}.tenant_horizon()) and j.tick_at is null and j.batch_size is null
-    and (j.subscription_id in (select s.id from {schema}.subscription s where {schema}.tenant_subscription_moves(s.id))) is true
+  where j.id = any(ids) and j.due_at < (select {schema}.tenant_horizon()) and j.tick_at is null
+    and j.batch_size is null
+    and (j.subscription_id in (select s.id from {schema}.subscription s
+      where {schema}.tenant_subscription_moves(s.id))) is true
 $$;
 
 create or replace function {schema}.tenant_hold_jobs(ids bigint[]) returns void language sql as $$
@@ -125,7 +146,8 @@ create or replace function {schema}.tenant_hold_jobs(ids bigint[]) returns void 
     and j.state = 'pending' and j.due_at < (select {schema}.tenant_horizon())
 $$;
 
-create or replace function {schema}.tenant_pass_hold_jobs(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_hold_jobs(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
@@ -135,20 +157,23 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_await_jobs(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_await_jobs(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job');
   perform {schema}.tenant_hold_jobs(ids);
-  select format('job %s, which is running', j.id) into waits_for from {schema}.tenant_unheld_jobs(ids) j
+  select format('job %s, which is running', j.id) into waits_for
+    from {schema}.tenant_unheld_jobs(ids) j
     order by j.id limit 1;
 end
 $$;
 
 -- Takes held jobs out of the lanes in which they would block other tenants.
-create or replace function {schema}.tenant_pass_clear_lanes(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_clear_lanes(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
@@ -159,14 +184,17 @@ begin
     where j.id = any(ids) and j.due_at > {schema}.tenant_horizon() and j.lane_id is not null
       and {schema}.shares_lanes(j.subscription_id)
   ), freed as (
-    update {schema}.job j set lane_id = null, place = null where j.id = any(array(select b.id from blocking b))
+    update {schema}.job j set lane_id = null, place = null
+      where j.id = any(array(select b.id from blocking b))
   )
-  insert into {schema}.lane_call select distinct b.subscription_id, b.lane_id, now() from blocking b;
+  insert into {schema}.lane_call select distinct b.subscription_id, b.lane_id, now()
+    from blocking b;
 end
 $$;
 
--- Waits for what has come in the way since the move began.
-create or replace function {schema}.tenant_pass_await_obstacles(m {schema}.tenant_move, out last text, out waits_for text)
+-- Waits for any `tenant_obstacle` that has appeared since the move began.
+create or replace function {schema}.tenant_pass_await_obstacles(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language sql as $$
   select null::text, {schema}.tenant_obstacle(m.tenant, m.shard)
 $$;
@@ -179,15 +207,18 @@ begin
   perform set_config('postrider.moving', 'on', true);
   -- Each stage is held before the next, so that no work slips between them.
   return coalesce(
-    {schema}.tenant_advance(plan, '{hold_events,split_batches,hold_jobs,await_jobs,clear_lanes,await_obstacles}'),
+    {schema}.tenant_advance(plan,
+      '{hold_events,split_batches,hold_jobs,await_jobs,clear_lanes,await_obstacles}'),
     -- Programs before schema 63 copy no lanes.
-    (select to_jsonb(format('the release of the %s key %s', l.held, to_json(l.key))) from {schema}.lane l
+    (select to_jsonb(format('the release of the %s key %s', l.held, to_json(l.key)))
+      from {schema}.lane l
       where not plan ? 'in_steps' and l.held in ('parked', 'paused')
         and {schema}.tenant_moves(l.tenant, m.tenant, m.shard) limit 1));
 end
 $$;
 
-create or replace function {schema}.tenant_pass_refuse_work(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_refuse_work(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 begin
   update {schema}.tenant_move u set switched_at = now() where u.id = m.id and u.switched_at is null;
@@ -195,7 +226,8 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_split_history(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_split_history(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   ids bigint[];
@@ -205,7 +237,8 @@ begin
 end
 $$;
 
--- In the source: refuses new work, so that what is held is complete, and gives each job a row to copy.
+-- In the source: refuses new work, so that what is held is complete, and gives each job a row to
+-- copy.
 create or replace function {schema}.tenant_switch(plan jsonb) returns jsonb language sql as $$
   select {schema}.tenant_advance(plan, '{refuse_work,split_history}')
 $$;

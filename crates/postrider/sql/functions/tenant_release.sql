@@ -1,16 +1,17 @@
--- Releases the work that a move holds: in the target at its end, and in the source if it is cancelled.
--- `tenant_passes.sql` explains the passes.
+-- Releases the work that a move holds: in the target at its end, and in the source if it is
+-- cancelled. `tenant_passes.sql` explains the passes.
 --
--- Jobs go before events, whose new jobs must come after them. Copies go before the work that began here,
--- which is newer but may have lower numbers, so all of it is numbered anew.
+-- Jobs go before events, whose new jobs must come after them. Copies go before the work that began
+-- here, which is newer but may have lower numbers, so all of it is numbered anew.
 
 -- Frees those of the jobs that are held, and places them in this order.
-create or replace function {schema}.tenant_thaw_jobs(m {schema}.tenant_move, ids bigint[]) returns void
-  language plpgsql as $$
+create or replace function {schema}.tenant_thaw_jobs(m {schema}.tenant_move, ids bigint[])
+  returns void language plpgsql as $$
 begin
   with held as materialized (
     select h.id, coalesce(h.lane_id, {schema}.lane_of(h.subscription_id, h.lane_by, h.tenant,
-        coalesce(h.key, (select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e)))) as lane_id,
+        coalesce(h.key, (
+          select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e)))) as lane_id,
       case when h.lane_on_failure is not null then coalesce(
         -- A job that an operator has retried stays at the front.
         case when not m.is_target or h.attempts_before is not null then h.place end,
@@ -20,55 +21,70 @@ begin
       join {schema}.job j on j.id = w.id join {schema}.subscription s on s.id = j.subscription_id
       where j.due_at > {schema}.tenant_horizon() order by w.nth) h
   ), freed as (
-    update {schema}.job j set due_at = greatest(j.due_at - {schema}.tenant_delay(), now()), lane_id = h.lane_id, place = h.place
+    update {schema}.job j
+      set due_at = greatest(j.due_at - {schema}.tenant_delay(), now()), lane_id = h.lane_id,
+        place = h.place
     from held h where j.id = h.id returning j.id, j.subscription_id, j.lane_id
   ), called as (
     insert into {schema}.wait_call (subject_hash, first_job_id, last_job_id)
     select s.subject_hash, f.id, f.id from freed f join {schema}.job_step s on s.job_id = f.id
     where s.finished_at is null and s.subject_hash is not null
   )
-  -- A job that is due later may have stood in front of due ones.
-  insert into {schema}.lane_call select distinct f.subscription_id, f.lane_id, now() from freed f where f.lane_id is not null;
+  -- Calls each lane at once, because a job that is due later may have stood in front of due ones.
+  insert into {schema}.lane_call select distinct f.subscription_id, f.lane_id, now() from freed f
+    where f.lane_id is not null;
 end
 $$;
 
--- Frees those of the events that are held, in this order. One that awaits fan-out gets a new `seq`, because
--- relays have passed its old one. It is listed for waits at once, so that none times out in front of it.
-create or replace function {schema}.tenant_thaw_events(seqs bigint[]) returns void language plpgsql as $$
+-- Frees those of the events that are held, in this order. One that awaits fan-out gets a new `seq`,
+-- because relays have passed its old one. It is listed for waits at once, so that none times out in
+-- front of it.
+create or replace function {schema}.tenant_thaw_events(seqs bigint[]) returns void
+  language plpgsql as $$
 declare
-  days date[] := array(select distinct f.occurred_at::date from {schema}.fanout_failure f where f.seq = any(seqs));
+  days date[] := array(select distinct f.occurred_at::date from {schema}.fanout_failure f
+    where f.seq = any(seqs));
 begin
   -- A copy that retention has begun would bring an event back under its old number.
   perform {schema}.stop_copies(days) where days <> '{}';
   perform {schema}.discard_copy(d) from unnest(days) d
-    where to_regclass(format('%s.event_%s_kept', {schema_literal}, to_char(d, 'YYYYMMDD'))) is not null;
+    where to_regclass(format('%s.event_%s_kept', {schema_literal}, to_char(d, 'YYYYMMDD')))
+      is not null;
 
   with gone as (
     delete from {schema}.fanout_failure f using unnest(seqs) with ordinality w(seq, nth)
-    where f.seq = w.seq and f.retry_at = 'infinity' and not f.is_behind returning f.seq, f.occurred_at, w.nth
+    where f.seq = w.seq and f.retry_at = 'infinity' and not f.is_behind
+    returning f.seq, f.occurred_at, w.nth
   ), owing as materialized (
     select g.*, nextval('{schema_in_literal}.event_seq') as new_seq from (
       select * from gone g
-      where (select true from {schema}.fanout o where o.seq = g.seq and o.occurred_at = g.occurred_at) is null
+      where (select true from {schema}.fanout o
+        where o.seq = g.seq and o.occurred_at = g.occurred_at) is null
       order by g.nth) g
   ), renumbered as (
-    update {schema}.event e set seq = o.new_seq from owing o where (e.seq, e.occurred_at) = (o.seq, o.occurred_at)
+    update {schema}.event e set seq = o.new_seq from owing o
+      where (e.seq, e.occurred_at) = (o.seq, o.occurred_at)
   ), keyed as (
-    update {schema}.record_key k set seq = o.new_seq from owing o where k.occurred_at = o.occurred_at and k.seq = o.seq
+    update {schema}.record_key k set seq = o.new_seq from owing o
+      where k.occurred_at = o.occurred_at and k.seq = o.seq
   ), used as (
-    update {schema}.job_step s set event_seq = o.new_seq, listed_up_to = null from owing o where s.event_seq = o.seq
+    update {schema}.job_step s set event_seq = o.new_seq, listed_up_to = null from owing o
+      where s.event_seq = o.seq
   ), fed as (
     insert into {schema}.wait_feed (first_at, last_at, seqs)
     select min(o.occurred_at), max(o.occurred_at), array_agg(o.new_seq) from owing o
     having count(*) > 0 and exists (select from {schema}.awaited_type t where t.kept_until > now())
   )
   insert into {schema}.owed select o.new_seq, o.occurred_at from owing o;
+
   perform {schema}.wake_relay('owed') where found;
 end
 $$;
 
--- Has the triggers leave released work alone. A release in one transaction omits this, or writers would wait.
-create or replace function {schema}.tenant_pass_loosen(m {schema}.tenant_move, out last text, out waits_for text)
+-- Changes the triggers so that they leave released work alone. A release in one transaction omits
+-- this pass, because writers would wait until it commits.
+create or replace function {schema}.tenant_pass_loosen(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 begin
   update {schema}.tenant_move u set is_releasing = true where u.id = m.id;
@@ -76,25 +92,31 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_thaw_copied_jobs(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_thaw_copied_jobs(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   after bigint[] := coalesce(m.after_key, '{0,0}');
   ids bigint[];
 begin
-  select max(array[r.place, r.new_id]), array_agg(r.new_id order by r.place, r.new_id) into last, ids from (
-    select * from {schema}.tenant_move_row r where r.place is not null and (r.place, r.new_id) > (after[1], after[2])
+  select max(array[r.place, r.new_id]), array_agg(r.new_id order by r.place, r.new_id)
+    into last, ids from (
+    select * from {schema}.tenant_move_row r
+    where r.place is not null and (r.place, r.new_id) > (after[1], after[2])
     order by r.place, r.new_id limit {schema}.tenant_rows_max()) r;
   perform {schema}.tenant_thaw_jobs(m, ids);
 end
 $$;
 
--- Reads the jobs whose ids were drawn before it began. It could pass a later one that is not yet committed,
--- and free the next of that key first. `after_key` has the last id read, and the last to read.
-create or replace function {schema}.tenant_pass_thaw_jobs(m {schema}.tenant_move, out last text, out waits_for text)
+-- Frees the held jobs whose ids were drawn before this pass began. Among later jobs, the pass could
+-- miss one that is not yet committed, and free the next job of that key first. `after_key` has the
+-- last id read, and the last to read.
+create or replace function {schema}.tenant_pass_thaw_jobs(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
-  bounds bigint[] := coalesce(m.after_key::bigint[], array[0, (select s.last_value from {schema}.job_id_seq s)]);
+  bounds bigint[] := coalesce(m.after_key::bigint[],
+    array[0, (select s.last_value from {schema}.job_id_seq s)]);
   last_id bigint;
   ids bigint[];
 begin
@@ -106,26 +128,32 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_thaw_copied_events(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_thaw_copied_events(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   seqs bigint[];
 begin
   select max(r.old_id), array_agg(r.new_id order by r.old_id) into last, seqs from (
-    select * from {schema}.tenant_move_row r where r.kind = 'event' and r.old_id > coalesce(m.after_key::bigint, 0)
+    select * from {schema}.tenant_move_row r
+    where r.kind = 'event' and r.old_id > coalesce(m.after_key::bigint, 0)
     order by r.old_id limit {schema}.tenant_rows_max()) r;
   perform {schema}.tenant_thaw_events(seqs);
 end
 $$;
 
--- Like `tenant_pass_thaw_jobs`, it reads only what was numbered before it began.
-create or replace function {schema}.tenant_pass_thaw_events(m {schema}.tenant_move, out last text, out waits_for text)
+-- Frees the held events. Like `tenant_pass_thaw_jobs`, this pass reads only what was numbered
+-- before it began.
+create or replace function {schema}.tenant_pass_thaw_events(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
-  bounds bigint[] := coalesce(m.after_key::bigint[], array[0, (select s.last_value from {schema}.event_seq s)]);
+  bounds bigint[] := coalesce(m.after_key::bigint[],
+    array[0, (select s.last_value from {schema}.event_seq s)]);
   seqs bigint[];
 begin
-  select case count(*) when {schema}.tenant_rows_max() then array[max(f.seq), bounds[2]] end, array_agg(f.seq order by f.seq)
+  select case count(*) when {schema}.tenant_rows_max() then array[max(f.seq), bounds[2]] end,
+    array_agg(f.seq order by f.seq)
     into last, seqs from (
       select * from {schema}.fanout_failure f where f.seq > bounds[1] and f.seq <= bounds[2]
       order by f.seq limit {schema}.tenant_rows_max()) f;
@@ -133,7 +161,8 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_pass_forget_rows(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_forget_rows(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 begin
   delete from {schema}.tenant_move_row r where r.ctid = any(array(
@@ -142,9 +171,10 @@ begin
 end
 $$;
 
--- Frees up to `most` of the jobs and events that are still held, or all for null. Returns whether any are left.
-create or replace function {schema}.tenant_thaw_rest(m {schema}.tenant_move, most integer) returns boolean
-  language plpgsql as $$
+-- Frees up to `most` of the jobs and events that are still held, or all for null. Returns whether
+-- any are left.
+create or replace function {schema}.tenant_thaw_rest(m {schema}.tenant_move, most integer)
+  returns boolean language plpgsql as $$
 declare
   ids bigint[] := array(select j.id from {schema}.tenant_held_jobs() j order by j.id limit most);
   seqs bigint[];
@@ -157,7 +187,8 @@ end
 $$;
 
 -- Catches up with the writers, and ends the move. They wait only for the last few rows.
-create or replace function {schema}.tenant_pass_finish(m {schema}.tenant_move, out last text, out waits_for text)
+create or replace function {schema}.tenant_pass_finish(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 begin
   if {schema}.tenant_thaw_rest(m, 2000) then

@@ -1,7 +1,9 @@
 -- What a move asks each database before it holds anything.
 
--- On a Citus coordinator: returns the tenant's shard and its node. Null: this database routes nothing.
-create or replace function {schema}.tenant_placement(plan jsonb) returns jsonb language plpgsql as $$
+-- On a Citus coordinator: returns the tenant's shard and its node. Null: this database routes
+-- nothing.
+create or replace function {schema}.tenant_placement(plan jsonb) returns jsonb
+  language plpgsql as $$
 begin
   if {schema}.citus_router() is null then
     return null;
@@ -11,21 +13,27 @@ begin
 end
 $$;
 
--- Returns this database's unfinished move, the tenant's last finished one, and whether it has a trace here.
+-- Returns this database's unfinished move, the tenant's last finished one, and whether it has a
+-- trace here.
 create or replace function {schema}.tenant_standing(plan jsonb) returns jsonb language plpgsql as $$
 declare
   wanted text := plan ->> 'tenant';
 begin
   return jsonb_build_object(
     'unfinished', (select to_jsonb(m) from {schema}.tenant_move m where m.finished_at is null),
-    'finished', (select to_jsonb(m) || jsonb_build_object('tenant', wanted) from {schema}.tenant_move m
+    'finished', (select to_jsonb(m) || jsonb_build_object('tenant', wanted)
+      from {schema}.tenant_move m
       where m.tenant_hash = sha256(convert_to(wanted, 'UTF8')) and m.finished_at is not null
       order by m.started_at desc limit 1),
-    'holds_work', exists (select from {schema}.tenant_held_events()) or exists (select from {schema}.tenant_held_jobs()),
+    'holds_work', exists (select from {schema}.tenant_held_events())
+      or exists (select from {schema}.tenant_held_jobs()),
     'has_trace', exists (select from {schema}.endpoint n
-        where n.tenant = wanted and not exists (select from {schema}.applied a where a.endpoint_id = n.id))
-      or exists (select from (select tenant from {schema}.job limit 100000) j where j.tenant = wanted)
-      or exists (select from (select tenant from {schema}.event order by seq desc limit 100000) e where e.tenant = wanted));
+        where n.tenant = wanted and not exists (
+          select from {schema}.applied a where a.endpoint_id = n.id))
+      or exists (select from (select tenant from {schema}.job limit 100000) j
+        where j.tenant = wanted)
+      or exists (select from (select tenant from {schema}.event order by seq desc limit 100000) e
+        where e.tenant = wanted));
 end
 $$;
 
@@ -33,32 +41,38 @@ $$;
 create or replace function {schema}.tenant_needs(plan jsonb) returns jsonb language sql as $$
   select coalesce(jsonb_agg(s.name order by s.name), '[]') from {schema}.subscription s
   where s.deleted_at is null and s.name <> 'webhook.alert'
-    and (s.tenant is null or {schema}.tenant_moves(s.tenant, plan ->> 'tenant', (plan ->> 'shard')::bigint))
+    and (s.tenant is null
+      or {schema}.tenant_moves(s.tenant, plan ->> 'tenant', (plan ->> 'shard')::bigint))
 $$;
 
 -- In the source: returns something of the tenant that a move cannot carry, or null.
-create or replace function {schema}.tenant_obstacle(moving text, shard bigint) returns text language plpgsql as $$
+create or replace function {schema}.tenant_obstacle(moving text, shard bigint) returns text
+  language plpgsql as $$
 begin
   return coalesce(
-    -- The keys of a batched subscription share their lanes, so the hold would stop other tenants in the target.
+    -- The keys of a batched subscription share their lanes, so the hold would stop other tenants in
+    -- the target.
     (select format('the release of the %s key %s of %s', l.held, to_json(l.key), s.name)
       from {schema}.subscription s join {schema}.lane l on l.subscription_id = s.id
       where s.deleted_at is null and {schema}.shares_lanes(s.id) and l.held in ('parked', 'paused')
         and {schema}.tenant_moves(l.tenant, moving, shard) limit 1),
     -- A replay's jobs get their replay's id from this database, and inboxes need it.
     (select format('the end or the cancellation of replay %s', r.id) from {schema}.replay r
-      where r.finished_at is null and {schema}.tenant_moves(coalesce(r.tenant, moving), moving, shard)
+      where r.finished_at is null
+        and {schema}.tenant_moves(coalesce(r.tenant, moving), moving, shard)
         and (r.phase <> 'finishing' or exists (select from {schema}.job j
           where j.subscription_id = r.subscription_id and j.origin = 'replay'
             and {schema}.tenant_moves(j.tenant, moving, shard))) limit 1),
-    (select format('the takeover of the outbox %I.%I', a.schema_name, a.table_name) from {schema}.adoption a
+    (select format('the takeover of the outbox %I.%I', a.schema_name, a.table_name)
+      from {schema}.adoption a
       where exists (select from {schema}.adoption_row r
-        where r.adoption_id = a.id and r.problem is null and {schema}.tenant_moves(r.tenant, moving, shard)) limit 1));
+        where r.adoption_id = a.id and r.problem is null
+          and {schema}.tenant_moves(r.tenant, moving, shard)) limit 1));
 end
 $$;
 
--- Returns what the two databases compare, besides their declarations. `plain_types` are those that a
--- relay would declare as they are here, when it meets their first event.
+-- Returns what the two databases compare, besides their declarations. `plain_types` are those that
+-- a relay would declare as they are here, when it meets their first event.
 create or replace function {schema}.tenant_survey(plan jsonb) returns jsonb language plpgsql as $$
 declare
   moving text := plan ->> 'tenant';
@@ -68,13 +82,17 @@ begin
     'obstacle', {schema}.tenant_obstacle(moving, shard),
     'subscriptions', {schema}.tenant_needs(plan),
     'paused', array(
-      select s.name from {schema}.subscription s left join {schema}.queue q on q.name = s.queue collate "C"
-      where s.deleted_at is null and coalesce(s.paused_at, q.paused_at) is not null order by s.name),
+      select s.name from {schema}.subscription s
+      left join {schema}.queue q on q.name = s.queue collate "C"
+      where s.deleted_at is null and coalesce(s.paused_at, q.paused_at) is not null
+      order by s.name),
     'plain_types', array(
       select t.type from {schema}.event_type t, {schema}.setting s
-      where t.exposure = 'internal' and t.schema is null and t.version = 1 and t.type not like 'postrider.%'
-        and (s.undeclared_types or t.type like 'incoming.%')),
-    'own_sources', array(select s.name from {schema}.source s where {schema}.tenant_moves(s.tenant, moving, shard)),
-    'other_sources', array(select s.name from {schema}.source s where not {schema}.tenant_moves(s.tenant, moving, shard)));
+      where t.exposure = 'internal' and t.schema is null and t.version = 1
+        and t.type not like 'postrider.%' and (s.undeclared_types or t.type like 'incoming.%')),
+    'own_sources', array(select s.name from {schema}.source s
+      where {schema}.tenant_moves(s.tenant, moving, shard)),
+    'other_sources', array(select s.name from {schema}.source s
+      where not {schema}.tenant_moves(s.tenant, moving, shard)));
 end
 $$;

@@ -1,30 +1,37 @@
 -- Takes the keys of unique jobs along when their tenant moves.
 --
--- A key's `hash` contains the id of its kind, which differs between databases, and the job's arguments,
--- which may be gone. So each key also has a `portable_hash`, with the kind's name. A copy is stored under
--- that, until an `enqueue` computes both and adopts it.
+-- A key's `hash` contains the id of its kind, which differs between databases, and the job's
+-- arguments, which may be gone. So each key also has a `portable_hash`, with the kind's name. A
+-- copy is stored under that, until an `enqueue` computes both and adopts it.
 
 -- Stores a copied key under the hash that this database computes, unless that has a newer one.
-create or replace function {schema}.adopt_unique_key(hash bytea, portable_hash bytea) returns void language plpgsql as $$
+create or replace function {schema}.adopt_unique_key(hash bytea, portable_hash bytea) returns void
+  language plpgsql as $$
 begin
   with copied as (
     delete from {schema}.unique_key c
-    where c.hash = $2
-      and not exists (select from {schema}.unique_key u where u.hash = $1 and u.enqueued_at >= c.enqueued_at)
+    where c.hash = adopt_unique_key.portable_hash
+      and not exists (select from {schema}.unique_key u
+        where u.hash = adopt_unique_key.hash and u.enqueued_at >= c.enqueued_at)
     returning c.*)
   insert into {schema}.unique_key as u
-    (hash, job_id, enqueued_at, looked_at, earlier_job_ids, kept_until, ended_as, portable_hash, tenant_hash)
-  select $1, c.job_id, c.enqueued_at, c.looked_at, c.earlier_job_ids, c.kept_until, c.ended_as, $2, c.tenant_hash
+    (hash, job_id, enqueued_at, looked_at, earlier_job_ids, kept_until, ended_as, portable_hash,
+      tenant_hash)
+  select adopt_unique_key.hash, c.job_id, c.enqueued_at, c.looked_at, c.earlier_job_ids,
+    c.kept_until, c.ended_as, adopt_unique_key.portable_hash, c.tenant_hash
   from copied c
   on conflict on constraint unique_key_pkey do update
-    set (job_id, enqueued_at, earlier_job_ids, kept_until, ended_as, portable_hash, tenant_hash) = (excluded.job_id,
-      excluded.enqueued_at, excluded.earlier_job_ids, excluded.kept_until, excluded.ended_as, $2, excluded.tenant_hash)
+    set (job_id, enqueued_at, earlier_job_ids, kept_until, ended_as, portable_hash,
+      tenant_hash) = (excluded.job_id,
+      excluded.enqueued_at, excluded.earlier_job_ids, excluded.kept_until, excluded.ended_as,
+      adopt_unique_key.portable_hash, excluded.tenant_hash)
     where u.enqueued_at < excluded.enqueued_at;
 end
 $$;
 
--- Like `claim_unique_key`, for a job of a kind with this `unique_identity`. While its tenant arrives, the
--- key may still be on its way, so the claim is noted for `tenant_pass_drop_duplicates`.
+-- Like `claim_unique_key`, for a job of a kind with this `unique_identity`. While its tenant
+-- arrives, the key may still be on its way, so the claim is noted for
+-- `tenant_pass_drop_duplicates`.
 create or replace function {schema}.claim_unique_job(kind_id integer, kind text, identity jsonb,
   new_job bigint, states text[], unique_for interval, at timestamptz, will_change boolean)
   returns bigint language plpgsql as $$
@@ -40,45 +47,53 @@ begin
   standing := {schema}.claim_unique_key(hash, new_job, states, unique_for, at, will_change,
     portable, hashtextextended(identity ->> 0, 0));
 
-  if has_arrivals and ({schema}.tenant_moving()).is_target and {schema}.tenant_is_moving(identity ->> 0) then
+  if has_arrivals and ({schema}.tenant_moving()).is_target
+      and {schema}.tenant_is_moving(identity ->> 0) then
     insert into {schema}.tenant_move_claim
       select new_job, portable, states, unique_for, will_change where standing is null;
-    update {schema}.tenant_move_claim c set replaces = true where c.job_id = standing and will_change;
+    update {schema}.tenant_move_claim c set replaces = true
+      where c.job_id = standing and will_change;
   end if;
   return standing;
 end
 $$;
 
 -- In the source: returns the moving tenant's keys among the next ones.
-create or replace function {schema}.tenant_unique_window(m {schema}.tenant_move, out last text, out hashes bytea[])
+create or replace function {schema}.tenant_unique_window(
+  m {schema}.tenant_move, out last text, out hashes bytea[])
   language plpgsql as $$
 begin
   with scanned as materialized (
     select * from {schema}.unique_key u where u.hash > coalesce(m.after_key, '')::bytea
     order by u.hash limit {schema}.tenant_rows_max())
-  select (select s.hash from scanned s order by s.hash offset {schema}.tenant_rows_max() - 1), array(
+  select (select s.hash from scanned s order by s.hash offset {schema}.tenant_rows_max() - 1),
+    array(
     select s.hash from scanned s
     where s.tenant_hash = hashtextextended(m.tenant, 0)
       or (s.tenant_hash is null or m.shard is not null) and {schema}.tenant_moves(coalesce(
         (select j.tenant from {schema}.job j where j.id = s.job_id),
-        (select h.tenant from {schema}.job_history h where h.id = s.job_id limit 1)), m.tenant, m.shard))
+        (select h.tenant from {schema}.job_history h where h.id = s.job_id limit 1)),
+          m.tenant, m.shard))
   into last, hashes;
 end
 $$;
 
 -- Returns the values of `unique_by` that fit these arguments, shortest first, and 500 at most.
-create or replace function {schema}.unique_choices(arguments jsonb) returns setof text[] language sql immutable as $$
+create or replace function {schema}.unique_choices(arguments jsonb) returns setof text[]
+  language sql immutable as $$
   with recursive choice(names) as (
     select '{}'::text[]
     union all
-    select c.names || n from choice c, jsonb_object_keys(case jsonb_typeof(arguments) when 'object' then arguments end) n
+    select c.names || n from choice c,
+      jsonb_object_keys(case jsonb_typeof(arguments) when 'object' then arguments end) n
     where n > all(c.names))
   select '{*}'::text[] union all (select c.names from choice c limit 499)
 $$;
 
 -- In the source: gives a key from before schema 63 its portable hash, by trying which of its job's
 -- arguments make its hash. It begins with `unique_by`, and returns the choice that fitted.
-create or replace function {schema}.tenant_complete_key(inout u {schema}.unique_key, inout unique_by text[])
+create or replace function {schema}.tenant_complete_key(
+  inout u {schema}.unique_key, inout unique_by text[])
   language plpgsql as $$
 declare
   holder record;
@@ -88,12 +103,15 @@ begin
   select j.*, s.name into holder from (
       select w.subscription_id, w.tenant, w.arguments from {schema}.job w where w.id = u.job_id
       union all
-      select h.subscription_id, h.tenant, h.arguments from {schema}.job_history h where h.id = u.job_id limit 1) j
+      select h.subscription_id, h.tenant, h.arguments from {schema}.job_history h
+      where h.id = u.job_id limit 1) j
     join {schema}.subscription s on s.id = j.subscription_id;
 
   for round in 1..2 loop
     for choice in
-      select unique_by where round = 1 and jsonb_typeof(holder.arguments) = 'object' and holder.arguments ?& unique_by
+      select unique_by
+      where round = 1 and jsonb_typeof(holder.arguments) = 'object'
+        and holder.arguments ?& unique_by
       union all
       select c from {schema}.unique_choices(holder.arguments) c where round = 2
     loop
@@ -110,7 +128,8 @@ end
 $$;
 
 -- In the source: returns the next keys for their copies, and stops after a second of trying.
-create or replace function {schema}.tenant_unique_rows(m {schema}.tenant_move, out last text, out pairs jsonb[])
+create or replace function {schema}.tenant_unique_rows(
+  m {schema}.tenant_move, out last text, out pairs jsonb[])
   language plpgsql as $$
 declare
   until timestamptz := clock_timestamp() + interval '1 second';
@@ -138,21 +157,25 @@ begin
 end
 $$;
 
-create or replace function {schema}.tenant_import_unique_key(copy jsonb) returns void language plpgsql as $$
+create or replace function {schema}.tenant_import_unique_key(copy jsonb) returns void
+  language plpgsql as $$
 declare
   c {schema}.unique_key := jsonb_populate_record(null::{schema}.unique_key, copy);
 begin
   c.hash := c.portable_hash;
   c.job_id := {schema}.tenant_job_id(c.job_id);
-  c.earlier_job_ids := (select array_agg({schema}.tenant_job_id(e)) from unnest(c.earlier_job_ids) e);
+  c.earlier_job_ids := (select array_agg({schema}.tenant_job_id(e))
+    from unnest(c.earlier_job_ids) e);
   delete from {schema}.unique_key u where u.hash = c.hash and u.enqueued_at < c.enqueued_at;
   insert into {schema}.unique_key select c.* on conflict do nothing;
 end
 $$;
 
--- In the target: judges the unique jobs that were enqueued before their keys had arrived. A duplicate
--- ends as moved to the earlier job, which takes over its groups, and from a debounce its arguments.
-create or replace function {schema}.tenant_pass_drop_duplicates(m {schema}.tenant_move, out last text, out waits_for text)
+-- In the target: judges the unique jobs that were enqueued before their keys had arrived. A
+-- duplicate ends as moved to the earlier job, which takes over its groups, and from a debounce its
+-- arguments.
+create or replace function {schema}.tenant_pass_drop_duplicates(
+  m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   claim {schema}.tenant_move_claim;
@@ -169,22 +192,28 @@ begin
     continue when not found;
 
     delete from {schema}.unique_key u where u.job_id = early.id and u.hash <> claim.portable_hash;
-    standing := {schema}.claim_unique_key(claim.portable_hash, early.id, claim.states, claim.unique_for,
-      early.created_at, claim.replaces, claim.portable_hash, hashtextextended(early.tenant, 0));
+    standing := {schema}.claim_unique_key(claim.portable_hash, early.id, claim.states,
+      claim.unique_for, early.created_at, claim.replaces, claim.portable_hash,
+      hashtextextended(early.tenant, 0));
     continue when standing is null;
 
     update {schema}.job j
-      set (arguments, headers, idempotency_key, due_at) = (early.arguments, early.headers, early.idempotency_key, early.due_at)
+      set (arguments, headers, idempotency_key, due_at) = (early.arguments, early.headers,
+        early.idempotency_key, early.due_at)
       where j.id = standing and claim.replaces and {schema}.unique_state(j.id, j.state) = 'pending';
+
     -- The duplicate's end can no longer call the groups that watch it.
     with joined as (
-      delete from {schema}.group_member g where g.job_id = early.id and g.job_id > 0 returning g.group_id
+      delete from {schema}.group_member g where g.job_id = early.id and g.job_id > 0
+        returning g.group_id
     ), called as (
       insert into {schema}.group_call (group_id) select j.group_id from joined j
     )
     insert into {schema}.group_member (group_id, job_id, was_found)
       select j.group_id, standing, true from joined j on conflict do nothing;
-    perform {schema}.tenant_end_jobs(jsonb_build_object('id', m.id, 'jobs', array[array[early.id, standing]]));
+
+    perform {schema}.tenant_end_jobs(jsonb_build_object('id', m.id,
+      'jobs', array[array[early.id, standing]]));
   end loop;
 end
 $$;

@@ -12,10 +12,12 @@ create or replace function {schema}.enqueued() returns jsonb
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(jsonb_agg(jsonb_build_object(
       'id', j.id, 'kind', s.name, 'arguments', j.arguments, 'tenant', j.tenant, 'key', j.key,
-      'state', j.state, 'due_at', j.due_at, 'output', j.output, 'headers', coalesce(j.headers, '{}'))
+      'state', j.state, 'due_at', j.due_at, 'output', j.output, 'headers',
+      coalesce(j.headers, '{}'))
     order by j.id), '[]')
   from (
-    select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at, null::jsonb as output, w.headers
+    select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at,
+      null::jsonb as output, w.headers
     from {schema}.job w
     union all
     select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output, h.headers
@@ -30,14 +32,15 @@ create or replace function {schema}.require_test_database() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
   if current_database() !~* '(^|[^a-z])test(s|ing)?([^a-z]|$)|^t_[0-9a-f]{16}$' then
-    perform {schema}.refuse('PR002', 'database', format('%I is not a test database', current_database()),
+    perform {schema}.refuse('PR002', 'database',
+      format('%I is not a test database', current_database()),
       'Use a database with the word "test" in its name, such as shop_test.');
   end if;
 end
 $$;
 
--- Public API: lets time pass for waiting work, by moving its times back. Later delays thus count from
--- now, which a clock that runs ahead could not offer. Works only in a test database.
+-- Public API: lets time pass for waiting work, by moving its times back. Later delays thus count
+-- from now, which a clock that runs ahead could not offer. Works only in a test database.
 create or replace function {schema}.advance_time(span interval) returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
@@ -45,18 +48,23 @@ begin
   if span is null or span < interval '0' or span > interval '3650 days' then
     perform {schema}.refuse('PR002', 'span', 'span: must be between zero and ten years');
   end if;
+
   perform {schema}.keep_batches_whole(true);
   update {schema}.job set due_at = due_at - span, created_at = created_at - span,
     idempotency_key = {schema}.job_idempotency_key(idempotency_key, origin, id, created_at);
   perform {schema}.keep_batches_whole(false);
   update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,
-    token_at = token_at - span, bucket_full_at = bucket_full_at - span, held_until = held_until - span;
+    token_at = token_at - span, bucket_full_at = bucket_full_at - span,
+    held_until = held_until - span;
+
   -- A deadline in the past would not wait for the fan-out of the events that were recorded since.
-  update {schema}.job_step set due_at = greatest(due_at - span, clock_timestamp()) where finished_at is null;
+  update {schema}.job_step set due_at = greatest(due_at - span, clock_timestamp())
+    where finished_at is null;
   update {schema}.lane_call set due_at = due_at - span;
   update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
   update {schema}.fanout_failure set retry_at = retry_at - span;
   update {schema}.periodic set next_due_at = next_due_at - span;
+
   -- A tick can now come again.
   delete from {schema}.periodic_tick;
 end
@@ -71,10 +79,12 @@ declare
 begin
   perform {schema}.require_test_database();
   perform {schema}.keep_batches_whole(true);
-  foreach name in array array['owed', 'fanout_failure', 'fanout', 'endpoint_fanout', 'replay_job', 'replay',
+  foreach name in array array['owed', 'fanout_failure', 'fanout', 'endpoint_fanout',
+      'replay_job', 'replay',
     'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane', 'unique_key', 'record_key',
-    'request_key', 'inbox', 'periodic', 'alert', 'event', 'job_step', 'wait_feed', 'wait_call', 'listed_event',
-    'job_group', 'group_member', 'group_call', 'source_outcome', 'watch_snapshot', 'subscription_sample']
+    'request_key', 'inbox', 'periodic', 'alert', 'event', 'job_step', 'wait_feed', 'wait_call',
+    'listed_event', 'job_group', 'group_member', 'group_call', 'source_outcome', 'watch_snapshot',
+    'subscription_sample']
   loop
     execute format('delete from %s.%I', {schema_literal}, name);
   end loop;

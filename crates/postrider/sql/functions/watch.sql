@@ -1,7 +1,7 @@
 -- `watch`, `unwatch` and `rewatch`: triggers that record the changes of a table.
 --
--- A trigger function is generated for each watch. It runs with the rights of Postrider's owner, so the
--- role that writes the table needs none.
+-- A trigger function is generated for each watch. It runs with the rights of Postrider's owner, so
+-- the role that writes the table needs none.
 
 -- Obsolete signatures. Dropped here rather than in a migration, so that their replacements are
 -- created in the same transaction.
@@ -25,14 +25,16 @@ begin
         relation, name));
   elsif part.typcategory not in ('N', 'S', 'D', 'B', 'E', 'I') and part.type <> 'uuid' then
     perform {schema}.refuse('PR002', field,
-      format('%s: the column %s is of type %s, which is not supported here', field, to_json(name), part.type),
+      format('%s: the column %s is of type %s, which is not supported here', field, to_json(name),
+        part.type),
       'Use numbers, text, dates, times, UUIDs, enums, addresses or booleans.');
   end if;
 end
 $$;
 
 -- Validates a template such as `order:{id}`.
-create or replace function {schema}.check_watch_template(relation regclass, template text, field text)
+create or replace function {schema}.check_watch_template(
+  relation regclass, template text, field text)
   returns void language plpgsql as $$
 begin
   if regexp_replace(template, '\{[^{}]+\}', '', 'g') ~ '[{}]' then
@@ -64,7 +66,8 @@ begin
       'Only application tables can be watched.');
   elsif {schema}.watch_key(relation) = '{}' then
     perform {schema}.refuse('PR002', 'table', format('table: %s has no primary key', relation),
-      format('Events identify rows by primary key; run: alter table %s add primary key (...)', relation));
+      format('Events identify rows by primary key; run: alter table %s add primary key (...)',
+        relation));
   end if;
 end
 $$;
@@ -101,12 +104,12 @@ $$;
 -- Returns the statements that install a watch, in order. Child tables need their own triggers;
 -- PostgreSQL clones them for partitions.
 --
--- A watch whose triggers stay the same is replaced in place. pg_dump lists objects from its snapshot
--- but reads their definitions later, and for a dropped one it writes a dump that cannot be restored.
--- Changed triggers are dropped all the same: that dump would pair them with the old function, and
--- would restore a watch that misses changes.
-create or replace function {schema}.watch_statements(w {schema}.watch, relation regclass) returns text[]
-  language sql stable as $$
+-- A watch whose triggers stay the same is replaced in place. pg_dump lists objects from its
+-- snapshot but reads their definitions later, and for a dropped one it writes a dump that cannot be
+-- restored. Changed triggers are dropped all the same: that dump would pair them with the old
+-- function, and would restore a watch that misses changes.
+create or replace function {schema}.watch_statements(w {schema}.watch, relation regclass)
+  returns text[] language sql stable as $$
   with recursive tree(id) as (
     select relation::oid
     union
@@ -118,21 +121,27 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
       -- schema name is shortened to a prefix and a hash.
       format('%s_watch_%s', case when octet_length(s.nspname::text) <= 30 then s.nspname::text
         else left(s.nspname::text, 5) || '_'
-          || left(encode(sha256(convert_to(s.nspname::text, 'UTF8')), 'hex'), 8) end, w.id) as trigger,
-      case when w.all_columns then '{}' else w.columns || {schema}.watch_key(relation) end as compared,
-      case when w.named_only and w.all_columns is not true then (select ' of ' || string_agg(distinct format('%I', n), ', ')
+          || left(encode(sha256(convert_to(s.nspname::text, 'UTF8')), 'hex'), 8) end,
+            w.id) as trigger,
+      case when w.all_columns then '{}'
+        else w.columns || {schema}.watch_key(relation) end as compared,
+      case when w.named_only and w.all_columns is not true
+        then (select ' of ' || string_agg(distinct format('%I', n), ', ')
         from unnest(w.columns || {schema}.watch_key(relation)) n) else '' end as named
     from pg_namespace s
     -- Use the owner of Postrider's tables; another role may own the schema.
-    join pg_class c on c.relnamespace = s.oid and c.relname = 'watch' join pg_roles r on r.oid = c.relowner
+    join pg_class c on c.relnamespace = s.oid and c.relname = 'watch'
+    join pg_roles r on r.oid = c.relowner
     where s.oid = {schema_literal}::regnamespace
   ), wanted as (
     select tree.id, trigger || '_' || t.name as name, t.place,
-      format('after %s on %s for each %s execute function %s', t.event, tree.id::regclass, t.scope, function) as action
+      format('after %s on %s for each %s execute function %s', t.event, tree.id::regclass, t.scope,
+        function) as action
     from names cross join tree cross join lateral (values
       (1, 'rows', 'insert or delete', 'row'),
       (2, 'update', 'update' || named, format('row when (%s%s)',
-        -- The function compares whole rows. Here that would compute virtual columns, which can fail.
+        -- The function compares whole rows. Here that would compute virtual columns, which can
+        -- fail.
         case when w.all_columns then 'true' else {schema}.watch_differs(compared) end,
         -- Never true: it binds the columns that the comparison does not name.
         (select string_agg(format(' or num_nulls(new.%I) < 0', b), '') from unnest(w.bound) b
@@ -141,7 +150,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
     ) t(place, name, event, scope)
     where tree.id = relation or t.name <> 'truncate'
   ), installed as (
-    select g.tgrelid as id, g.tgname::text collate "default" as name from names, {schema}.triggers_of(function) g
+    select g.tgrelid as id, g.tgname::text collate "default" as name
+    from names, {schema}.triggers_of(function) g
     where g.tgparentid = 0
   ), change as (
     select bool_and(t.place is not null and i.id is not null) and exists (
@@ -155,23 +165,26 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
         format('revoke all on function %s from public', function),
         format('alter function %s owner to %I', function, owner)] as of_function,
       array(
-        select format('create %strigger %I %s', case when is_in_place then 'or replace ' end, t.name, t.action)
+        select format('create %strigger %I %s', case when is_in_place then 'or replace ' end,
+          t.name, t.action)
         from wanted t order by t.id <> relation, t.id, t.place) as of_triggers
     from names cross join change
   )
   -- The triggers come first: they wait for the writers, which may be repairing the function.
   select case when is_in_place then of_triggers || of_function
-    else array(select format('drop function %s cascade', function) where to_regprocedure(function) is not null)
+    else array(select format('drop function %s cascade', function)
+      where to_regprocedure(function) is not null)
       || of_function || of_triggers end
   from names cross join change cross join statements
 $$;
 
 -- Returns the id of a table's watch for a type, or null. `name` finds a watch whose triggers or
 -- table have been dropped.
-create or replace function {schema}.watch_find(relation regclass, name text, type text) returns integer
-  language sql stable as $$
+create or replace function {schema}.watch_find(relation regclass, name text, type text)
+  returns integer language sql stable as $$
   select w.id from {schema}.watch w left join lateral {schema}.watch_table(w.id) t(id) on true
-  where w.type = $3 and case when t.id is not null then t.id = relation when relation is null
+  where w.type = watch_find.type and case when t.id is not null then t.id = relation
+    when relation is null
     then parse_ident(name) in (array[w.schema_name, w.table_name], array[w.table_name])
     else relation = {schema}.relation_named(w.schema_name, w.table_name) end
   order by t.id is null limit 1
@@ -186,42 +199,52 @@ declare
   w {schema}.watch;
 begin
   perform {schema}.check_watched(relation);
-  if left($2, 10) = 'postrider.' or not exists (select from {schema}.event_type t where t.type = $2) then
-    perform {schema}.check_undeclared($2, null);
+  if left(watch_row.type, 10) = 'postrider.'
+      or not exists (select from {schema}.event_type t where t.type = watch_row.type) then
+    perform {schema}.check_undeclared(type, null);
   end if;
-  perform {schema}.check_text('subject', $3, 1024, null);
-  if $5 is null or $5 not in ('none', 'new', 'old', 'both') then
+
+  perform {schema}.check_text('subject', subject, 1024, null);
+  if include is null or include not in ('none', 'new', 'old', 'both') then
     perform {schema}.refuse('PR002', 'include',
-      format('include: %s is not one of none, new, old, both', coalesce(to_json($5)::text, 'null')));
+      format('include: %s is not one of none, new, old, both',
+        coalesce(to_json(include)::text, 'null')));
   end if;
-  w.all_columns := $4 is null;
+
+  w.all_columns := columns is null;
   if w.all_columns then
     columns := {schema}.watch_all_columns(relation);
-  elsif cardinality($4) = 0 then
+  elsif cardinality(columns) = 0 then
     perform {schema}.refuse('PR002', 'columns', 'columns: the list is empty',
       'Omit it to watch all columns.');
   end if;
-  if $8 and {schema}.watch_changers(relation) is not null then
+
+  if named_only and {schema}.watch_changers(relation) is not null then
     perform {schema}.refuse('PR002', 'named_only',
-      format('named_only: the table %s has triggers that may change columns not named in an update: %s',
+      format(
+        'named_only: the table %s has triggers that may change columns not named in an update: %s',
         relation, {schema}.watch_changers(relation)), 'Omit named_only, or drop the triggers.');
   end if;
+
   perform {schema}.watch_column(relation, c.name, 'columns') from unnest(columns) c(name);
-  perform {schema}.check_watch_template(relation, $3, 'subject');
-  perform {schema}.check_watch_template(relation, $6, 'key');
-  perform {schema}.check_watch_template(relation, $7, 'tenant');
-  select coalesce({schema}.watch_find(relation, null, $2),
-        {schema}.capture_id('watch', relation, format('record(%L,', $2), (select max(k.id) from {schema}.watch k))),
+  perform {schema}.check_watch_template(relation, subject, 'subject');
+  perform {schema}.check_watch_template(relation, key, 'key');
+  perform {schema}.check_watch_template(relation, tenant, 'tenant');
+
+  select coalesce({schema}.watch_find(relation, null, watch_row.type),
+        {schema}.capture_id('watch', relation, format('record(%L,', watch_row.type), (
+          select max(k.id) from {schema}.watch k))),
       n.nspname, c.relname into w.id, w.schema_name, w.table_name
     from pg_class c join pg_namespace n on n.oid = c.relnamespace where c.oid = relation;
-  w.type := $2;
-  w.subject := $3;
-  w.key := $6;
-  w.tenant := coalesce($7, '');
+
+  w.type := type;
+  w.subject := subject;
+  w.key := key;
+  w.tenant := coalesce(tenant, '');
   w.columns := array(select c.name from unnest(columns) with ordinality c(name, place)
     group by c.name order by min(c.place));
-  w.include := $5;
-  w.named_only := coalesce($8, false);
+  w.include := include;
+  w.named_only := coalesce(named_only, false);
   w.watched_at := clock_timestamp();
   w.bound := {schema}.watch_bound(w, relation);
   return w;
@@ -241,18 +264,23 @@ begin
   foreach statement in array {schema}.watch_statements(w, relation) loop
     execute statement;
   end loop;
-  -- Find renamed tables by their triggers and update their names, which may have been reused. A watch
-  -- whose table was replaced keeps the name, and with it its fault, until that table is watched too.
+
+  -- Find renamed tables by their triggers and update their names, which may have been reused. A
+  -- watch whose table was replaced keeps the name, and with it its fault, until that table is
+  -- watched too.
   update {schema}.watch k set schema_name = n.nspname, table_name = c.relname
     from {schema}.watch o cross join lateral {schema}.watch_table(o.id) t(id)
     join pg_class c on c.oid = t.id join pg_namespace n on n.oid = c.relnamespace
     where o.id = k.id and (k.schema_name, k.table_name) <> (n.nspname::text, c.relname::text)
-      and ({schema}.watch_successor(o) is null or (o.type, {schema}.watch_successor(o)) = (w.type, relation));
+      and ({schema}.watch_successor(o) is null
+        or (o.type, {schema}.watch_successor(o)) = (w.type, relation));
+
   -- Update the row in place, because a plan file may own it.
   insert into {schema}.watch as k overriding system value select w.* on conflict (id) do update
     set schema_name = w.schema_name, table_name = w.table_name, type = w.type, subject = w.subject,
       key = w.key, tenant = w.tenant, columns = w.columns, include = w.include,
-      named_only = w.named_only, all_columns = w.all_columns, watched_at = w.watched_at, bound = w.bound;
+      named_only = w.named_only, all_columns = w.all_columns, watched_at = w.watched_at,
+      bound = w.bound;
 end
 $$;
 
@@ -267,23 +295,28 @@ begin
   -- Autovacuum yields only to a session that has waited for `deadlock_timeout`.
   perform set_config('lock_timeout', case when exists (
       select from pg_locks l join pg_stat_activity a on a.pid = l.pid and a.usesysid is null
-      where l.granted and l.relation = $1 and l.mode = 'ShareUpdateExclusiveLock')
+      where l.granted and l.relation = await_table.relation and l.mode = 'ShareUpdateExclusiveLock')
     then (s.setting::integer + 200)::text else '50ms' end, true)
     from pg_settings s where s.name = 'deadlock_timeout';
+
   if clock_timestamp() < since + interval '20 seconds' then
     perform pg_sleep(least(0.05 * 2 ^ tries, 2));
     return;
   end if;
+
   select l.pid, a.application_name, a.usename, a.xact_start into holder
     from pg_locks l left join pg_stat_activity a on a.pid = l.pid
     where l.granted and l.pid <> pg_backend_pid()
       and l.database = (select d.oid from pg_database d where d.datname = current_database())
-      and l.relation in (select t.relid from pg_partition_tree($1) t
-        union all select i.inhrelid from pg_inherits i where i.inhparent = $1
-        union all select $1 union all select '{schema_in_literal}.watch'::regclass)
+      and l.relation in (select t.relid from pg_partition_tree(await_table.relation) t
+        union all select i.inhrelid from pg_inherits i where i.inhparent = await_table.relation
+        union all select await_table.relation
+        union all select '{schema_in_literal}.watch'::regclass)
     order by a.xact_start limit 1;
+
   raise lock_not_available using
-    message = format('the table %s is in use: its triggers could not be changed within 20 s', $1),
+    message = format('the table %s is in use: its triggers could not be changed within 20 s',
+      relation),
     detail = coalesce(case when holder.pid is not null then format(
       'Process %s (%s) has used it in a transaction%s.', holder.pid,
       concat_ws(', ', nullif(holder.application_name, ''), holder.usename),
@@ -293,18 +326,20 @@ begin
 end
 $$;
 
--- Public API: records each change to a table as an event, and returns the watch's id. A second call for
--- the same table and type replaces the first.
+-- Public API: records each change to a table as an event, and returns the watch's id. A second call
+-- for the same table and type replaces the first.
 -- - `relation`, `type`: The table, and a declared event type.
 -- - `subject`, `key`, `tenant`: Templates over the columns, such as `order:{id}`.
 -- - `columns`: The columns whose changes cause an event, besides the primary key. By default, all.
 -- - `include`: The values that the event carries: `none`, `new`, `old` or `both`.
--- - `named_only`: Examine only updates that name a watched column. Other updates then cost nothing, but
---   changes made by BEFORE triggers are missed.
+-- - `named_only`: Examine only updates that name a watched column. Other updates then cost nothing,
+--   but changes made by BEFORE triggers are missed.
 create or replace function {schema}.watch(
-  relation regclass, type text, subject text, columns text[] default null, include text default 'none',
-  key text default null, tenant text default '', named_only boolean default false) returns integer
-  language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning
+  relation regclass, type text, subject text, columns text[] default null,
+  include text default 'none', key text default null, tenant text default '',
+  named_only boolean default false)
+  returns integer language plpgsql
+  set search_path = pg_catalog, pg_temp set client_min_messages = warning
   set lock_timeout = '50ms' as $$
 declare
   w {schema}.watch;
@@ -313,7 +348,7 @@ begin
   for tries in 1..1000 loop
     begin
       lock table {schema}.watch in share row exclusive mode;
-      w := {schema}.watch_row($1, $2, $3, $4, $5, $6, $7, $8);
+      w := {schema}.watch_row(relation, type, subject, columns, include, key, tenant, named_only);
       perform {schema}.watch_put(w, relation);
       return w.id;
     exception when lock_not_available or deadlock_detected then null;
@@ -323,13 +358,15 @@ begin
 end
 $$;
 
--- Returns the statements that `watch` with the same arguments would run. It reads only the catalog and
--- the declarations, so an operator may call it for a plan.
+-- Returns the statements that `watch` with the same arguments would run. It reads only the catalog
+-- and the declarations, so an operator may call it for a plan.
 create or replace function {schema}.watch_preview(
-  relation regclass, type text, subject text, columns text[] default null, include text default 'none',
-  key text default null, tenant text default '', named_only boolean default false) returns text[]
-  language sql security definer set search_path = pg_catalog, pg_temp as $$
-  select {schema}.watch_statements({schema}.watch_row($1, $2, $3, $4, $5, $6, $7, $8), $1)
+  relation regclass, type text, subject text, columns text[] default null,
+  include text default 'none', key text default null, tenant text default '',
+  named_only boolean default false)
+  returns text[] language sql security definer set search_path = pg_catalog, pg_temp as $$
+  select {schema}.watch_statements({schema}.watch_row(relation, type, subject, columns, include,
+    key, tenant, named_only), relation)
 $$;
 
 -- Deletes a watch by id and returns whether it existed. Dropping the function drops the triggers.
@@ -355,12 +392,15 @@ $$;
 -- returns whether it existed. The table name is resolved with the caller's search_path.
 create or replace function {schema}.unwatch(relation text, type text) returns boolean
   language sql as $$
-  select coalesce({schema}.watch_end(coalesce({schema}.watch_find(to_regclass($1), $1, $2), (
-    select w.id from {schema}.watch w where w.type = $2 and {schema}.watch_successor(w) = to_regclass($1)))), false)
+  select coalesce(
+    {schema}.watch_end(coalesce({schema}.watch_find(to_regclass(relation), relation, unwatch.type),
+      (
+    select w.id from {schema}.watch w
+    where w.type = unwatch.type and {schema}.watch_successor(w) = to_regclass(relation)))), false)
 $$;
 
--- Drops the triggers of a table's watches, and of those that were left on the table that it replaced.
--- Returns these watches with the numbers of the columns they read.
+-- Drops the triggers of a table's watches, and of those that were left on the table that it
+-- replaced. Returns these watches with the numbers of the columns they read.
 create or replace function {schema}.watch_take_off(relation regclass) returns jsonb
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning as $$
 declare
@@ -370,15 +410,18 @@ begin
   lock table {schema}.watch in share row exclusive mode;
   -- They are all found before the first drop locks the table.
   foreach w in array array(select k from {schema}.watch k
-    where k.id in (select {schema}.watch_find(relation, null, t.type) from (select distinct type from {schema}.watch) t)
+    where k.id in (select {schema}.watch_find(relation, null, t.type)
+      from (select distinct type from {schema}.watch) t)
       or relation = {schema}.watch_successor(k) order by k.id)
   loop
     taken := taken || jsonb_build_object('id', w.id, 'numbers', (
       select jsonb_object_agg(n.key, a.attnum)
-      from jsonb_each_text({schema}.watch_names(w, coalesce({schema}.watch_table(w.id), relation))) n
+      from jsonb_each_text(
+        {schema}.watch_names(w, coalesce({schema}.watch_table(w.id), relation))) n
       join pg_attribute a on a.attrelid = relation and a.attname = n.value));
     execute format('drop function if exists %s() cascade', {schema}.watch_function(w.id));
   end loop;
+
   return taken;
 end
 $$;
@@ -397,35 +440,44 @@ begin
     select * into w from {schema}.watch k where k.id = (one -> 'id')::integer;
     -- All at once, since two columns may have swapped their names.
     w.columns := array(select a.attname from unnest(w.columns) with ordinality c(label, place)
-      join pg_attribute a on a.attrelid = relation and a.attnum = (one -> 'numbers' -> c.label)::smallint
+      join pg_attribute a on a.attrelid = relation
+        and a.attnum = (one -> 'numbers' -> c.label)::smallint
         and not a.attisdropped order by c.place);
     if w.columns = '{}' then
       w.columns := {schema}.watch_key(relation);
     end if;
+
     for renamed in
-      select n.key as label, a.attname as name, a.attnum as number from jsonb_each(one -> 'numbers') n
-      join pg_attribute a on a.attrelid = relation and a.attnum = n.value::smallint and a.attname <> n.key
+      select n.key as label, a.attname as name, a.attnum as number
+      from jsonb_each(one -> 'numbers') n
+      join pg_attribute a on a.attrelid = relation and a.attnum = n.value::smallint
+        and a.attname <> n.key
     loop
-      w.subject := replace(w.subject, format('{%s}', renamed.label), format(E'{\u0001%s}', renamed.name));
+      w.subject := replace(w.subject, format('{%s}', renamed.label),
+        format(E'{\u0001%s}', renamed.name));
       w.key := replace(w.key, format('{%s}', renamed.label), format(E'{\u0001%s}', renamed.name));
-      w.tenant := replace(w.tenant, format('{%s}', renamed.label), format(E'{\u0001%s}', renamed.name));
+      w.tenant := replace(w.tenant, format('{%s}', renamed.label),
+        format(E'{\u0001%s}', renamed.name));
     end loop;
+
     renewed := {schema}.watch_row(relation, w.type, replace(w.subject, E'\u0001', ''),
       case when w.all_columns is not true then w.columns end,
       w.include, replace(w.key, E'\u0001', ''), replace(w.tenant, E'\u0001', ''),
       -- A trigger added since then may change columns that an update does not name.
       w.named_only and {schema}.watch_changers(relation) is null);
+
     -- Without its triggers, the watch of a renamed table is not found again.
     renewed.id := w.id;
     renewed.all_columns := w.all_columns;
     perform {schema}.watch_put(renewed, relation);
   end loop;
+
   return jsonb_array_length(taken);
 end
 $$;
 
--- Public API: recreates a table's watch triggers. While they are off, runs `change`: a statement that
--- they would block, such as changing a watched column's type. Returns the number of watches.
+-- Public API: recreates a table's watch triggers. While they are off, runs `change`: a statement
+-- that they would block, such as changing a watched column's type. Returns the number of watches.
 create or replace function {schema}.rewatch(relation text, change text default null) returns integer
   language plpgsql set lock_timeout = '50ms' as $$
 declare

@@ -2,8 +2,8 @@
 --
 -- The function names columns and the schema, so a rename breaks it. It therefore reads the row in a
 -- subtransaction, which writes nothing and is nearly free. If that fails, `watch_anew` looks up the
--- current names, builds the event, and regenerates the function. A watch on all columns does the same
--- when the table has a column that the function does not know.
+-- current names, builds the event, and regenerates the function. A watch on all columns does the
+-- same when the table has a column that the function does not know.
 
 -- Returns the name of a watch's trigger function.
 create or replace function {schema}.watch_function(watch_id integer) returns text
@@ -18,14 +18,16 @@ create or replace function {schema}.watch_table(watch_id integer) returns regcla
     where g.tgparentid = 0
   )
   select w.id::regclass from watched w
-  where not exists (select from pg_inherits i join watched p on p.id = i.inhparent where i.inhrelid = w.id)
+  where not exists (select from pg_inherits i join watched p on p.id = i.inhparent
+    where i.inhrelid = w.id)
   order by 1 limit 1
 $$;
 
 -- Returns the relation that has taken the name of a watch's table and is not watched for its type.
 create or replace function {schema}.watch_successor(w {schema}.watch) returns regclass
   language sql stable as $$
-  select successor from {schema}.successor_of({schema}.watch_table(w.id), w.schema_name, w.table_name) successor
+  select successor
+  from {schema}.successor_of({schema}.watch_table(w.id), w.schema_name, w.table_name) successor
   where successor is not null and not exists (
     select from {schema}.watch k where k.type = w.type and {schema}.watch_table(k.id) = successor)
 $$;
@@ -44,7 +46,8 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
     group by 1
   ), labels as (
     select b.label, b.place, count(*) over () = (select count(*) from reads) as is_whole
-    from unnest(coalesce(w.bound, w.columns || {schema}.watch_key(relation))) with ordinality b(label, place)
+    from unnest(coalesce(w.bound, w.columns || {schema}.watch_key(relation))) with ordinality b(
+      label, place)
   ), known as (
     select l.label, a.attname::text as name
     from labels l left join reads r on r.place = l.place and l.is_whole and w.bound is not null
@@ -58,7 +61,8 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
     where w.all_columns and not exists (select from known k where c in (k.label, k.name))) n
 $$;
 
--- Returns the watched columns as events name them, with those that a watch on all columns has gained.
+-- Returns the watched columns as events name them, with those that a watch on all columns has
+-- gained.
 create or replace function {schema}.watch_columns(w {schema}.watch, relation regclass, names jsonb)
   returns text[] language sql stable as $$
   select w.columns || array(select c from unnest({schema}.watch_all_columns(relation)) c
@@ -74,7 +78,8 @@ create or replace function {schema}.watch_event(
 declare
   -- Primary key columns are reported under the names they had when the watch was created.
   key_labels text[] := array(
-    select coalesce((select n.key from jsonb_each_text(names) n where n.value = k.name limit 1), k.name)
+    select coalesce((select n.key from jsonb_each_text(names) n where n.value = k.name limit 1),
+      k.name)
     from unnest({schema}.watch_key(relation)) with ordinality k(name, place) order by k.place);
   known jsonb := names || coalesce(
     (select jsonb_object_agg(k, k) from unnest(key_labels) k where not names ? k), '{}');
@@ -88,29 +93,40 @@ begin
   subject := {schema}.watch_template(w.subject, known, row_name);
   key := {schema}.watch_template(w.key, known, row_name);
   tenant := {schema}.watch_template(w.tenant, known, row_name);
+
   data := format('''op'', %L, ''key'', %s',
-    case op when 'INSERT' then 'created' when 'DELETE' then 'deleted' when 'SNAPSHOT' then 'snapshot'
+    case op when 'INSERT' then 'created' when 'DELETE' then 'deleted'
+      when 'SNAPSHOT' then 'snapshot'
       else 'updated' end,
     {schema}.watch_object(relation, key_labels, known, row_name));
+
   if op = 'UPDATE' then
     select string_agg(format('case when %s then %L::text end',
-        {schema}.watch_differs(array[known ->> c.label]), c.label), ', ' order by c.place) into changed
-      from unnest(w.columns || array(select unnest(key_labels) except select unnest(w.columns) order by 1))
+        {schema}.watch_differs(array[known ->> c.label]), c.label), ', ' order by c.place)
+      into changed
+      from unnest(w.columns || array(select unnest(key_labels) except
+        select unnest(w.columns) order by 1))
         with ordinality c(label, place) where known ? c.label;
     data := format('%s, ''changed'', array_remove(array[%s], null)', data, changed);
   end if;
+
   if not whole and (wants_old or wants_new) then
     data := data || ', ''values_left_out'', true';
   end if;
   if whole and wants_old then
-    data := format('%s, ''old'', %s', data, {schema}.watch_object(relation, w.columns, known, 'old'));
+    data := format('%s, ''old'', %s', data,
+      {schema}.watch_object(relation, w.columns, known, 'old'));
   end if;
+
   if whole and wants_new then
-    data := format('%s, ''new'', %s', data, {schema}.watch_object(relation, w.columns, known, 'new'));
+    data := format('%s, ''new'', %s', data,
+      {schema}.watch_object(relation, w.columns, known, 'new'));
   end if;
+
   data := format('jsonb_build_object(%s)', data);
   if op = 'UPDATE' then
-    data := format(E'%s\n        || case when %s then jsonb_build_object(''old_key'', %s) else ''{}'' end',
+    data := format(
+      E'%s\n        || case when %s then jsonb_build_object(''old_key'', %s) else ''{}'' end',
       data, {schema}.watch_differs(key_columns),
       {schema}.watch_object(relation, key_labels, known, 'old'));
   end if;
@@ -152,10 +168,11 @@ create or replace function {schema}.watch_is_plain(template text, relation regcl
   left join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
 $$;
 
--- Returns the start of a watch on all columns. It ignores an update that changes nothing, and leaves
--- the event to `watch_anew` if the table has gained a column or a later one has changed its type.
-create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, relation regclass) returns text
-  language sql stable as $$
+-- Returns the start of a watch on all columns. It ignores an update that changes nothing, and
+-- leaves the event to `watch_anew` if the table has gained a column or a later one has changed its
+-- type.
+create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, relation regclass)
+  returns text language sql stable as $$
   with recursive tree(id) as (
     select relation::oid
     union
@@ -193,17 +210,21 @@ begin
   end if;
 $own$;
   end if;
+
   if not {schema}.watch_is_plain(w.subject, relation, names) then
     fits := fits || format(E'  subject := %s.watch_fit(subject, 1024);\n', {schema_literal});
   end if;
   if w.key is not null and not {schema}.watch_is_plain(w.key, relation, names) then
     fits := fits || format(E'  key := %s.watch_fit(key, 1024);\n', {schema_literal});
   end if;
+
   if w.tenant <> '' and not {schema}.watch_is_plain(w.tenant, relation, names) then
     -- A truncation has no tenant, so its empty tenant must stay empty.
-    fits := fits || format(E'  if tg_op <> ''TRUNCATE'' then\n    tenant := %s.watch_fit(tenant, 255);\n'
+    fits := fits || format(
+      E'  if tg_op <> ''TRUNCATE'' then\n    tenant := %s.watch_fit(tenant, 255);\n'
       '  end if;\n', {schema_literal});
   end if;
+
   return format($body$
 declare
   subject text;
@@ -252,8 +273,10 @@ create or replace function {schema}.watch_make(w {schema}.watch, relation regcla
   select format('create or replace function %s() returns trigger language plpgsql security definer '
     'set search_path = pg_catalog, pg_temp%s as %L', {schema}.watch_function(w.id),
     case when exists (
-      select from jsonb_each_text(names) n cross join lateral {schema}.watch_type(relation, n.value) t
-      where t.id <> all ('{bool,int2,int4,int8,numeric,text,varchar,bpchar,name,uuid,json,jsonb}'::regtype[]))
+      select from jsonb_each_text(names) n
+      cross join lateral {schema}.watch_type(relation, n.value) t
+      where t.id <> all (
+        '{bool,int2,int4,int8,numeric,text,varchar,bpchar,name,uuid,json,jsonb}'::regtype[]))
     then ' set timezone = ''UTC'' set datestyle = ''ISO'' set intervalstyle = ''postgres'' '
       'set bytea_output = ''hex'' set extra_float_digits = 1' else '' end,
     {schema}.watch_body(w, relation, names))
@@ -297,10 +320,12 @@ declare
   e record;
 begin
   select * into w from {schema}.watch k where k.id = watch_id;
-  -- A snapshot from before the triggers were created does not show them, and perhaps no watch either.
+  -- A snapshot from before the triggers were created does not show them, and perhaps no watch
+  -- either.
   if relation is null and found then
     relation := {schema}.relation_named(w.schema_name, w.table_name);
   end if;
+
   names := {schema}.watch_names(w, relation);
   perform {schema}.watch_mend(w, relation, names);
   for e in
@@ -316,6 +341,7 @@ begin
       raise log 'the watch % of % leaves values out: %', watch_id, relation, sqlerrm;
     end;
   end loop;
+
   subject := coalesce(subject, relation::text, pg_typeof(coalesce(new, old))::text);
   tenant := coalesce(tenant, '');
   data := coalesce(data, jsonb_build_object('values_left_out', true,
@@ -332,10 +358,12 @@ create or replace function {schema}.watch_record(
     insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data)
     select n.seq, n.at, {schema}.event_id(n.at), coalesce(tenant, ''), type,
       {schema}.watch_fit(coalesce(subject, type), 1024),
-      {schema}.watch_fit(coalesce(key, subject, type), 1024), coalesce(data, '{"values_left_out": true}')
+      {schema}.watch_fit(coalesce(key, subject, type), 1024),
+      coalesce(data, '{"values_left_out": true}')
     from (
       -- The transaction id first, the sequence second, as in `record`.
-      select case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end as seq,
+      select case when pg_current_xact_id() is not null
+        then nextval('{schema_in_literal}.event_seq') end as seq,
         clock_timestamp() as at
     ) n
     returning seq, occurred_at

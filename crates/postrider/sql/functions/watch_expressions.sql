@@ -17,7 +17,7 @@ declare
   is_virtual boolean;
 begin
   select a.attnum, a.attgenerated = 'v' into found_number, is_virtual from pg_attribute a
-    where a.attrelid = relation and a.attname = $2 and a.attnum > 0 and not a.attisdropped;
+    where a.attrelid = relation and a.attname = name and a.attnum > 0 and not a.attisdropped;
   if not found then
     perform {schema}.refuse('PR002', field,
       format('%s: the table %s has no column %s', field, relation, to_json(name)),
@@ -25,7 +25,8 @@ begin
        from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped));
   elsif is_virtual then
     perform {schema}.refuse('PR002', field,
-      format('%s: the column %s is computed when it is read, so triggers do not see it', field, to_json(name)),
+      format('%s: the column %s is computed when it is read, so triggers do not see it', field,
+        to_json(name)),
       'Use the columns that it is computed from, or make it a stored column.');
   end if;
   return found_number;
@@ -46,7 +47,8 @@ $$;
 create or replace function {schema}.watch_all_columns(relation regclass) returns text[]
   language sql stable as $$
   select array(select a.attname::text from pg_attribute a
-    where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v' order by a.attnum)
+    where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v'
+    order by a.attnum)
 $$;
 
 -- Returns a column's base type, resolving domains, and whether it or its elements are user-defined.
@@ -54,8 +56,9 @@ create or replace function {schema}.watch_type(
   relation regclass, name text, out id oid, out is_own boolean, out is_array boolean)
   language sql stable as $$
   with recursive base(id, kind, below, element) as (
-    select t.oid, t.typtype, t.typbasetype, t.typelem from pg_attribute a join pg_type t on t.oid = a.atttypid
-      where a.attrelid = relation and a.attname = $2 and a.attnum > 0
+    select t.oid, t.typtype, t.typbasetype, t.typelem from pg_attribute a
+    join pg_type t on t.oid = a.atttypid
+      where a.attrelid = relation and a.attname = name and a.attnum > 0
     union all
     select t.oid, t.typtype, t.typbasetype, t.typelem from base b join pg_type t on t.oid = b.below
       where b.kind = 'd'
@@ -70,9 +73,12 @@ $$;
 create or replace function {schema}.watch_value(relation regclass, name text, row_name text)
   returns text language sql stable as $$
   select format(case
-      when not t.is_own then 'case when pg_typeof(coalesce(%1$s.%2$I, null))::oid = %3$s then to_jsonb(%1$s.%2$I) '
+      when not t.is_own
+        then 'case when pg_typeof(coalesce(%1$s.%2$I, null))::oid = %3$s then to_jsonb(%1$s.%2$I) '
         'when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end'
-      when t.is_array then 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)::text[]) end'
+      when t.is_array
+        then 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', '
+             '%1$s.%2$I)::text[]) end'
       else 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end' end,
     row_name, name, t.id)
   from {schema}.watch_type(relation, name) t
@@ -86,7 +92,8 @@ create or replace function {schema}.watch_object(
   select coalesce(string_agg(part.call, ' || ' order by part.piece), 'jsonb_build_object()')
   from (
     select (n.place - 1) / 40 as piece, format('jsonb_build_object(%s)', string_agg(
-      format('%L::text, %s', n.label, {schema}.watch_value(relation, names ->> n.label, row_name)), ', '
+      format('%L::text, %s', n.label, {schema}.watch_value(relation, names ->> n.label, row_name)),
+      ', '
       order by n.place)) as call
     from unnest(labels) with ordinality n(label, place) where names ? n.label group by 1
   ) part
@@ -111,9 +118,12 @@ $$;
 -- Compiles a template into a `format` call over a row's columns.
 create or replace function {schema}.watch_template(template text, names jsonb, row_name text)
   returns text language sql immutable as $$
-  select case when template is null then 'null::text' when parts = '{}' then format('%L::text', template)
-    else format('format(%L%s)', regexp_replace(replace(template, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
-      (select string_agg(coalesce(format(', %s.%I', row_name, names ->> p.name), ', null'), '' order by p.place)
+  select case when template is null then 'null::text'
+    when parts = '{}' then format('%L::text', template)
+    else format('format(%L%s)',
+      regexp_replace(replace(template, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
+      (select string_agg(coalesce(format(', %s.%I', row_name, names ->> p.name), ', null'), ''
+        order by p.place)
        from unnest(parts) with ordinality p(name, place))) end
   from {schema}.watch_parts(template) parts
 $$;
@@ -122,7 +132,8 @@ $$;
 -- succeeds and distinct values stay distinct.
 create or replace function {schema}.watch_fit(text text, bytes_max integer) returns text
   language sql immutable as $$
-  select case when $1 ~ '^[^\u0001-\u001f\u007f-\u009f]+$' and octet_length($1) <= bytes_max then $1
-    else left(regexp_replace($1, '[\u0001-\u001f\u007f-\u009f]', ' ', 'g'), bytes_max / 5) || '~'
-      || left(encode(sha256(convert_to($1, 'UTF8')), 'hex'), 32) end
+  select case when text ~ '^[^\u0001-\u001f\u007f-\u009f]+$' and octet_length(text) <= bytes_max
+    then text
+    else left(regexp_replace(text, '[\u0001-\u001f\u007f-\u009f]', ' ', 'g'), bytes_max / 5) || '~'
+      || left(encode(sha256(convert_to(text, 'UTF8')), 'hex'), 32) end
 $$;

@@ -1,29 +1,36 @@
--- Snapshots: an event for each row that a watched table already has, in pieces along its primary key.
+-- Snapshots: an event for each row that a watched table already has, in pieces along its primary
+-- key.
 --
--- A piece locks each row in share mode, records it, and commits with its position. A writer of that row
--- has either committed before, or draws the number of its event afterwards. So a row's last event always
--- has its last state. Rows that appear behind the position have the events of their triggers.
+-- A piece locks each row in share mode, records it, and commits with its position. A writer of that
+-- row has either committed before the piece, or gets its event's seq after it. So a row's last
+-- event always has its last state. Rows that are inserted behind the position get their events from
+-- the watch's triggers.
 --
--- A piece waits only for its first row, while it holds no other. It ends at the next row that is locked.
+-- A piece waits only for the lock on its first row, when it has locked no other. It ends before the
+-- next row that another transaction has locked.
 
--- Returns the columns of a table's primary key. Each `compares` is a format with an operator's name and
--- a value. It names the index's own operator, since that of an extension is not on the search path.
+-- Returns the columns of a table's primary key. `compares` is a format string that compares the
+-- column, and takes an operator's name and a value. It names the index's own operator, since an
+-- extension's operator is not on the search path.
 create or replace function {schema}.snapshot_key(relation regclass)
   returns table (place bigint, name text, compares text) language sql stable as $$
   select k.place, quote_ident(a.attname), format('new.%s::%s operator(%s.%%s) %%s::%2$s',
-    replace(quote_ident(a.attname), '%', '%%'), replace(format_type(t.id, -1), '%', '%%'), c.opcnamespace::regnamespace)
+    replace(quote_ident(a.attname), '%', '%%'), replace(format_type(t.id, -1), '%', '%%'),
+    c.opcnamespace::regnamespace)
   from pg_index i
-  cross join lateral unnest(i.indkey::smallint[], i.indclass::oid[]) with ordinality k(number, class, place)
+  cross join lateral unnest(i.indkey::smallint[], i.indclass::oid[]) with ordinality k(number,
+    class, place)
   join pg_attribute a on a.attrelid = i.indrelid and a.attnum = k.number
   join pg_opclass c on c.oid = k.class
   cross join lateral {schema}.watch_type(relation, a.attname) t
   where i.indrelid = relation and i.indisprimary
 $$;
 
--- Returns the next `keys_max` primary keys, each as an array of texts. Without statistics, a sort of the
--- whole table would look cheap.
-create or replace function {schema}.snapshot_keys(relation regclass, s {schema}.watch_snapshot, keys_max integer,
-  out keys jsonb) language plpgsql set enable_sort = off set enable_bitmapscan = off as $$
+-- Returns the next `keys_max` primary keys, each as an array of texts. Sorting is disabled, because
+-- without statistics the planner would sort the whole table.
+create or replace function {schema}.snapshot_keys(
+  relation regclass, s {schema}.watch_snapshot, keys_max integer, out keys jsonb)
+  language plpgsql set enable_sort = off set enable_bitmapscan = off as $$
 declare
   names text;
   texts text;
@@ -34,29 +41,40 @@ begin
   select string_agg(k.name, ', ' order by k.place), array_agg(k.compares order by k.place),
       string_agg(format('format(''%%s'', k.%s)', k.name), ', ' order by k.place)
     into names, compares, texts from {schema}.snapshot_key(relation) k;
-  -- One range for each column, because a comparison of rows can name only one operator.
+
+  -- Builds one range for each key column, because a row comparison can name only one operator.
   equal := format(compares[1], '<=', quote_nullable(s.last_value));
   for place in 1..coalesce(cardinality(s.after_key), 0) loop
-    ranges := ranges || (equal || ' and ' || format(compares[place], '>', quote_literal(s.after_key[place])));
+    ranges := ranges
+      || (equal || ' and ' || format(compares[place], '>', quote_literal(s.after_key[place])));
     equal := equal || ' and ' || format(compares[place], '=', quote_literal(s.after_key[place]));
   end loop;
-  execute (select format('select to_jsonb(array(select array[%s] from (select * from (%s) k order by %s limit $1) k))',
-      texts, string_agg(format('(select %s from %s new where %s order by %1$s limit $1)', names, relation, r), ' union all '), names)
+
+  execute (
+    select format(
+      'select to_jsonb(array(select array[%s] from (select * from (%s) k order by %s limit $1) k))',
+      texts, string_agg(format('(select %s from %s new where %s order by %1$s limit $1)', names,
+        relation, r), ' union all '), names)
     from unnest(coalesce(ranges, array[equal])) r) into keys using keys_max;
 end
 $$;
 
--- Raises PR010 if a backlog may be over half its limit. The rest is left to the application's own events.
-create or replace function {schema}.check_snapshot_room(type text, tenants text[]) returns void language sql as $$
-  select {schema}.refuse('PR010', l.scope, 'the backlog is over half its limit') from {schema}.backlog_limit l
-  where l.name = any (case l.scope when 'type' then array[$1] else $2 end)
-    and l.backlog + (select q.last_value from {schema}.event_seq q) - l.counted_seq > l.backlog_max / 2
+-- Raises PR010 if a backlog may be over half its limit. A snapshot leaves the other half to the
+-- application's own events.
+create or replace function {schema}.check_snapshot_room(type text, tenants text[]) returns void
+  language sql as $$
+  select {schema}.refuse('PR010', l.scope, 'the backlog is over half its limit')
+  from {schema}.backlog_limit l
+  where l.name = any (case l.scope when 'type' then array[type] else tenants end)
+    and l.backlog + (
+      select q.last_value from {schema}.event_seq q) - l.counted_seq > l.backlog_max / 2
 $$;
 
--- Records the events of a piece. As for triggers, no schema refuses them. The transaction must already
--- have its id, as in `record`.
+-- Records the events of a piece. Like the events of triggers, they are never refused for violating
+-- their type's schema. The transaction must already have its id, as in `record`.
 create or replace function {schema}.snapshot_record(
-  w {schema}.watch, subjects text[], keys text[], tenants text[], payloads jsonb[]) returns void language plpgsql as $$
+  w {schema}.watch, subjects text[], keys text[], tenants text[], payloads jsonb[])
+  returns void language plpgsql as $$
 declare
   at timestamptz := clock_timestamp();
 begin
@@ -74,11 +92,12 @@ begin
 end
 $$;
 
--- Opens a cursor that locks each row of `keys` as it is fetched, and then waits for the first. `data` is
--- null for a row that is locked or gone, or so large that no other should stay locked while it is read.
--- Unless `whole` is set, it has no values.
-create or replace function {schema}.snapshot_cursor(w {schema}.watch, relation regclass, names jsonb,
-  keys jsonb, whole boolean, out rows refcursor) language plpgsql as $$
+-- Opens a cursor that locks each row of `keys` as it is fetched, and then waits for the lock on the
+-- first row. `data` is null for a row that is locked or gone, or so large that no other row should
+-- stay locked while it is read. Unless `whole` is set, `data` omits the column values.
+create or replace function {schema}.snapshot_cursor(
+  w {schema}.watch, relation regclass, names jsonb, keys jsonb, whole boolean, out rows refcursor)
+  language plpgsql as $$
 declare
   e record := {schema}.watch_event(w, relation, names, 'SNAPSHOT', whole);
   locked_row text := (select format('from %s new where %s for share', relation,
@@ -91,13 +110,17 @@ begin
     'select k.position, r.* from jsonb_array_elements($1) with ordinality k(position, place) left join lateral (
       select %s as subject, %s as key, %s as tenant, case when k.place = 1 or greatest(0%s) < 64000 then %s end as data
       %s skip locked) r on true', e.subject, e.key, e.tenant, sizes, e.data, locked_row) using keys;
-  execute format('select from (select $1 -> 0) k(position), lateral (select %s) r', locked_row) using keys;
+  execute format('select from (select $1 -> 0) k(position), lateral (select %s) r', locked_row)
+    using keys;
 end
 $$;
 
--- Records up to `rows_max` rows, or fewer if they are large or slow to read, and returns the new position.
-create or replace function {schema}.snapshot_rows(w {schema}.watch, relation regclass, names jsonb,
-  s {schema}.watch_snapshot, rows_max integer, whole boolean) returns {schema}.watch_snapshot language plpgsql as $$
+-- Records up to `rows_max` rows, or fewer if they are large or slow to read, and returns the new
+-- position.
+create or replace function {schema}.snapshot_rows(
+  w {schema}.watch, relation regclass, names jsonb, s {schema}.watch_snapshot, rows_max integer,
+  whole boolean)
+  returns {schema}.watch_snapshot language plpgsql as $$
 declare
   positions jsonb := {schema}.snapshot_keys(relation, s, rows_max);
   rows refcursor := {schema}.snapshot_cursor(w, relation, names, positions, whole);
@@ -127,68 +150,85 @@ begin
     exit when bytes > 256000 or clock_timestamp() > until;
   end loop;
   close rows;
+
   if last is not null then
     perform {schema}.snapshot_record(w, subjects, keys, tenants, payloads);
-    select array(select jsonb_array_elements_text(last)), s.rows + cardinality(subjects), clock_timestamp()
+    select array(select jsonb_array_elements_text(last)), s.rows + cardinality(subjects),
+      clock_timestamp()
       into s.after_key, s.rows, s.advanced_at;
   end if;
+
   if s.finished_at is not null then
     select null, null into s.after_key, s.last_value;
   end if;
+
   return s;
 end
 $$;
 
--- Checks that the triggers see every change, and returns the position to go on from. That is the start if
--- the events or the primary key are no longer what they were.
-create or replace function {schema}.snapshot_position(w {schema}.watch, relation regclass, names jsonb,
-  s {schema}.watch_snapshot) returns {schema}.watch_snapshot language plpgsql as $$
+-- Checks that the triggers see every change, and returns the position to go on from. The snapshot
+-- starts over if the definition of the watch's events or the primary key has changed.
+create or replace function {schema}.snapshot_position(
+  w {schema}.watch, relation regclass, names jsonb, s {schema}.watch_snapshot)
+  returns {schema}.watch_snapshot language plpgsql as $$
 declare
   key text[] := {schema}.watch_key(relation);
-  definition bytea := sha256(convert_to(jsonb_build_array(w.subject, w.key, w.tenant, w.columns, w.include,
-    array(select k.compares from {schema}.snapshot_key(relation) k order by k.place))::text, 'UTF8'));
+  definition bytea :=
+    sha256(convert_to(jsonb_build_array(w.subject, w.key, w.tenant, w.columns, w.include,
+    array(select k.compares from {schema}.snapshot_key(relation) k order by k.place))::text,
+      'UTF8'));
   child regclass;
 begin
   if {schema}.watch_misses_changes(w, names) then
-    perform {schema}.refuse('PR002', 'table', format('table: the watch on %s misses changes', relation),
+    perform {schema}.refuse('PR002', 'table',
+      format('table: the watch on %s misses changes', relation),
       'Repair it as `postrider doctor` says. The snapshot then starts over.');
   elsif s.definition = definition then
     return s;
   end if;
+
   perform {schema}.check_watched(relation);
   with recursive tree(id) as (
-    select relation::oid union select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
+    select relation::oid union
+    select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
   )
   select sum(c.reltuples) filter (where c.relkind = 'r' and c.reltuples > 0),
       min(c.oid) filter (where {schema}.watch_key(c.oid) <> key)
     into s.estimated_rows, child from tree join pg_class c on c.oid = tree.id;
+
   if child is not null then
-    perform {schema}.refuse('PR002', 'table', format('table: %s lacks the primary key of its parent', child),
+    perform {schema}.refuse('PR002', 'table',
+      format('table: %s lacks the primary key of its parent', child),
       'Add it: a snapshot reads along that key.');
   end if;
-  execute format('select format(''%%s'', t.%I) from %s t order by t.%1$I desc limit 1', key[1], relation) into s.last_value;
+
+  execute format('select format(''%%s'', t.%I) from %s t order by t.%1$I desc limit 1', key[1],
+    relation) into s.last_value;
   select definition, null, 0 into s.definition, s.after_key, s.rows;
   return s;
 end
 $$;
 
 -- Returns a table's watch for a type.
-create or replace function {schema}.snapshot_watch(relation regclass, type text) returns {schema}.watch
-  language plpgsql set search_path = pg_catalog, pg_temp as $$
+create or replace function {schema}.snapshot_watch(relation regclass, type text)
+  returns {schema}.watch language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
-  watch_id integer := {schema}.watch_find($1, null, $2);
+  watch_id integer := {schema}.watch_find(relation, null, type);
 begin
   if watch_id is null then
-    perform {schema}.refuse('PR002', 'table', format('table: %s is not watched for %s', $1, $2),
+    perform {schema}.refuse('PR002', 'table',
+      format('table: %s is not watched for %s', relation, type),
       'Give a subject to watch it, or see: postrider watch list');
   end if;
   return (select w from {schema}.watch w where w.id = watch_id);
 end
 $$;
 
--- Records the next piece, and stores the new position. Returns what it waits for instead, if anything.
-create or replace function {schema}.snapshot_advance(w {schema}.watch, relation regclass, s {schema}.watch_snapshot,
-  out waits_for text) language plpgsql as $$
+-- Records the next piece, and stores the new position. If the piece cannot be recorded, returns
+-- what it waits for: 'lock' or 'backlog'.
+create or replace function {schema}.snapshot_advance(
+  w {schema}.watch, relation regclass, s {schema}.watch_snapshot, out waits_for text)
+  language plpgsql as $$
 declare
   names jsonb := {schema}.watch_names(w, relation);
   within_limits integer := (select min(l.backlog_max) / 4 from {schema}.backlog_limit l
@@ -196,15 +236,19 @@ declare
   rows_max integer;
 begin
   s := {schema}.snapshot_position(w, relation, names, s);
-  -- A row that is never free needs a longer place in its queue.
+  -- Waits longer for locks after 10 seconds without progress, because a row that is always locked
+  -- can only be had by staying in its lock queue.
   if s.advanced_at < clock_timestamp() - interval '10 seconds' then
     perform set_config('lock_timeout', '900ms', true);
   end if;
-  -- Smaller pieces close in on a value that has no JSON. 0 stands for its row, without the values.
+
+  -- If a value cannot be converted to JSON, tries ever smaller pieces to isolate its row. The size
+  -- 0 records that one row without its values.
   foreach rows_max in array '{500,50,5,1,0}'::integer[] loop
     begin
       perform {schema}.check_snapshot_room(w.type, '{}');
-      s := {schema}.snapshot_rows(w, relation, names, s, greatest(least(rows_max, within_limits), 1), rows_max > 0);
+      s := {schema}.snapshot_rows(w, relation, names, s,
+        greatest(least(rows_max, within_limits), 1), rows_max > 0);
       exit;
     exception
       -- A row that moves to another partition causes a serialization failure.
@@ -213,43 +257,52 @@ begin
         exit;
       when data_exception or program_limit_exceeded then
         if rows_max = 0 then
-          perform {schema}.refuse('PR002', 'table', 'table: the next key cannot be read: ' || sqlerrm,
-            'Start over with --snapshot=again.');
+          perform {schema}.refuse('PR002', 'table',
+            'table: the next key cannot be read: ' || sqlerrm, 'Start over with --snapshot=again.');
         end if;
     end;
   end loop;
-  update {schema}.watch_snapshot n set (definition, after_key, last_value, rows, estimated_rows, advanced_at, finished_at)
-      = (s.definition, s.after_key, s.last_value, s.rows, s.estimated_rows, s.advanced_at, s.finished_at)
+
+  update {schema}.watch_snapshot n
+    set (definition, after_key, last_value, rows, estimated_rows, advanced_at, finished_at)
+      = (s.definition, s.after_key, s.last_value, s.rows, s.estimated_rows, s.advanced_at,
+        s.finished_at)
     where n.watch_id = w.id;
 end
 $$;
 
--- Public API: starts or continues a watch's snapshot of the existing rows by one piece. Commit after
--- each call, and repeat until `finished_at` is set. `waits_for` is `lock` or `backlog` if nothing could
--- be recorded.
-create or replace function {schema}.snapshot_piece(relation regclass, type text,
-  out rows bigint, out estimated_rows bigint, out finished_at timestamptz, out waits_for text)
-  language plpgsql set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '50ms'
-  set enable_seqscan = off set jit = off set timezone = 'UTC' set datestyle = 'ISO' set intervalstyle = 'postgres'
-  set bytea_output = 'hex' set extra_float_digits = 1 as $$
+-- Public API: starts or continues a watch's snapshot of the existing rows by one piece. Commit
+-- after each call, and repeat until `finished_at` is set. `waits_for` is `lock` or `backlog` if
+-- nothing could be recorded.
+create or replace function {schema}.snapshot_piece(
+  relation regclass, type text, out rows bigint, out estimated_rows bigint,
+  out finished_at timestamptz, out waits_for text)
+  language plpgsql
+  set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '50ms'
+  set enable_seqscan = off set jit = off set timezone = 'UTC' set datestyle = 'ISO'
+  set intervalstyle = 'postgres' set bytea_output = 'hex' set extra_float_digits = 1 as $$
 declare
   w {schema}.watch;
   s {schema}.watch_snapshot;
 begin
   begin
-    -- First, as in `rewatch` and `unwatch`. The lock of the position then makes concurrent callers take turns.
+    -- Locks the table first, in the same order as `rewatch` and `unwatch`. The lock on the
+    -- position's row then makes concurrent callers take turns.
     execute format('lock table %s in row share mode', relation);
-    w := {schema}.snapshot_watch($1, $2);
+    w := {schema}.snapshot_watch(relation, type);
     insert into {schema}.watch_snapshot (watch_id) values (w.id) on conflict do nothing;
-    select * into s from {schema}.watch_snapshot n where n.watch_id = w.id and n.finished_at is null for update;
+    select * into s from {schema}.watch_snapshot n
+    where n.watch_id = w.id and n.finished_at is null for update;
     if found then
       waits_for := {schema}.snapshot_advance(w, relation, s);
     end if;
   exception when lock_not_available then
-    w := {schema}.snapshot_watch($1, $2);
+    w := {schema}.snapshot_watch(relation, type);
     waits_for := 'lock';
   end;
+
   select * into s from {schema}.watch_snapshot n where n.watch_id = w.id;
-  select coalesce(s.rows, 0), s.estimated_rows, s.finished_at into rows, estimated_rows, finished_at;
+  select coalesce(s.rows, 0), s.estimated_rows, s.finished_at
+    into rows, estimated_rows, finished_at;
 end
 $$;

@@ -5,31 +5,38 @@ create or replace function {schema}.watch_fault(
   w {schema}.watch, relation regclass, names jsonb, out fault text, out detail text)
   language plpgsql stable as $$
 declare
-  watched text[] := array(select names ->> c from unnest({schema}.watch_columns(w, relation, names)) c);
+  watched text[] := array(
+    select names ->> c from unnest({schema}.watch_columns(w, relation, names)) c);
   present text[] := {schema}.watch_all_columns(relation);
 begin
   if relation is null then
-    fault := case when {schema}.relation_named(w.schema_name, w.table_name) is null then 'gone' else 'lost' end;
+    fault := case when {schema}.relation_named(w.schema_name, w.table_name) is null then 'gone'
+      else 'lost' end;
     return;
   elsif {schema}.watch_successor(w) is not null then
     select 'replaced', relation::text into fault, detail;
     return;
   end if;
-  select * into fault, detail from {schema}.trigger_fault(relation, {schema}.watch_function(w.id) || '()', 60);
+
+  select * into fault, detail
+  from {schema}.trigger_fault(relation, {schema}.watch_function(w.id) || '()', 60);
   if fault is null then
     select f.fault, f.detail into fault, detail from (values
       (1, 'changed_first', case when w.named_only and w.all_columns is not true
         then {schema}.watch_changers(relation) end),
       -- A new column has the name under which events still report a renamed one.
-      (2, 'name_reused', (select string_agg(p, ', ') from unnest(present) p where w.all_columns and p <> all (watched))),
+      (2, 'name_reused', (select string_agg(p, ', ') from unnest(present) p
+        where w.all_columns and p <> all (watched))),
       (3, 'nullable', (
         select string_agg(distinct a.attname::text, ', ')
         from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) p(name)
-        join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name where not a.attnotnull)),
+        join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
+        where not a.attnotnull)),
       (4, 'renamed', (select string_agg(n.key || ' is now ' || n.value, ', ' order by n.key)
         from jsonb_each_text(names) n where n.key <> n.value)),
       -- The watch has the table's first columns in their order, so probably all were meant.
-      (5, 'not_followed', case when w.all_columns is null and watched = present[:cardinality(watched)]
+      (5, 'not_followed',
+        case when w.all_columns is null and watched = present[:cardinality(watched)]
         then nullif(array_to_string(present[cardinality(watched) + 1:], ', '), '') end)
     ) f(place, fault, detail) where f.detail is not null order by f.place limit 1;
   end if;
@@ -37,8 +44,8 @@ end
 $$;
 
 -- Returns whether some change to a watch's table records no event, or an incomplete one.
-create or replace function {schema}.watch_misses_changes(w {schema}.watch, names jsonb) returns boolean
-  language sql stable as $$
+create or replace function {schema}.watch_misses_changes(w {schema}.watch, names jsonb)
+  returns boolean language sql stable as $$
   select coalesce(f.fault not in ('nullable', 'renamed', 'not_followed'), false)
   from {schema}.watch_fault(w, {schema}.watch_table(w.id), names) f
 $$;
@@ -46,11 +53,14 @@ $$;
 -- Returns each watch's table, its columns and its fault. A table that was replaced is reported by
 -- its name. `renamed` holds the old and the new name of each renamed column.
 create or replace function {schema}.watch_states()
-  returns table (id integer, relation regclass, full_name text, columns text[], renamed text[], fault text, detail text)
+  returns table (id integer, relation regclass, full_name text, columns text[], renamed text[],
+    fault text, detail text)
   language sql stable security definer set search_path = pg_catalog, pg_temp set jit = off as $$
-  select w.id, c.oid::regclass, format('%I.%I', coalesce(n.nspname, w.schema_name), coalesce(c.relname, w.table_name)),
+  select w.id, c.oid::regclass,
+    format('%I.%I', coalesce(n.nspname, w.schema_name), coalesce(c.relname, w.table_name)),
     {schema}.watch_columns(w, t.id, names),
-    array(select k.key || ' ' || k.value from jsonb_each_text(names) k where k.key <> k.value order by k.key),
+    array(select k.key || ' ' || k.value from jsonb_each_text(names) k where k.key <> k.value
+      order by k.key),
     f.fault, f.detail
   from {schema}.watch w
   cross join lateral {schema}.watch_table(w.id) t(id)
