@@ -30,7 +30,7 @@ const FEATURE_SETS: [(&str, &[&str]); 4] = [
         ],
     ),
     ("postrider-sinks", &["", "trial", "default", "kafka", "pubsub", "sns", "sqs"]),
-    ("postrider-http", &[""]),
+    ("postrider-http", &["", "default"]),
     ("postrider-cli", &["", "default"]),
 ];
 

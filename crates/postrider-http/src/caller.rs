@@ -136,7 +136,7 @@ impl Credential {
 impl<R: RequiredRole> As<R> {
     /// Returns the admin handle: redacted for the caller, read-only when `R` is [`Viewer`], and
     /// audited for operators and admins.
-    pub fn admin(&self) -> &RedactedAdmin {
+    pub fn redacted(&self) -> &RedactedAdmin {
         &self.admin
     }
 
@@ -164,8 +164,8 @@ impl<R: RequiredRole> As<R> {
         }
     }
 
-    /// Returns a handle to the endpoints and deliveries of all tenants.
-    pub fn endpoints(&self) -> RedactedEndpoints {
+    /// Returns a handle to the endpoints and deliveries of all tenants, redacted for the caller.
+    pub fn redacted_endpoints(&self) -> RedactedEndpoints {
         self.admin.endpoints(self.web.webhooks())
     }
 

@@ -11,7 +11,7 @@ use crate::RedactedAdmin;
 
 /// The result of declaring a periodic job, and how its expression was understood.
 #[derive(Debug, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
 pub struct DeclaredSchedule {
     /// Whether the declaration changed anything.
     #[serde(flatten)]
@@ -24,12 +24,15 @@ pub struct DeclaredSchedule {
 
 /// A time at which a schedule ticks.
 #[derive(Debug, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
 pub struct Tick(#[serde(with = "time::serde::rfc3339")] pub OffsetDateTime);
 
 impl DeclaredSchedule {
     /// Declares a periodic job.
-    pub async fn declare(admin: &RedactedAdmin, periodic: &Periodic) -> Result<Self, Error> {
+    pub(crate) async fn declare_with(
+        admin: &RedactedAdmin,
+        periodic: &Periodic,
+    ) -> Result<Self, Error> {
         // Computed first, so that nothing can fail once the declaration is stored.
         let ticks = admin.next_ticks(periodic).await?;
         let result = admin.declare_periodic(periodic).await?;

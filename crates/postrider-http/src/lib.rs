@@ -1,13 +1,15 @@
 //! The HTTP server behind `serve` and `up`: access control, limits and the API.
 //!
 //! Every error is a [`Problem`], rendered as problem+json or as a panel page. The pages come from
-//! another crate through [`Pages`]. The public items serve the program's other crates, and change
-//! with them: applications use the crate `postrider`.
+//! another crate through [`Pages`].
 //!
 //! Invariants: a handler reaches the database only through [`As`], which names the required role,
 //! or through a source that verifies the request; it gets only redacted results; `As<Viewer>` is
 //! read-only; administrative changes are audited; connections, headers, bodies and time are all
 //! limited.
+
+// The deprecated items of this crate hand out results that are not redacted.
+#![deny(deprecated)]
 
 mod api;
 mod base_path;
@@ -70,7 +72,7 @@ pub use logo::Logo;
 pub use oidc::{ClientSecret, Issuer, Oidc, OidcError, OidcSettings, PERSON_PREFIX, RequiredClaim};
 pub use portal_session::{PortalLink, PortalSession};
 pub use problem::Problem;
-pub use redaction::{RedactedAdmin, RedactedEndpoints, Redaction, Rule, ShownJob};
+pub use redaction::{RedactedAdmin, RedactedEndpoints, Redaction, Rule, ShownJob, Visibility};
 pub use search::Matches;
 pub use settings::{Origin, Portal, Settings, WebAddress};
 pub use state::Web;
@@ -80,7 +82,8 @@ pub use time_limit::{BulkOutcome, with_time_limit};
 #[doc(hidden)]
 pub use {
     caller::RequiredRole as Demand, portal_session::PortalSession as Guest,
-    time_limit::BulkOutcome as Stint, time_limit::with_time_limit as for_a_while,
+    redaction::Visibility as Sight, time_limit::BulkOutcome as Stint,
+    time_limit::with_time_limit as for_a_while,
 };
 
 use caller::{Consumer, Producer};

@@ -51,11 +51,11 @@ async fn metrics(caller: As<Viewer>, State(web): State<Web>) -> Result<impl Into
     if caller.listed().is_none() {
         process(&web, &mut registry);
         if web.fleet().is_some() {
-            fleet(&caller.admin().fleet_overview().await?, &mut registry);
+            fleet(&caller.redacted().fleet_overview().await?, &mut registry);
         }
     }
-    instance(caller.admin(), &mut registry).await?;
-    backpressure(caller.admin().backlog_limits().await?, &mut registry);
+    instance(caller.redacted(), &mut registry).await?;
+    backpressure(caller.redacted().backlog_limits().await?, &mut registry);
     let mut text = String::new();
     // Writing to a `String` cannot fail.
     let _ = encode(&mut text, &registry);

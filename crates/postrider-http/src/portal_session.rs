@@ -34,7 +34,7 @@ pub struct PortalSession {
 
 /// A link to a tenant's portal.
 #[derive(Debug, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
 pub struct PortalLink {
     /// Anyone with this URL can manage the tenant's endpoints.
     pub url: String,
@@ -44,8 +44,11 @@ pub struct PortalLink {
 }
 
 impl PortalLink {
-    /// Creates a link under `address` and records that in the audit log.
-    pub async fn new(
+    /// Creates a link under `address` to a `listed` database of a fleet, or else to the main
+    /// database, and records that in the audit log. `admin` is for that database, and `keys` are
+    /// always the main database's.
+    pub(crate) async fn create(
+        listed: Option<&str>,
         admin: &RedactedAdmin,
         keys: &Keys,
         address: &str,
@@ -59,23 +62,10 @@ impl PortalLink {
         let expires_at = admin.now().await? + lifetime;
         let expires_at = expires_at.replace_nanosecond(0).unwrap_or(expires_at);
         admin.note("portal.link", &format!("tenant/{tenant}")).await?;
-        let token = sign(keys, tenant, expires_at.unix_timestamp());
-        let url = format!("{}/portal/{token}/endpoints", address.trim_end_matches('/'));
+        let token = sign(&keys.of_database(listed), tenant, expires_at.unix_timestamp());
+        let database = mount::database_path(listed);
+        let url = format!("{}{database}/portal/{token}/endpoints", address.trim_end_matches('/'));
         Ok(Self { url, expires_at })
-    }
-
-    /// Creates a link to a `listed` database of a fleet, or else to the main database. `admin` is
-    /// for that database, and `keys` are always the main database's.
-    pub async fn in_database(
-        listed: Option<&str>,
-        admin: &RedactedAdmin,
-        keys: &Keys,
-        address: &str,
-        tenant: &str,
-        lifetime: Duration,
-    ) -> Result<Self, Problem> {
-        let address = format!("{}{}", address.trim_end_matches('/'), mount::database_path(listed));
-        Self::new(admin, &keys.of_database(listed), &address, tenant, lifetime).await
     }
 }
 
@@ -134,7 +124,7 @@ impl FromRequestParts<Web> for PortalSession {
 
 impl PortalSession {
     /// Returns a handle restricted to the tenant's endpoints.
-    pub fn endpoints(&self) -> RedactedEndpoints {
+    pub fn redacted_endpoints(&self) -> RedactedEndpoints {
         self.admin.portal_endpoints(self.web.webhooks(), self, ENDPOINTS_MAX)
     }
 

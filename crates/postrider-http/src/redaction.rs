@@ -1,7 +1,8 @@
 //! Masks the parts of payloads that only admins may see.
 //!
 //! This module holds the library's handles, and nothing leaves them unredacted. Handlers and pages
-//! get only [`RedactedAdmin`] and [`RedactedEndpoints`].
+//! get only [`RedactedAdmin`] and [`RedactedEndpoints`]. The exceptions are the deprecated
+//! functions in `compatibility.rs`, which the program's own crates cannot call.
 //!
 //! Invariants: data that cannot be inspected is masked entirely; unmasked data is preserved
 //! exactly; JSON embedded in strings is inspected too; the work is bounded whatever the payload.
@@ -10,6 +11,7 @@
 //! search could find every copy. They are withheld entirely if anything in the input is masked.
 
 mod admin;
+mod compatibility;
 mod copies;
 mod endpoints;
 mod jobs;
@@ -29,6 +31,7 @@ use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 
 pub use admin::RedactedAdmin;
+pub use compatibility::Visibility;
 pub use endpoints::RedactedEndpoints;
 pub use jobs::ShownJob;
 pub(crate) use observer::RedactedObserver;

@@ -7,6 +7,9 @@
 //! Invariants: a destructive tool changes nothing without a confirmation; `/mcp` keeps no state
 //! between requests, so any server can answer any of them.
 
+// The deprecated items of `postrider-http` hand out results that are not redacted.
+#![deny(deprecated)]
+
 mod api;
 mod approval;
 mod confirmation;

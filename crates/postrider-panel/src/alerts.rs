@@ -19,9 +19,9 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let alerts = caller.admin().alerts(true).await?;
+    let alerts = caller.redacted().alerts(true).await?;
     let concerns = caller.attention().await?.items;
-    let limits = caller.admin().alert_limits().await?;
+    let limits = caller.redacted().alert_limits().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let may_set = caller.may(postrider::admin::Role::Admin);
     Ok(frame.page(Section::Alerts, "Alerts", &view(&frame, &concerns, &alerts, &limits, may_set)))
@@ -107,6 +107,6 @@ pub(super) async fn set_limits(
     caller: As<Administrator>,
     Form(values): Form<HashMap<String, String>>,
 ) -> Result<Response, Problem> {
-    caller.admin().set_alert_limits(&parse_limits(&values)?).await?;
+    caller.redacted().set_alert_limits(&parse_limits(&values)?).await?;
     Ok(flash::redirect("/alerts", "limits"))
 }

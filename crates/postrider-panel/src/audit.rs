@@ -46,9 +46,9 @@ pub(super) async fn page(
         before: params.before,
         ..AuditFilter::default()
     };
-    let found = caller.admin().audit(&filter).await?;
+    let found = caller.redacted().audit(&filter).await?;
     let ids: Vec<i64> = found.items.iter().filter_map(|entry| endpoint_id(&entry.target)).collect();
-    let urls = caller.admin().endpoint_urls(&ids).await?;
+    let urls = caller.redacted().endpoint_urls(&ids).await?;
     let frame = Frame::of(&caller).await?;
     let body = html! {
         div .top {

@@ -139,7 +139,7 @@ pub(super) async fn preview(
     PageQuery(request): PageQuery<BulkRequest>,
 ) -> Result<Html<String>, Problem> {
     let selection = request.selection()?;
-    let counted = caller.admin().preview_jobs(request.action.bulk(), &selection, COUNT_TIMEOUT);
+    let counted = caller.redacted().preview_jobs(request.action.bulk(), &selection, COUNT_TIMEOUT);
     let BulkOutcome { jobs, next } = counted.await?;
     let frame = Frame::of(&caller).await?;
     Ok(frame.page(Section::Jobs, "Bulk action", &view(&frame, &request, jobs, next.is_none())))
@@ -197,7 +197,7 @@ pub(super) async fn act(
     Form(request): Form<BulkRequest>,
 ) -> Result<Html<String>, Problem> {
     let selection = request.selection()?;
-    let done = caller.admin().change_jobs(request.action.bulk(), &selection, ACTION_TIMEOUT);
+    let done = caller.redacted().change_jobs(request.action.bulk(), &selection, ACTION_TIMEOUT);
     let (BulkOutcome { jobs, next }, left) = done.await?;
     let frame = Frame::of(&caller).await?;
     let (_, name, past) = request.action.labels();

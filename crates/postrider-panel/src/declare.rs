@@ -73,15 +73,15 @@ async fn load(
             SettingsForm::new(&SOURCE, Some(caller.sources().get(name).await?.values()), entered)
         }
         (Object::Kind, _) => {
-            let info = caller.admin().subscription(name).await?;
+            let info = caller.redacted().subscription(name).await?;
             let missing = || Problem::not_found(format!("there is no job kind `{name}`"));
             let info = info.filter(SubscriptionInfo::is_plain_kind).ok_or_else(missing)?;
             SettingsForm::new(&KIND, Some(info.values()), entered)
         }
         (Object::Periodic, _) => {
-            let info = periodic::find(caller.admin(), name).await?;
+            let info = periodic::find(caller.redacted(), name).await?;
             let mut form = SettingsForm::new(&PERIODIC, Some(info.values()), entered);
-            if caller.admin().has_masked(&info.arguments) {
+            if caller.redacted().has_masked(&info.arguments) {
                 form.fields.retain(|field| field.kind != FieldKind::Json);
             }
             form
@@ -91,7 +91,7 @@ async fn load(
 
 /// Declares the object and returns the path of its page.
 async fn save(caller: &As<Operator>, object: Object, form: &SettingsForm) -> Result<String, Error> {
-    let admin = caller.admin();
+    let admin = caller.redacted();
     let changes = form.changes()?;
     let mut values = form.current.clone().with(&changes);
     if changes.has("policy.lanes.by") && changes.get("policy.lanes.by").is_null() {

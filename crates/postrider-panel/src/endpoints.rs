@@ -63,7 +63,12 @@ impl<R: RequiredRole> EndpointUser for As<R> {
     async fn context(self) -> Result<EndpointContext, Problem> {
         let layout = Layout::Panel(Frame::of(&self).await?);
         let base = "/endpoints".to_owned();
-        Ok(EndpointContext { endpoints: self.endpoints(), base, layout, name: String::new() })
+        Ok(EndpointContext {
+            endpoints: self.redacted_endpoints(),
+            base,
+            layout,
+            name: String::new(),
+        })
     }
 }
 

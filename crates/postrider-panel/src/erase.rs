@@ -76,7 +76,7 @@ pub(super) async fn submit(
     if request.step == Step::Edit {
         return Ok((StatusCode::OK, form(&frame, &request, None)));
     }
-    match request.run(caller.admin()).await {
+    match request.run(caller.redacted()).await {
         Ok(erased) => Ok((StatusCode::OK, result(&frame, &request, &erased))),
         Err(error) if error.kind() == ErrorKind::Invalid => {
             Ok((StatusCode::BAD_REQUEST, form(&frame, &request, Some(&error))))

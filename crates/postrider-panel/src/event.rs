@@ -30,7 +30,7 @@ pub(super) async fn page(
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let event: EventRef = event.parse()?;
-    let found = caller.admin().event_trail(event).await?.ok_or_else(|| missing(event))?;
+    let found = caller.redacted().event_trail(event).await?.ok_or_else(|| missing(event))?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let title = match &found.detail.event {
         Some(event) => format!("{} {}", event.event_type, display::truncate(&event.subject, 60)),
@@ -138,7 +138,7 @@ pub(super) async fn requeue(
     Path(seq): Path<i64>,
 ) -> Result<Response, Problem> {
     let event = EventRef::Seq(seq);
-    let word = match caller.admin().requeue_event(event).await? {
+    let word = match caller.redacted().requeue_event(event).await? {
         Requeued::Requeued => "requeued",
         Requeued::NotPoisoned(_) => "not-poisoned",
         Requeued::NotFound => return Err(missing(event)),
@@ -148,7 +148,7 @@ pub(super) async fn requeue(
 
 pub(super) async fn skip(caller: As<Operator>, Path(seq): Path<i64>) -> Result<Response, Problem> {
     let event = EventRef::Seq(seq);
-    let word = match caller.admin().skip_event(event).await? {
+    let word = match caller.redacted().skip_event(event).await? {
         Skipped::Skipped => "skipped",
         Skipped::NotPoisoned(_) => "not-poisoned",
         Skipped::NotFound => return Err(missing(event)),

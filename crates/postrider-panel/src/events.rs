@@ -92,10 +92,10 @@ pub(super) async fn page(
         return Ok(Redirect::to(&format!("/events/{event}")).into_response());
     }
     let search = EventSearch::default().key(non_empty(&params.key)).error(non_empty(&params.error));
-    let found = caller.admin().search_events(&params.filter()?, &search).await?;
+    let found = caller.redacted().search_events(&params.filter()?, &search).await?;
     // The counts cannot follow a search.
     let counts =
-        if params.is_search() { Vec::new() } else { caller.admin().event_counts().await? };
+        if params.is_search() { Vec::new() } else { caller.redacted().event_counts().await? };
     let frame = Frame::of(&caller).await?;
     let body = view(&frame, &params, &found, &counts);
     Ok(frame.page(Section::Events, "Events", &body).into_response())

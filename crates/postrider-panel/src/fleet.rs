@@ -38,7 +38,7 @@ pub(super) async fn page(
     filter.name = Some(params.name.trim().to_owned());
     filter.state = Some(params.state.clone());
     filter.after = params.after;
-    let found = FleetPage::read(caller.admin(), &filter).await?;
+    let found = FleetPage::read_with(caller.redacted(), &filter).await?;
     let frame = Frame::of(&caller).await?;
     let tab = |word: &str, name: &str, at_least: i64| {
         let count = Count { at_least, exact: true };

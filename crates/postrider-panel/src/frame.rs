@@ -40,7 +40,7 @@ impl Frame {
     /// Loads the data that every page needs.
     pub(super) async fn of<R: RequiredRole>(caller: &As<R>) -> Result<Self, Problem> {
         Ok(Self {
-            now: caller.admin().now().await?,
+            now: caller.redacted().now().await?,
             csrf: caller.form_proof().to_owned(),
             may_act: caller.may(Role::Operator),
             is_admin: caller.may(Role::Admin),

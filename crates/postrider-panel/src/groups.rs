@@ -48,7 +48,7 @@ pub(super) async fn page(
     filter.name = non_empty(&params.name);
     filter.unfinished = params.unfinished;
     filter.before = params.before;
-    let found = caller.admin().groups(&filter).await?;
+    let found = caller.redacted().groups(&filter).await?;
     let frame = Frame::of(&caller).await?;
     let body = html! {
         div .top {
@@ -140,7 +140,7 @@ pub(super) async fn one(
     Path(id): Path<i64>,
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let found = caller.admin().group(id).await?.ok_or_else(|| {
+    let found = caller.redacted().group(id).await?.ok_or_else(|| {
         Problem::not_found(format!("there is no group {id}"))
             .hint("a finished group is deleted two days after its event")
     })?;

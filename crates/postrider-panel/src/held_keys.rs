@@ -24,9 +24,9 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let held = caller.admin().held_keys(None).await?;
-    let urls = caller.admin().held_endpoint_urls(&held).await?;
-    let shared = caller.admin().subscriptions_with_shared_lanes().await?;
+    let held = caller.redacted().held_keys(None).await?;
+    let urls = caller.redacted().held_endpoint_urls(&held).await?;
+    let shared = caller.redacted().subscriptions_with_shared_lanes().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let body = html! {
         div .top { h1 { "Held keys" } }
@@ -149,6 +149,6 @@ pub(super) async fn release(
         ReleaseMode::Retry => Release::Retry,
         ReleaseMode::Skip => Release::Skip,
     };
-    caller.admin().release_key(KeyRef { subscription, tenant, key }, release).await?;
+    caller.redacted().release_key(KeyRef { subscription, tenant, key }, release).await?;
     Ok(flash::redirect("/keys", "released"))
 }

@@ -35,11 +35,11 @@ pub(super) async fn page(
     Path(id): Path<i64>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let shown = caller.admin().job_with_parts(id).await?.ok_or_else(|| missing(id))?;
+    let shown = caller.redacted().job_with_parts(id).await?.ok_or_else(|| missing(id))?;
     let job = &shown.detail;
-    let waiting = caller.admin().waiting(&[id]).await?.remove(&id);
+    let waiting = caller.redacted().waiting(&[id]).await?.remove(&id);
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    let urls = caller.admin().endpoint_urls(endpoint_id(job).as_slice()).await?;
+    let urls = caller.redacted().endpoint_urls(endpoint_id(job).as_slice()).await?;
     let url = urls.values().next().map(String::as_str);
     let body = view(&frame, &shown, waiting.as_ref(), url);
     Ok(frame.page(Section::Jobs, &format!("{}, job {id}", job.summary.subscription), &body))
@@ -283,8 +283,8 @@ pub(super) async fn retry(
     PageQuery(RetryParams { step }): PageQuery<RetryParams>,
 ) -> Result<Response, Problem> {
     let retried = match &step {
-        Some(step) => caller.admin().retry_job_from(id, step).await?,
-        None => caller.admin().retry_job(id).await?,
+        Some(step) => caller.redacted().retry_job_from(id, step).await?,
+        None => caller.redacted().retry_job(id).await?,
     };
     let word = match retried {
         Retried::DueNow | Retried::WasDue | Retried::Revived if step.is_some() => "from-step",
@@ -300,7 +300,7 @@ pub(super) async fn retry(
 }
 
 pub(super) async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
-    let word = match caller.admin().cancel_job(id).await? {
+    let word = match caller.redacted().cancel_job(id).await? {
         Cancelled::Cancelled => "cancelled",
         Cancelled::AskedToStop => "asked-to-stop",
         Cancelled::AlreadyFinished(_) => "already-finished",

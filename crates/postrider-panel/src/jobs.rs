@@ -127,7 +127,7 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let admin = caller.admin();
+    let admin = caller.redacted();
     let filter = params.filter()?;
     let search = params.search();
     let list = async {

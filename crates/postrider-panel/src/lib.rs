@@ -5,6 +5,9 @@
 //!
 //! Write links and redirects from the root (`/jobs`): the server adds the base path of a proxy.
 
+// The deprecated items of `postrider-http` hand out results that are not redacted.
+#![deny(deprecated)]
+
 mod alerts;
 mod assets;
 mod attention;

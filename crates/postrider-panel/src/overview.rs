@@ -35,13 +35,13 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let admin = caller.admin();
+    let admin = caller.redacted();
     let (span, step) = params.span.times();
     // Two halves of about equal cost. More connections would mean more cold caches.
     let figures = async {
         let recent = admin.rates(Duration::from_secs(70), Duration::from_secs(10)).await?;
         let rates = (recent, admin.rates(span, step).await?, admin.throughput().await?);
-        let has_endpoints = !caller.endpoints().list(None, 1).await?.items.is_empty();
+        let has_endpoints = !caller.redacted_endpoints().list(None, 1).await?.items.is_empty();
         let routes =
             (admin.subscriptions_at_a_glance().await?, admin.queues().await?, has_endpoints);
         Ok((admin.overview().await?, admin.job_totals(None).await?, routes, rates))

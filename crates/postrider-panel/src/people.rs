@@ -22,7 +22,7 @@ pub(super) async fn page(
     caller: As<Administrator>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let tokens = caller.admin().tokens(params.before, PAGE_MAX).await?;
+    let tokens = caller.redacted().tokens(params.before, PAGE_MAX).await?;
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
     Ok(frame.page(Section::Audit, "People", &view(&frame, &params, &tokens)))
 }
@@ -76,6 +76,6 @@ pub(super) async fn sign_out(
     if !name.starts_with(PERSON_PREFIX) {
         return Err(Problem::invalid("name", "name: expected a person from the list"));
     }
-    caller.admin().revoke_token(&name).await?;
+    caller.redacted().revoke_token(&name).await?;
     Ok(flash::redirect("/people", "signed-out"))
 }

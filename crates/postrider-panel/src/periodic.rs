@@ -18,7 +18,7 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let all = caller.admin().periodic_jobs().await?;
+    let all = caller.redacted().periodic_jobs().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let body = html! {
         div .top { h1 { "Periodic jobs" }
@@ -47,7 +47,7 @@ pub(super) async fn one(
     Path(name): Path<String>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let info = find(caller.admin(), &name).await?;
+    let info = find(caller.redacted(), &name).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let values = info.values();
     let warnings = values.clone().into_periodic().map(|job| job.warnings()).unwrap_or_default();
@@ -122,7 +122,7 @@ pub(super) async fn run(
     caller: As<Operator>,
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
-    let word = match caller.admin().run_periodic(&name).await? {
+    let word = match caller.redacted().run_periodic(&name).await? {
         PeriodicRun::Enqueued(_) => "run",
         PeriodicRun::KindGone => "kind-gone",
         PeriodicRun::NotFound => {
@@ -136,7 +136,7 @@ pub(super) async fn pause(
     caller: As<Operator>,
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
-    caller.admin().pause_periodic(&name).await?;
+    caller.redacted().pause_periodic(&name).await?;
     Ok(flash::redirect("/periodic", "paused"))
 }
 
@@ -144,6 +144,6 @@ pub(super) async fn resume(
     caller: As<Operator>,
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
-    caller.admin().resume_periodic(&name).await?;
+    caller.redacted().resume_periodic(&name).await?;
     Ok(flash::redirect("/periodic", "resumed"))
 }

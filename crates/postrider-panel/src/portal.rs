@@ -43,7 +43,7 @@ pub(super) struct Frame {
 impl EndpointUser for PortalSession {
     async fn context(self) -> Result<EndpointContext, Problem> {
         let frame = Frame::of(&self);
-        Ok(EndpointContext::in_portal(self.endpoints(), self.base(), frame))
+        Ok(EndpointContext::in_portal(self.redacted_endpoints(), self.base(), frame))
     }
 }
 

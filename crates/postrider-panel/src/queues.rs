@@ -53,7 +53,7 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let mut all = caller.admin().queue_statuses().await?;
+    let mut all = caller.redacted().queue_statuses().await?;
     let is_one = !params.name.is_empty();
     all.retain(|status| !is_one || status.queue.name == params.name);
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
@@ -144,7 +144,7 @@ pub(super) async fn pause(
     Path(name): Path<String>,
     PageQuery(shown): PageQuery<Params>,
 ) -> Result<Response, Problem> {
-    caller.admin().pause_queue(&name, true).await?;
+    caller.redacted().pause_queue(&name, true).await?;
     Ok(flash::redirect(&shown.address("/queues"), "paused"))
 }
 
@@ -153,7 +153,7 @@ pub(super) async fn resume(
     Path(name): Path<String>,
     PageQuery(shown): PageQuery<Params>,
 ) -> Result<Response, Problem> {
-    caller.admin().pause_queue(&name, false).await?;
+    caller.redacted().pause_queue(&name, false).await?;
     Ok(flash::redirect(&shown.address("/queues"), "resumed"))
 }
 
@@ -167,7 +167,7 @@ pub(super) async fn limit(
         let problem = "the limit must be a whole number between 1 and 100,000";
         return Err(Problem::invalid("running_max", problem));
     };
-    caller.admin().limit_queue(&name, Some(limit)).await?;
+    caller.redacted().limit_queue(&name, Some(limit)).await?;
     Ok(flash::redirect(&shown.address("/queues"), "limited"))
 }
 
@@ -176,6 +176,6 @@ pub(super) async fn unlimit(
     Path(name): Path<String>,
     PageQuery(shown): PageQuery<Params>,
 ) -> Result<Response, Problem> {
-    caller.admin().limit_queue(&name, None).await?;
+    caller.redacted().limit_queue(&name, None).await?;
     Ok(flash::redirect(&shown.address("/queues"), "unlimited"))
 }

@@ -97,15 +97,18 @@ fn actions(frame: &Frame, replay: &Replay) -> Markup {
 }
 
 pub(super) async fn pause(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
-    Ok(redirect(caller.admin().change_replay(id, ReplayAction::Pause).await?, "replay-paused"))
+    Ok(redirect(caller.redacted().change_replay(id, ReplayAction::Pause).await?, "replay-paused"))
 }
 
 pub(super) async fn resume(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
-    Ok(redirect(caller.admin().change_replay(id, ReplayAction::Resume).await?, "resumed"))
+    Ok(redirect(caller.redacted().change_replay(id, ReplayAction::Resume).await?, "resumed"))
 }
 
 pub(super) async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
-    Ok(redirect(caller.admin().change_replay(id, ReplayAction::Cancel).await?, "replay-cancelled"))
+    Ok(redirect(
+        caller.redacted().change_replay(id, ReplayAction::Cancel).await?,
+        "replay-cancelled",
+    ))
 }
 
 fn redirect(changed: ReplayChanged, done: &'static str) -> Response {

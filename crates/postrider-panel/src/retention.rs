@@ -50,8 +50,8 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let current = caller.admin().retention().await?;
-    let (preview, problem) = match params.preview(caller.admin()).await {
+    let current = caller.redacted().retention().await?;
+    let (preview, problem) = match params.preview(caller.redacted()).await {
         Err(error) if error.kind() == ErrorKind::Invalid => (None, Some(error)),
         preview => (preview?, None),
     };
@@ -144,7 +144,7 @@ pub(super) async fn set(
     Form(params): Form<Params>,
 ) -> Result<Response, Problem> {
     let (glob, retention) = params.rule()?;
-    caller.admin().set_retention(&glob, retention).await?;
+    caller.redacted().set_retention(&glob, retention).await?;
     Ok(flash::redirect("/retention", "retention"))
 }
 
@@ -152,6 +152,6 @@ pub(super) async fn delete(
     caller: As<Administrator>,
     Form(params): Form<Params>,
 ) -> Result<Response, Problem> {
-    caller.admin().delete_retention(&Glob::parse(params.delete)?).await?;
+    caller.redacted().delete_retention(&Glob::parse(params.delete)?).await?;
     Ok(flash::redirect("/retention", "retention"))
 }

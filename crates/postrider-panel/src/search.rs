@@ -37,7 +37,7 @@ pub(super) async fn page(
     let mut names = Names::default();
     if !text.is_empty() {
         found = caller.search(text).await?;
-        names = caller.admin().search_names(text, NAMES_MAX as i64 + 1).await?;
+        names = caller.redacted().search_names(text, NAMES_MAX as i64 + 1).await?;
     }
     let frame = Frame::of(&caller).await?;
     let names = names_view(&names);

@@ -51,7 +51,7 @@ pub(super) async fn create(
 /// Finds a sink, and checks that the caller may subscribe it.
 fn find_sink<'a>(caller: &'a As<Operator>, name: &str) -> Result<Sink<'a>, Problem> {
     let plain = |kind, summary| Sink { kind, summary, settings: &[] };
-    let sink = match caller.admin().sinks().iter().find(|sink| sink.kind.as_str() == name) {
+    let sink = match caller.redacted().sinks().iter().find(|sink| sink.kind.as_str() == name) {
         Some(sink) => Sink { kind: sink.kind, summary: sink.summary, settings: &sink.settings },
         None if name == "handler" => plain(SinkKind::Handler, "Your program handles the jobs."),
         None if name == "pull" => plain(SinkKind::Pull, "Clients fetch the jobs over HTTP."),
@@ -85,7 +85,7 @@ async fn subscribe(
     new.sink = sink.kind;
     new.settings = settings.filter(|(_, value)| !value.is_empty()).collect();
     let from = start(form).map(|text| Since::parse("from", text)).transpose()?;
-    caller.admin().create_subscription_from(&new, from).await
+    caller.redacted().create_subscription_from(&new, from).await
 }
 
 /// Returns the entered point in the past at which the subscription starts, if any.

@@ -31,16 +31,16 @@ pub(super) async fn page(
     caller: As<Viewer>,
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let admin = caller.admin();
+    let admin = caller.redacted();
     let all = async { Ok((admin.subscriptions_at_a_glance().await?, admin.throughput().await?)) };
     let ((mut all, rates), attention) =
-        tokio::try_join!(all, caller.admin().subscription_attention(None))?;
+        tokio::try_join!(all, caller.redacted().subscription_attention(None))?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
     let frame = Frame::of(&caller).await?;
-    let brokers = caller.admin().sinks().iter().map(|sink| sink.kind);
+    let brokers = caller.redacted().sinks().iter().map(|sink| sink.kind);
     let sinks = [SinkKind::Handler, SinkKind::Pull].into_iter().chain(brokers);
     let sinks: Vec<_> = sinks.filter(|sink| caller.check_sink(*sink).is_ok()).collect();
-    let running = replays::section(caller.admin(), &frame, None).await?;
+    let running = replays::section(caller.redacted(), &frame, None).await?;
     let body = view(&all, &rates, &attention, &sinks, &running);
     Ok(frame.page(Section::Subscriptions, "Subscriptions", &body))
 }
@@ -191,16 +191,16 @@ pub(super) async fn one(
     PageQuery(Params { span, did }): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
     let own = async {
-        let info = caller.admin().subscription(&name).await?;
+        let info = caller.redacted().subscription(&name).await?;
         let info =
             info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
         Ok((figures(&caller, &info, span).await?, info))
     };
-    let attention = caller.admin().subscription_attention(Some(&name));
+    let attention = caller.redacted().subscription_attention(Some(&name));
     let attention = async { attention.await.map_err(Problem::from) };
     let ((figures, info), attention) = tokio::try_join!(Box::pin(own), attention)?;
     let frame = Frame::of(&caller).await?.with_flash(did.as_deref());
-    let latest = replays::section(caller.admin(), &frame, Some(&name)).await?;
+    let latest = replays::section(caller.redacted(), &frame, Some(&name)).await?;
     let body = detail(&frame, &info, &attention, &figures, &latest);
     Ok(frame.page(Section::Subscriptions, &name, &body))
 }
@@ -211,7 +211,7 @@ async fn figures(
     info: &SubscriptionInfo,
     span: Span,
 ) -> Result<Markup, Problem> {
-    let admin = caller.admin();
+    let admin = caller.redacted();
     let name = &info.declared.name;
     let counts = admin.job_totals(Some(name)).await?;
     let rates = admin.subscription_rates(name, span.times().0).await?;
@@ -305,7 +305,7 @@ pub(super) async fn pause(
     caller: As<Operator>,
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
-    caller.admin().pause_subscription(&name).await?;
+    caller.redacted().pause_subscription(&name).await?;
     Ok(flash::redirect(&path(&name), "paused"))
 }
 
@@ -313,6 +313,6 @@ pub(super) async fn resume(
     caller: As<Operator>,
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
-    caller.admin().resume_subscription(&name).await?;
+    caller.redacted().resume_subscription(&name).await?;
     Ok(flash::redirect(&path(&name), "resumed"))
 }

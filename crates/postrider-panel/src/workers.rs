@@ -77,7 +77,7 @@ pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let all = caller.admin().workers().await?;
+    let all = caller.redacted().workers().await?;
     let frame = Frame::of(&caller).await?;
     let body = html! {
         div .top { h1 { "Workers" } }

@@ -110,6 +110,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             (name, "deleted")
         }
     };
+
     let changed = Changed { name: &name, result };
     context.output.print(&changed, |changed| format!("{} {}", changed.result, changed.name))?;
     Ok(ExitCode::SUCCESS)
@@ -118,8 +119,9 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 async fn declare(flags: &Flags<Periodic>, context: &Context) -> Result<ExitCode, Failure> {
     let new = flags.values()?.into_periodic().map_err(Failure::usage)?;
     let name = &new.name;
-    let declared = DeclaredSchedule::declare(&context.admin().await?.into(), &new).await?;
+    let declared = DeclaredSchedule::declare(&context.admin().await?, &new).await?;
     warn(&new);
+
     let ticks = next_ticks(&declared.next_ticks, &new.time_zone);
     let outcome = match declared.result {
         PeriodicDeclared::Declared => Ok(format!("declared {name}\n{ticks}")),

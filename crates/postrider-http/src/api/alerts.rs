@@ -42,7 +42,7 @@ async fn list(
     caller: As<Viewer>,
     Query(ListParams { cleared, before, limit }): Query<ListParams>,
 ) -> Result<Json<Page<Alert>>, Problem> {
-    Ok(Json(caller.admin().alert_page(cleared, before, limit.unwrap_or(50)).await?))
+    Ok(Json(caller.redacted().alert_page(cleared, before, limit.unwrap_or(50)).await?))
 }
 
 /// Show the alert thresholds
@@ -51,7 +51,7 @@ async fn list(
     responses((status = 200, description = "The current thresholds.", body = AlertLimits)),
 ))]
 async fn limits(caller: As<Viewer>) -> Result<Json<AlertLimits>, Problem> {
-    Ok(Json(caller.admin().alert_limits().await?))
+    Ok(Json(caller.redacted().alert_limits().await?))
 }
 
 /// Set the alert thresholds
@@ -64,6 +64,6 @@ async fn set_limits(
     caller: As<Administrator>,
     Body(limits): Body<AlertLimits>,
 ) -> Result<Json<AlertLimits>, Problem> {
-    caller.admin().set_alert_limits(&limits).await?;
+    caller.redacted().set_alert_limits(&limits).await?;
     Ok(Json(limits))
 }

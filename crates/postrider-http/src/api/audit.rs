@@ -42,5 +42,5 @@ async fn list(
 ) -> Result<Json<Page<AuditEntry>>, Problem> {
     let ListParams { actor, target, before, limit } = params;
     let filter = AuditFilter { actor, target, before, limit: limit.unwrap_or(50) };
-    Ok(Json(caller.admin().audit(&filter).await?))
+    Ok(Json(caller.redacted().audit(&filter).await?))
 }

@@ -42,7 +42,7 @@ struct SetBacklogLimit {
     responses((status = 200, description = "The limits and their backlogs.", body = BacklogLimits)),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<BacklogLimits>, Problem> {
-    Ok(Json(BacklogLimits { limits: caller.admin().backlog_limits().await? }))
+    Ok(Json(BacklogLimits { limits: caller.redacted().backlog_limits().await? }))
 }
 
 /// Limit the backlog of a tenant or type
@@ -59,7 +59,7 @@ async fn set(
     Path((scope, name)): Path<(BacklogScope, String)>,
     Body(body): Body<SetBacklogLimit>,
 ) -> Result<Json<BacklogLimit>, Problem> {
-    Ok(Json(caller.admin().limit_backlog(scope, &name, body.backlog_max).await?))
+    Ok(Json(caller.redacted().limit_backlog(scope, &name, body.backlog_max).await?))
 }
 
 /// Remove a backlog limit
@@ -72,6 +72,6 @@ async fn remove(
     caller: As<Administrator>,
     Path((scope, name)): Path<(BacklogScope, String)>,
 ) -> Result<StatusCode, Problem> {
-    caller.admin().remove_backlog_limit(scope, &name).await?;
+    caller.redacted().remove_backlog_limit(scope, &name).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -127,7 +127,7 @@ impl From<BulkOutcome> for Changed {
 ))]
 async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     let (action, selection) = bulk.read()?;
-    Ok(Json(caller.admin().preview_jobs(action, &selection, WITHIN).await?.into()))
+    Ok(Json(caller.redacted().preview_jobs(action, &selection, WITHIN).await?.into()))
 }
 
 /// Retry, cancel, move or purge many jobs
@@ -141,7 +141,7 @@ async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Chan
 ))]
 async fn act(caller: As<Operator>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     let (action, selection) = bulk.read()?;
-    let (changed, left) = caller.admin().change_jobs(action, &selection, WITHIN).await?;
+    let (changed, left) = caller.redacted().change_jobs(action, &selection, WITHIN).await?;
     Ok(Json(Changed { left: (left > 0).then_some(left), ..changed.into() }))
 }
 
@@ -171,7 +171,7 @@ async fn act_by_id(
     Body(bulk): Body<BulkById>,
 ) -> Result<Json<Changed>, Problem> {
     let action = bulk.action.read(bulk.run_at)?;
-    let done = caller.admin().change_jobs_by_id(action, &bulk.ids).await?;
+    let done = caller.redacted().change_jobs_by_id(action, &bulk.ids).await?;
     let left = Some(done.left).filter(|left| *left > 0);
     Ok(Json(Changed { jobs: done.jobs, is_all: true, next: None, left }))
 }

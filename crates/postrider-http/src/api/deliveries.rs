@@ -66,7 +66,8 @@ async fn list(
     };
     let event = params.event.map(|event| event.parse()).transpose()?;
     let search = DeliverySearch::default().event(event).subject(params.subject);
-    let page = caller.endpoints().search_deliveries(params.endpoint, &filter, &search).await?;
+    let page =
+        caller.redacted_endpoints().search_deliveries(params.endpoint, &filter, &search).await?;
     Ok(Json(page))
 }
 
@@ -80,7 +81,7 @@ async fn list(
     responses((status = 200, description = "The delivery.", body = JobDetail)),
 ))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>, Problem> {
-    Ok(Json(caller.endpoints().delivery(id).await?))
+    Ok(Json(caller.redacted_endpoints().delivery(id).await?))
 }
 
 /// Resend a delivery
@@ -102,8 +103,8 @@ async fn redeliver(
     idempotency: Idempotency,
 ) -> Result<Json<Recalled>, Problem> {
     let recalled = match caller.request_key(&idempotency, "redelivery").await? {
-        Some(key) => caller.endpoints().redeliver_once(id, &key).await?,
-        None => caller.endpoints().redeliver(id).await?,
+        Some(key) => caller.redacted_endpoints().redeliver_once(id, &key).await?,
+        None => caller.redacted_endpoints().redeliver(id).await?,
     };
     let why = match recalled {
         Recalled::NotWanted => {
@@ -167,7 +168,7 @@ async fn recover(caller: As<Operator>, Body(body): Body<Recover>) -> Result<Json
         within: Some(WITHIN),
         ..Recovery::new(body.which, in_utc("since", body.since)?)
     };
-    Ok(Json(caller.endpoints().resend(body.endpoint, &recovery, |_| ()).await?))
+    Ok(Json(caller.redacted_endpoints().resend(body.endpoint, &recovery, |_| ()).await?))
 }
 
 /// List the endpoints subscribed to an event's type, with their deliveries
@@ -184,5 +185,5 @@ async fn of_event(
     Path(event): Path<String>,
 ) -> Result<Json<Vec<EventReceiver>>, Problem> {
     let event: EventRef = event.parse()?;
-    Ok(Json(caller.endpoints().receivers(event).await?))
+    Ok(Json(caller.redacted_endpoints().receivers(event).await?))
 }

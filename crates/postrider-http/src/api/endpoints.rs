@@ -61,8 +61,8 @@ async fn list(
     Query(params): Query<ListParams>,
 ) -> Result<Json<Page<Endpoint>>, Problem> {
     let endpoints = match params.tenant {
-        Some(tenant) => caller.endpoints().of_tenant(tenant),
-        None => caller.endpoints(),
+        Some(tenant) => caller.redacted_endpoints().of_tenant(tenant),
+        None => caller.redacted_endpoints(),
     };
     Ok(Json(endpoints.list(params.before, params.limit.unwrap_or(50)).await?))
 }
@@ -90,10 +90,10 @@ async fn create(
     IdempotentBody { body: new, idempotency }: IdempotentBody<Given<Endpoint>>,
 ) -> Result<Response, Problem> {
     let key = caller.request_key(&idempotency, "endpoint").await?;
-    let outcome = caller.endpoints().create_once_from(&new.values, key.as_ref()).await?;
+    let outcome = caller.redacted_endpoints().create_once_from(&new.values, key.as_ref()).await?;
     Ok(match outcome {
         EndpointMade::Now(created) => {
-            let warning = type_warning(&caller.endpoints(), &created.endpoint).await;
+            let warning = type_warning(&caller.redacted_endpoints(), &created.endpoint).await;
             (StatusCode::CREATED, warning, Json(created)).into_response()
         }
         EndpointMade::Before(before) => Json(before).into_response(),
@@ -107,7 +107,7 @@ async fn create(
     responses((status = 200, description = "The endpoint and its health.", body = Endpoint)),
 ))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint>, Problem> {
-    Ok(Json(caller.endpoints().get(id).await?))
+    Ok(Json(caller.redacted_endpoints().get(id).await?))
 }
 
 /// Update an endpoint
@@ -126,7 +126,7 @@ async fn update(
     Path(id): Path<i64>,
     Body(change): Body<Given<EndpointSettings>>,
 ) -> Result<(HeaderMap, Json<Endpoint>), Problem> {
-    let endpoints = caller.endpoints();
+    let endpoints = caller.redacted_endpoints();
     let changed = endpoints.patch_sealed(id, &change.values).await?;
     Ok((type_warning(&endpoints, &changed).await, Json(changed)))
 }
@@ -152,7 +152,7 @@ async fn type_warning(endpoints: &RedactedEndpoints, endpoint: &Endpoint) -> Hea
     responses((status = 204, description = "Deleted.")),
 ))]
 async fn delete(caller: As<Operator>, Path(id): Path<i64>) -> Result<StatusCode, Problem> {
-    caller.endpoints().delete(id).await?;
+    caller.redacted_endpoints().delete(id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -165,7 +165,7 @@ async fn delete(caller: As<Operator>, Path(id): Path<i64>) -> Result<StatusCode,
     responses((status = 200, description = "The updated endpoint.", body = Endpoint)),
 ))]
 async fn enable(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Endpoint>, Problem> {
-    Ok(Json(caller.endpoints().enable(id).await?))
+    Ok(Json(caller.redacted_endpoints().enable(id).await?))
 }
 
 /// Show an endpoint's failures, its waiting deliveries and its next attempt
@@ -175,7 +175,7 @@ async fn enable(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Endpoi
     responses((status = 200, description = "The endpoint's health.", body = EndpointHealth)),
 ))]
 async fn health(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<EndpointHealth>, Problem> {
-    Ok(Json(caller.endpoints().health(id).await?))
+    Ok(Json(caller.redacted_endpoints().health(id).await?))
 }
 
 /// Try an endpoint's waiting deliveries now
@@ -187,7 +187,7 @@ async fn health(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint
     responses((status = 200, description = "The health beforehand.", body = EndpointHealth)),
 ))]
 async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<EndpointHealth>, Problem> {
-    Ok(Json(caller.endpoints().retry(id).await?))
+    Ok(Json(caller.redacted_endpoints().retry(id).await?))
 }
 
 /// A request to disable an endpoint.
@@ -214,7 +214,7 @@ async fn disable(
     Path(id): Path<i64>,
     Body(Disable { reason }): Body<Disable>,
 ) -> Result<Json<Endpoint>, Problem> {
-    Ok(Json(caller.endpoints().disable(id, &reason).await?))
+    Ok(Json(caller.redacted_endpoints().disable(id, &reason).await?))
 }
 
 /// The longest time that both secrets may be in use: 30 days.
@@ -262,7 +262,7 @@ async fn rotate(
         return Err(Problem::invalid("overlap_s", format!("overlap_s: at most {OVERLAP_MAX_S}")));
     }
     let overlap = Duration::from_secs(overlap_s);
-    let secret = caller.endpoints().rotate_secret(id, overlap, secret.as_deref()).await?;
+    let secret = caller.redacted_endpoints().rotate_secret(id, overlap, secret.as_deref()).await?;
     Ok(Json(NewSecret { secret }))
 }
 
@@ -276,7 +276,7 @@ async fn rotate(
     responses((status = 200, description = "The result of the test.", body = TestSent)),
 ))]
 async fn test(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<TestSent>, Problem> {
-    Ok(Json(caller.endpoints().test(id).await?))
+    Ok(Json(caller.redacted_endpoints().test(id).await?))
 }
 
 /// Explain why an endpoint did not receive an event
@@ -294,5 +294,5 @@ async fn why(
     caller: As<Viewer>,
     Path((id, event)): Path<(i64, Uuid)>,
 ) -> Result<Json<WhyNot>, Problem> {
-    Ok(Json(caller.endpoints().why_not(id, event).await?))
+    Ok(Json(caller.redacted_endpoints().why_not(id, event).await?))
 }

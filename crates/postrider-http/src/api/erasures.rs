@@ -34,7 +34,7 @@ async fn preview(
     caller: As<Administrator>,
     Body(erasure): Body<Erasure>,
 ) -> Result<Json<Erased>, Problem> {
-    Ok(Json(caller.admin().preview_erasure(&erasure, WITHIN).await?))
+    Ok(Json(caller.redacted().preview_erasure(&erasure, WITHIN).await?))
 }
 
 /// Erase the data of a tenant or subject
@@ -50,5 +50,5 @@ async fn erase(
     caller: As<Administrator>,
     Body(erasure): Body<Erasure>,
 ) -> Result<Json<Erased>, Problem> {
-    Ok(Json(caller.admin().erase(&erasure, WITHIN).await?))
+    Ok(Json(caller.redacted().erase(&erasure, WITHIN).await?))
 }

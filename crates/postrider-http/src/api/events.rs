@@ -175,11 +175,11 @@ async fn record(
     // looks like a subscription that does not match the event.
     if let Some(name) = &handled_by
         && caller.may(Role::Viewer)
-        && caller.admin().subscription(name).await?.is_none()
+        && caller.redacted().subscription(name).await?.is_none()
     {
         return Err(Problem::not_found(format!("there is no subscription `{name}`")));
     }
-    let ids = caller.admin().record(&[event]).await?;
+    let ids = caller.redacted().record(&[event]).await?;
     let id = ids.first().copied().ok_or_else(|| Problem::bug("an event without an id"))?;
     let mut recorded = Recorded { id, fanned_out: None, handled: None };
     let waits = !timeout.is_zero() || handled_by.is_some();
@@ -204,7 +204,7 @@ async fn outcome(
     handled_by: Option<&str>,
 ) -> Result<Option<Option<JobState>>, Problem> {
     let event = EventRef::Id(id);
-    let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
+    let found = caller.redacted().event(event).await?.ok_or_else(|| missing(event))?;
     let job = found.jobs.iter().find(|job| Some(job.subscription.as_str()) == handled_by);
     Ok(found.fanned_out_at.and(match job {
         Some(job) => job.state.filter(|state| state.is_final()).map(Some),
@@ -260,7 +260,7 @@ async fn record_many(
     let trace = RequestTrace::of(&headers);
     let events: Result<Vec<NewEvent>, Problem> =
         new.into_iter().map(|new| new.event(&trace)).collect();
-    Ok((StatusCode::CREATED, Json(caller.admin().record(&events?).await?)))
+    Ok((StatusCode::CREATED, Json(caller.redacted().record(&events?).await?)))
 }
 
 /// Which events to list.
@@ -315,7 +315,7 @@ async fn list(
         look_max: Some(super::SCAN_MAX),
     };
     let search = EventSearch::default().key(params.key).error(params.error);
-    Ok(Json(caller.admin().event_page(&filter, &search).await?))
+    Ok(Json(caller.redacted().event_page(&filter, &search).await?))
 }
 
 /// Show one event with its jobs
@@ -326,7 +326,7 @@ async fn list(
 ))]
 async fn show(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<EventDetail>, Problem> {
     let event: EventRef = event.parse()?;
-    let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
+    let found = caller.redacted().event(event).await?.ok_or_else(|| missing(event))?;
     Ok(Json(found))
 }
 
@@ -341,7 +341,7 @@ async fn show(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<Even
 ))]
 async fn trail(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<EventTrail>, Problem> {
     let event: EventRef = event.parse()?;
-    let found = caller.admin().event_trail(event).await?.ok_or_else(|| missing(event))?;
+    let found = caller.redacted().event_trail(event).await?.ok_or_else(|| missing(event))?;
     Ok(Json(found))
 }
 
@@ -356,7 +356,7 @@ async fn requeue(
     Path(event): Path<String>,
 ) -> Result<Json<Requeued>, Problem> {
     let event: EventRef = event.parse()?;
-    match caller.admin().requeue_event(event).await? {
+    match caller.redacted().requeue_event(event).await? {
         Requeued::NotFound => Err(missing(event)),
         Requeued::NotPoisoned(state) => Err(not_poisoned(event, state)),
         requeued @ Requeued::Requeued => Ok(Json(requeued)),
@@ -371,7 +371,7 @@ async fn requeue(
 ))]
 async fn skip(caller: As<Operator>, Path(event): Path<String>) -> Result<Json<Skipped>, Problem> {
     let event: EventRef = event.parse()?;
-    match caller.admin().skip_event(event).await? {
+    match caller.redacted().skip_event(event).await? {
         Skipped::NotFound => Err(missing(event)),
         Skipped::NotPoisoned(state) => Err(not_poisoned(event, state)),
         skipped @ Skipped::Skipped => Ok(Json(skipped)),

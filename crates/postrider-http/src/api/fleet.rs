@@ -24,7 +24,7 @@ async fn overview(
     caller: As<Viewer>,
     Query(filter): Query<FleetFilter>,
 ) -> Result<Json<FleetPage>, Problem> {
-    Ok(Json(FleetPage::read(caller.admin(), &filter).await?))
+    Ok(Json(FleetPage::read_with(caller.redacted(), &filter).await?))
 }
 
 /// Find events and jobs in all databases of the fleet

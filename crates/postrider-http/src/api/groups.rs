@@ -53,7 +53,7 @@ async fn list(
     filter.before = params.before;
     filter.unfinished = params.unfinished.unwrap_or_default();
     filter.limit = params.limit.unwrap_or(filter.limit);
-    Ok(Json(caller.admin().groups(&filter).await?))
+    Ok(Json(caller.redacted().groups(&filter).await?))
 }
 
 /// Show a group's progress, and its unfinished and failed jobs
@@ -65,7 +65,7 @@ async fn list(
     responses((status = 200, description = "The group.", body = GroupDetail)),
 ))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<GroupDetail>, Problem> {
-    let group = caller.admin().group(id).await?;
+    let group = caller.redacted().group(id).await?;
     group.map(Json).ok_or_else(|| Problem::not_found(format!("there is no group {id}")))
 }
 
@@ -98,6 +98,6 @@ async fn close(
     caller: As<Producer>,
     Body(body): Body<GroupToClose>,
 ) -> Result<StatusCode, Problem> {
-    caller.admin().close_group(&body.group, &body.event_type, &body.tenant).await?;
+    caller.redacted().close_group(&body.group, &body.event_type, &body.tenant).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -45,7 +45,7 @@ async fn list(
 ) -> Result<Json<PageAfter<HeldKey>>, Problem> {
     let subscription = subscription.as_deref();
     let after = after.as_deref();
-    Ok(Json(caller.admin().held_key_page(subscription, after, limit.unwrap_or(50)).await?))
+    Ok(Json(caller.redacted().held_key_page(subscription, after, limit.unwrap_or(50)).await?))
 }
 
 /// A key or tenant of a subscription.
@@ -85,7 +85,7 @@ impl Key {
     responses((status = 204, description = "Paused.")),
 ))]
 async fn pause(caller: As<Operator>, Body(key): Body<Key>) -> Result<StatusCode, Problem> {
-    caller.admin().pause_key(key.name(), &key.reason).await?;
+    caller.redacted().pause_key(key.name(), &key.reason).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -99,5 +99,5 @@ async fn pause(caller: As<Operator>, Body(key): Body<Key>) -> Result<StatusCode,
 ))]
 async fn release(caller: As<Operator>, Body(key): Body<Key>) -> Result<Json<KeyReleased>, Problem> {
     let how = if key.skip { Release::Skip } else { Release::Retry };
-    Ok(Json(caller.admin().release_key(key.name(), how).await?))
+    Ok(Json(caller.redacted().release_key(key.name(), how).await?))
 }

@@ -81,7 +81,7 @@ async fn enqueue(
     let timeout = wait::timeout(wait)?;
     let job = job_of(new, &RequestTrace::of(&headers))?;
     let key = caller.request_key(&idempotency, "job").await?;
-    let enqueued = caller.admin().enqueue_request(&job, key.as_ref()).await?;
+    let enqueued = caller.redacted().enqueue_request(&job, key.as_ref()).await?;
     let mut response = EnqueueResponse { enqueued, ended: None };
     if caller.listed().is_some() && !timeout.is_zero() {
         response.ended = caller.poll(timeout, || final_state(&caller, enqueued.job_id())).await;
@@ -105,7 +105,7 @@ fn job_of(new: Given<JobRequest>, trace: &RequestTrace<'_>) -> Result<JobRequest
 }
 
 async fn final_state(caller: &As<Producer>, id: i64) -> Result<Option<JobState>, Problem> {
-    let name = caller.admin().job(id).await?.ok_or_else(|| missing(id))?.summary.state.as_str();
+    let name = caller.redacted().job(id).await?.ok_or_else(|| missing(id))?.summary.state.as_str();
     Ok(JobState::ALL.into_iter().find(|state| state.is_final() && state.as_str() == name))
 }
 
@@ -137,7 +137,7 @@ async fn enqueue_many(
         })
     });
     let jobs = jobs.collect::<Result<Vec<JobRequest>, Problem>>()?;
-    Ok((StatusCode::CREATED, Json(caller.admin().enqueue_requests(&jobs).await?)))
+    Ok((StatusCode::CREATED, Json(caller.redacted().enqueue_requests(&jobs).await?)))
 }
 
 /// Which jobs to list.
@@ -194,7 +194,7 @@ async fn list(
     Query(params): Query<ListParams>,
 ) -> Result<Json<Page<JobSummary>>, Problem> {
     let (filter, search) = params.read()?;
-    Ok(Json(caller.admin().search_jobs(&filter, &search).await?))
+    Ok(Json(caller.redacted().search_jobs(&filter, &search).await?))
 }
 
 /// Group the errors of the newest 1,000 matching jobs, largest group first
@@ -210,7 +210,7 @@ async fn errors(
     Query(params): Query<ListParams>,
 ) -> Result<Json<ErrorGroups>, Problem> {
     let (filter, search) = params.read()?;
-    Ok(Json(caller.admin().job_errors(&filter, &search).await?))
+    Ok(Json(caller.redacted().job_errors(&filter, &search).await?))
 }
 
 /// Which jobs to count.
@@ -234,7 +234,7 @@ async fn counts(
     caller: As<Viewer>,
     Query(CountParams { subscription, queue }): Query<CountParams>,
 ) -> Result<Json<Vec<StateCount>>, Problem> {
-    Ok(Json(caller.admin().job_counts(subscription.as_deref(), queue.as_deref()).await?))
+    Ok(Json(caller.redacted().job_counts(subscription.as_deref(), queue.as_deref()).await?))
 }
 
 /// Explain what a job is waiting for, and until when
@@ -246,10 +246,10 @@ async fn counts(
     responses((status = 200, description = "The reason for the wait.", body = Waiting)),
 ))]
 async fn waiting(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Waiting>, Problem> {
-    if let Some(found) = caller.admin().waiting(&[id]).await?.remove(&id) {
+    if let Some(found) = caller.redacted().waiting(&[id]).await?.remove(&id) {
         return Ok(Json(found));
     }
-    let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
+    let job = caller.redacted().job(id).await?.ok_or_else(|| missing(id))?;
     Err(Problem::conflict(format!("job {id} is {}", job.summary.state)))
 }
 
@@ -284,7 +284,7 @@ async fn steps(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobSteps>
 }
 
 async fn load(caller: &As<Viewer>, id: i64) -> Result<ShownJob, Problem> {
-    caller.admin().job_with_parts(id).await?.ok_or_else(|| missing(id))
+    caller.redacted().job_with_parts(id).await?.ok_or_else(|| missing(id))
 }
 
 /// Run a waiting job now, or retry a discarded or cancelled job
@@ -296,7 +296,7 @@ async fn load(caller: &As<Viewer>, id: i64) -> Result<ShownJob, Problem> {
     responses((status = 200, description = "The job is due now.", body = Retried)),
 ))]
 async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Retried>, Problem> {
-    retry_response(id, caller.admin().retry_job(id).await?)
+    retry_response(id, caller.redacted().retry_job(id).await?)
 }
 
 /// Where a job starts again.
@@ -323,7 +323,7 @@ async fn retry_from_step(
     Path(id): Path<i64>,
     Body(from): Body<FromStep>,
 ) -> Result<Json<Retried>, Problem> {
-    retry_response(id, caller.admin().retry_job_from(id, &from.step).await?)
+    retry_response(id, caller.redacted().retry_job_from(id, &from.step).await?)
 }
 
 fn retry_response(id: i64, retried: Retried) -> Result<Json<Retried>, Problem> {
@@ -346,7 +346,7 @@ fn retry_response(id: i64, retried: Retried) -> Result<Json<Retried>, Problem> {
     responses((status = 200, description = "The result.", body = Cancelled)),
 ))]
 async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Cancelled>, Problem> {
-    match caller.admin().cancel_job(id).await? {
+    match caller.redacted().cancel_job(id).await? {
         Cancelled::NotFound => Err(missing(id)),
         Cancelled::AlreadyFinished(state) => {
             Err(Problem::conflict(format!("job {id} is already {}", state.as_str())))

@@ -27,5 +27,5 @@ async fn declare(
     Body(new): Body<Given<Kind<()>>>,
 ) -> Result<Json<KindDeclared>, Problem> {
     let kind = new.values.into_kind()?;
-    Ok(Json(caller.admin().declare_kind(kind).await?))
+    Ok(Json(caller.redacted().declare_kind(kind).await?))
 }

@@ -19,7 +19,7 @@ pub(super) fn resource() -> Resource {
     responses((status = 200, description = "The current state.", body = Overview)),
 ))]
 async fn overview(caller: As<Viewer>) -> Result<Json<Overview>, Problem> {
-    Ok(Json(caller.admin().overview().await?))
+    Ok(Json(caller.redacted().overview().await?))
 }
 
 /// List everything that needs attention now, most urgent first

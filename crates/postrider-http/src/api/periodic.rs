@@ -37,7 +37,7 @@ async fn list(
     caller: As<Viewer>,
     Query(After { after, limit }): Query<After>,
 ) -> Result<Json<PageAfter<PeriodicInfo>>, Problem> {
-    Ok(Json(caller.admin().periodic_page(after.as_deref(), limit.unwrap_or(50)).await?))
+    Ok(Json(caller.redacted().periodic_page(after.as_deref(), limit.unwrap_or(50)).await?))
 }
 
 /// Declare a periodic job
@@ -51,7 +51,7 @@ async fn declare(
     Body(new): Body<Given<Periodic>>,
 ) -> Result<Json<DeclaredSchedule>, Problem> {
     let periodic = new.values.into_periodic()?;
-    Ok(Json(DeclaredSchedule::declare(caller.admin(), &periodic).await?))
+    Ok(Json(DeclaredSchedule::declare_with(caller.redacted(), &periodic).await?))
 }
 
 /// Show one periodic job
@@ -61,7 +61,7 @@ async fn declare(
     responses((status = 200, description = "The periodic job.", body = PeriodicInfo)),
 ))]
 async fn show(caller: As<Viewer>, Path(name): Path<String>) -> Result<Json<PeriodicInfo>, Problem> {
-    let found = caller.admin().periodic_job(&name).await?.ok_or_else(|| missing(&name))?;
+    let found = caller.redacted().periodic_job(&name).await?.ok_or_else(|| missing(&name))?;
     Ok(Json(found))
 }
 
@@ -74,7 +74,7 @@ async fn show(caller: As<Viewer>, Path(name): Path<String>) -> Result<Json<Perio
     responses((status = 204, description = "Deleted.")),
 ))]
 async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().delete_periodic(&name).await?;
+    caller.redacted().delete_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -96,8 +96,8 @@ async fn run(
     idempotency: Idempotency,
 ) -> Result<Json<PeriodicRun>, Problem> {
     let run = match caller.request_key(&idempotency, "periodic run").await? {
-        Some(key) => caller.admin().run_periodic_once(&name, &key).await?,
-        None => caller.admin().run_periodic(&name).await?,
+        Some(key) => caller.redacted().run_periodic_once(&name, &key).await?,
+        None => caller.redacted().run_periodic(&name).await?,
     };
     match run {
         PeriodicRun::NotFound => Err(missing(&name)),
@@ -115,7 +115,7 @@ async fn run(
     responses((status = 204, description = "Paused.")),
 ))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().pause_periodic(&name).await?;
+    caller.redacted().pause_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -126,7 +126,7 @@ async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusC
     responses((status = 204, description = "Resumed.")),
 ))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().resume_periodic(&name).await?;
+    caller.redacted().resume_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -255,7 +255,7 @@ async fn long_poll<T, F: Future<Output = Result<Vec<T>, postrider::Error>>>(
         }
         if let Err(problem) = caller.check_again().await {
             let receipts: Vec<Receipt> = pulled.iter().map(receipt).collect();
-            caller.admin().return_unseen(&receipts).await?;
+            caller.redacted().return_unseen(&receipts).await?;
             return Err(problem);
         }
         return Ok(pulled);
@@ -337,7 +337,7 @@ async fn acknowledge(
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let receipts = parse_receipts(&done.receipts)?;
     let outputs = done.outputs.unwrap_or_else(|| vec![None; receipts.len()]);
-    Ok(Json(caller.admin().acknowledge_with(&receipts, &outputs).await?))
+    Ok(Json(caller.redacted().acknowledge_with(&receipts, &outputs).await?))
 }
 
 /// Report events or jobs that could not be handled
@@ -354,7 +354,7 @@ async fn refuse(
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let Refused { receipts, error, delay_ms, permanent } = refused;
     let refusal = Refusal { error, delay: delay_ms.map(Duration::from_millis), permanent };
-    Ok(Json(caller.admin().refuse(&parse_receipts(&receipts)?, &refusal).await?))
+    Ok(Json(caller.redacted().refuse(&parse_receipts(&receipts)?, &refusal).await?))
 }
 
 /// Postpone events or jobs without using an attempt
@@ -370,7 +370,7 @@ async fn snooze(
     Body(body): Body<Snooze>,
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let delay = Duration::from_millis(body.delay_ms);
-    Ok(Json(caller.admin().snooze(&parse_receipts(&body.receipts)?, delay).await?))
+    Ok(Json(caller.redacted().snooze(&parse_receipts(&body.receipts)?, delay).await?))
 }
 
 /// Extend the lease of events or jobs
@@ -386,5 +386,5 @@ async fn extend(
     Body(body): Body<Extension>,
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let lease = lease(body.lease_ms)?;
-    Ok(Json(caller.admin().extend(&parse_receipts(&body.receipts)?, lease).await?))
+    Ok(Json(caller.redacted().extend(&parse_receipts(&body.receipts)?, lease).await?))
 }

@@ -59,7 +59,7 @@ struct Wait {
     ),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<Queues>, Problem> {
-    Ok(Json(Queues { queues: caller.admin().queue_statuses().await? }))
+    Ok(Json(Queues { queues: caller.redacted().queue_statuses().await? }))
 }
 
 /// Limit a queue
@@ -76,7 +76,7 @@ async fn limit(
     Path(name): Path<String>,
     Body(body): Body<QueueLimit>,
 ) -> Result<StatusCode, Problem> {
-    caller.admin().limit_queue(&name, Some(body.running_max)).await?;
+    caller.redacted().limit_queue(&name, Some(body.running_max)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -90,7 +90,7 @@ async fn unlimit(
     caller: As<Administrator>,
     Path(name): Path<String>,
 ) -> Result<StatusCode, Problem> {
-    caller.admin().limit_queue(&name, None).await?;
+    caller.redacted().limit_queue(&name, None).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -103,7 +103,7 @@ async fn unlimit(
     responses((status = 204, description = "Paused.")),
 ))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().pause_queue(&name, true).await?;
+    caller.redacted().pause_queue(&name, true).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -114,7 +114,7 @@ async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusC
     responses((status = 204, description = "Resumed.")),
 ))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().pause_queue(&name, false).await?;
+    caller.redacted().pause_queue(&name, false).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -133,6 +133,6 @@ async fn drain(
 ) -> Result<Json<Left>, Problem> {
     let timeout = wait::timeout(wait)?;
     let _kept = caller.listed().filter(|_| !timeout.is_zero()).map(Scope::keep_turn).transpose()?;
-    let draining = caller.admin().drain(None, Some(&name), timeout);
+    let draining = caller.redacted().drain(None, Some(&name), timeout);
     Ok(Json(caller.wait(Box::pin(draining)).await??))
 }

@@ -105,7 +105,7 @@ async fn list(
     filter.unfinished = params.unfinished;
     filter.before = params.before;
     filter.limit = params.limit.unwrap_or(filter.limit);
-    Ok(Json(caller.admin().replays(&filter).await?))
+    Ok(Json(caller.redacted().replays(&filter).await?))
 }
 
 /// Start a replay
@@ -121,7 +121,7 @@ async fn start(
     Body(request): Body<ReplayRequest>,
 ) -> Result<(StatusCode, Json<Replay>), Problem> {
     let new = request.parse()?;
-    Ok((StatusCode::CREATED, Json(caller.admin().start_replay(&new).await?)))
+    Ok((StatusCode::CREATED, Json(caller.redacted().start_replay(&new).await?)))
 }
 
 /// Count the events that a replay would send
@@ -137,7 +137,7 @@ async fn preview(
     Body(request): Body<ReplayRequest>,
 ) -> Result<Json<ReplayPreview>, Problem> {
     let new = request.parse()?;
-    Ok(Json(caller.admin().preview_replay(&new, COUNT_TIMEOUT).await?))
+    Ok(Json(caller.redacted().preview_replay(&new, COUNT_TIMEOUT).await?))
 }
 
 /// Show one replay
@@ -147,7 +147,7 @@ async fn preview(
     responses((status = 200, description = "Its selection and progress.", body = Replay)),
 ))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
-    Ok(Json(caller.admin().replay(id).await?))
+    Ok(Json(caller.redacted().replay(id).await?))
 }
 
 /// Pause a replay
@@ -159,7 +159,7 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Replay>, P
     responses((status = 200, description = "The paused replay.", body = Replay)),
 ))]
 async fn pause(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
-    change(caller.admin(), id, ReplayAction::Pause).await
+    change(caller.redacted(), id, ReplayAction::Pause).await
 }
 
 /// Resume a replay
@@ -169,7 +169,7 @@ async fn pause(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay>
     responses((status = 200, description = "The resumed replay.", body = Replay)),
 ))]
 async fn resume(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
-    change(caller.admin(), id, ReplayAction::Resume).await
+    change(caller.redacted(), id, ReplayAction::Resume).await
 }
 
 /// Cancel a replay
@@ -182,7 +182,7 @@ async fn resume(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay
     responses((status = 200, description = "The cancelled replay.", body = Replay)),
 ))]
 async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
-    change(caller.admin(), id, ReplayAction::Cancel).await
+    change(caller.redacted(), id, ReplayAction::Cancel).await
 }
 
 async fn change(

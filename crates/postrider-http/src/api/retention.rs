@@ -48,7 +48,7 @@ struct RetentionOutcome {
     responses((status = 200, description = "The rules, with estimates.", body = Retention)),
 ))]
 async fn show(caller: As<Viewer>) -> Result<Json<Retention>, Problem> {
-    Ok(Json(caller.admin().retention().await?))
+    Ok(Json(caller.redacted().retention().await?))
 }
 
 /// Set the retention of some types
@@ -67,7 +67,7 @@ async fn set(
 ) -> Result<Json<RetentionOutcome>, Problem> {
     let glob = Glob::parse(glob)?;
     let time = Duration::from_millis(new.retention_ms);
-    let admin = caller.admin();
+    let admin = caller.redacted();
     let retention = admin.estimate_retention(&[(glob.clone(), time)]).await?;
     let result = if new.dry_run { None } else { Some(admin.set_retention(&glob, time).await?) };
     Ok(Json(RetentionOutcome { result, retention }))
@@ -85,6 +85,6 @@ async fn delete(
     caller: As<Administrator>,
     Path(glob): Path<String>,
 ) -> Result<StatusCode, Problem> {
-    caller.admin().delete_retention(&Glob::parse(glob)?).await?;
+    caller.redacted().delete_retention(&Glob::parse(glob)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -39,7 +39,7 @@ async fn list(
     caller: As<Viewer>,
     Query(After { after, limit }): Query<After>,
 ) -> Result<Json<PageAfter<SubscriptionInfo>>, Problem> {
-    Ok(Json(caller.admin().subscription_page(after.as_deref(), limit.unwrap_or(50)).await?))
+    Ok(Json(caller.redacted().subscription_page(after.as_deref(), limit.unwrap_or(50)).await?))
 }
 
 /// Where a new subscription starts.
@@ -72,7 +72,7 @@ async fn create(
     let new = new.values.into_subscription()?;
     let from = from.map(|text| Since::parse("from", &text)).transpose()?;
     caller.check_sink(new.sink)?;
-    Ok((StatusCode::CREATED, Json(caller.admin().create_subscription_from(&new, from).await?)))
+    Ok((StatusCode::CREATED, Json(caller.redacted().create_subscription_from(&new, from).await?)))
 }
 
 /// Show one subscription
@@ -85,7 +85,7 @@ async fn show(
     caller: As<Viewer>,
     Path(name): Path<String>,
 ) -> Result<Json<SubscriptionInfo>, Problem> {
-    let found = caller.admin().subscription(&name).await?.map(Json);
+    let found = caller.redacted().subscription(&name).await?.map(Json);
     found.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))
 }
 
@@ -137,7 +137,9 @@ async fn rates(
         Span::Day => 24,
         Span::Week => 7 * 24,
     });
-    Ok(Json(SubscriptionRates { intervals: caller.admin().subscription_rates(&name, span).await? }))
+    Ok(Json(SubscriptionRates {
+        intervals: caller.redacted().subscription_rates(&name, span).await?,
+    }))
 }
 
 /// Delete a subscription
@@ -149,7 +151,7 @@ async fn rates(
     responses((status = 204, description = "Deleted.")),
 ))]
 async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().delete_subscription(&name).await?;
+    caller.redacted().delete_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -162,7 +164,7 @@ async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<Status
     responses((status = 204, description = "Paused.")),
 ))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().pause_subscription(&name).await?;
+    caller.redacted().pause_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -173,6 +175,6 @@ async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusC
     responses((status = 204, description = "Resumed.")),
 ))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
-    caller.admin().resume_subscription(&name).await?;
+    caller.redacted().resume_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }

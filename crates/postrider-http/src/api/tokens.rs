@@ -88,7 +88,7 @@ async fn list(
     Query(params): Query<ListParams>,
 ) -> Result<Json<TokenPage>, Problem> {
     let limit = params.limit.unwrap_or(50);
-    let Page { items, next } = caller.admin().tokens_with_handles(params.before, limit).await?;
+    let Page { items, next } = caller.redacted().tokens_with_handles(params.before, limit).await?;
     Ok(Json(TokenPage { items, next }))
 }
 
@@ -108,7 +108,7 @@ async fn create(
     let hash = web.token_hash(&token);
     let lifetime = Duration::from_secs(u64::from(days.unwrap_or(90)) * 86_400);
     let info = caller
-        .admin()
+        .redacted()
         .create_worker_token(&NewToken { name, role, hash, lifetime }, &handles)
         .await?;
     Ok((StatusCode::CREATED, Json(Created { token, info })))
@@ -126,6 +126,6 @@ async fn revoke(
     caller: As<Administrator>,
     Path(name): Path<String>,
 ) -> Result<StatusCode, Problem> {
-    caller.admin().revoke_token(&name).await?;
+    caller.redacted().revoke_token(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -26,7 +26,7 @@ async fn list(
     caller: As<Viewer>,
     Query(After { after, limit }): Query<After>,
 ) -> Result<Json<PageAfter<TypeInfo>>, Problem> {
-    Ok(Json(caller.admin().type_page(after.as_deref(), limit.unwrap_or(50)).await?))
+    Ok(Json(caller.redacted().type_page(after.as_deref(), limit.unwrap_or(50)).await?))
 }
 
 /// A type to declare.
@@ -76,5 +76,5 @@ async fn declare(
             })
         })
         .collect();
-    Ok(Json(caller.admin().declare_types(&types?).await?))
+    Ok(Json(caller.redacted().declare_types(&types?).await?))
 }

@@ -82,7 +82,7 @@ struct Workers {
     ),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<Workers>, Problem> {
-    Ok(Json(Workers { workers: caller.admin().workers().await? }))
+    Ok(Json(Workers { workers: caller.redacted().workers().await? }))
 }
 
 /// Open a worker's session
@@ -102,7 +102,7 @@ async fn open(
     new.subscriptions = body.subscriptions;
     new.kinds = body.kinds;
     new.lease = lease(body.lease_ms)?;
-    let id = caller.admin().open_worker(&new, caller.may_handle().await?).await?;
+    let id = caller.redacted().open_worker(&new, caller.may_handle().await?).await?;
     Ok((StatusCode::CREATED, Json(OpenedWorker { id })))
 }
 

@@ -50,15 +50,15 @@ impl<R: RequiredRole> As<R> {
         let keys = self.web.keys();
         let main = self.web.admin();
         let Some(fleet) = self.web.fleet() else {
-            return PortalLink::new(&self.admin, keys, address, tenant, lifetime).await;
+            return PortalLink::create(None, &self.admin, keys, address, tenant, lifetime).await;
         };
         let scope = match &self.scope {
             Some(named) => named.clone(),
-            None => Scope::new(fleet, &fleet.of_tenant(main, tenant).await?),
+            None => Scope::new(fleet, &fleet.find_tenant(main, tenant).await?),
         };
         let name = if self.has_token() { actor(&self.name) } else { &self.name };
         let admin = scope.enter(main).await?.on_behalf_of(name, self.via);
-        PortalLink::in_database(scope.listed(), &admin, keys, address, tenant, lifetime).await
+        PortalLink::create(scope.listed(), &admin, keys, address, tenant, lifetime).await
     }
 
     /// Repeats `check` in a listed database, whose engine may be in any process, until it returns

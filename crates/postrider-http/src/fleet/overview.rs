@@ -9,7 +9,7 @@ use crate::{Problem, RedactedAdmin};
 
 /// Which databases of a fleet to list.
 #[derive(Debug, Default, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
+#[cfg_attr(feature = "schemas", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FleetFilter {
@@ -20,13 +20,13 @@ pub struct FleetFilter {
     /// The `next` value of the previous page.
     pub after: Option<usize>,
     /// The maximum number of items.
-    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
+    #[cfg_attr(feature = "schemas", param(minimum = 1, maximum = 1000, default = 50))]
     pub limit: Option<i64>,
 }
 
 /// A page of a fleet's databases, and its processes.
 #[derive(Debug, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct FleetPage {
     /// The listed databases, the worst first. The order can change between pages.
@@ -50,7 +50,7 @@ impl FleetPage {
     ///
     /// # Errors
     /// 400 for an unknown state or a limit out of range, or any database error.
-    pub async fn read(main: &RedactedAdmin, filter: &FleetFilter) -> Result<Self, Problem> {
+    pub async fn read_with(main: &RedactedAdmin, filter: &FleetFilter) -> Result<Self, Problem> {
         let limit = limit(filter.limit)?;
         let names = Self::STATES.map(DatabaseState::as_str);
         let state = given(&filter.state);

@@ -30,7 +30,7 @@ type Answer = Result<(Vec<FleetMatch>, bool), Problem>;
 
 /// What to look for in all databases: an id, or any of subject, key and tenant.
 #[derive(Debug, Clone, Default, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
+#[cfg_attr(feature = "schemas", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FleetSearch {
@@ -45,13 +45,13 @@ pub struct FleetSearch {
     /// Search only the databases whose names begin with this.
     pub prefix: Option<String>,
     /// The maximum number of items.
-    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
+    #[cfg_attr(feature = "schemas", param(minimum = 1, maximum = 1000, default = 50))]
     pub limit: Option<i64>,
 }
 
 /// An event or a job in a database of a fleet.
 #[derive(Debug, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct FleetMatch {
     /// Its database.
@@ -75,7 +75,7 @@ pub struct FleetMatch {
 
 /// A database that could not be searched.
 #[derive(Debug, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct Unsearched {
     /// Its name.
@@ -86,7 +86,7 @@ pub struct Unsearched {
 
 /// The result of a search across a fleet.
 #[derive(Debug, Default, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct FleetMatches {
     /// The matches, newest first.
@@ -175,7 +175,11 @@ impl Databases {
     ///
     /// # Errors
     /// 409 if no reachable database has such endpoints, or several do.
-    pub async fn of_tenant(&self, main: &RedactedAdmin, tenant: &str) -> Result<String, Problem> {
+    pub(crate) async fn find_tenant(
+        &self,
+        main: &RedactedAdmin,
+        tenant: &str,
+    ) -> Result<String, Problem> {
         check_tenant(tenant)?;
         let wanted = tenant.to_owned();
         let webhooks = Webhooks::new(None, Client::new(Guard::default()));

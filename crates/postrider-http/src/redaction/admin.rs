@@ -2,7 +2,9 @@
 //!
 //! To offer another operation of [`Admin`], add its line to a `forward!`. That compiles only if
 //! its result is [`Redact`](super::redact::Redact), so somebody has to decide what a viewer may
-//! read of it. An operation that selects by a job's text belongs in `searches.rs`.
+//! read of it. Plain text is not `Redact`: an operation that returns some goes into a
+//! `forward_plain_text!`, with the reason why no job wrote it. An operation that selects by a job's
+//! text belongs in `searches.rs`.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -29,34 +31,34 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
 use super::jobs::{ShownJob, masked_arguments};
-use super::redact::{forward, redacted};
-use super::visibility::{Judge, Visibility};
+use super::redact::{forward, forward_plain_text, redacted};
+use super::visibility::{CallerVisibility, Judge};
 use super::{MASK, Redaction};
 use crate::caller::Clearance;
 
-/// An [`Admin`] whose results are redacted for one caller. It never gives its [`Admin`] away.
+/// An [`Admin`] whose results are redacted for one caller.
 #[derive(Clone)]
 pub struct RedactedAdmin {
     pub(super) unredacted: Admin,
-    pub(super) visibility: Visibility,
+    pub(super) visibility: CallerVisibility,
 }
 
 /// A handle without a caller shows no payload and no text of a job.
 impl From<Admin> for RedactedAdmin {
     fn from(unredacted: Admin) -> Self {
-        Self { unredacted, visibility: Visibility::nothing() }
+        Self { unredacted, visibility: CallerVisibility::nothing() }
     }
 }
 
 impl RedactedAdmin {
     /// Returns the handle of an authenticated caller.
     pub(crate) fn seen_with(&self, clearance: Clearance, rules: &Redaction) -> Self {
-        Self { visibility: Visibility::of(clearance.role(), rules), ..self.clone() }
+        Self { visibility: CallerVisibility::of(clearance.role(), rules), ..self.clone() }
     }
 
     /// Returns a handle for a search that lists only names, and so need not inspect any job.
     pub(crate) fn without_text(&self) -> Self {
-        let mut visibility = Visibility::nothing();
+        let mut visibility = CallerVisibility::nothing();
         visibility.may_search = self.visibility.may_search;
         Self { visibility, ..self.clone() }
     }
@@ -168,7 +170,6 @@ impl RedactedAdmin {
 
         fn held_keys(subscription: Option<&str>) -> Vec<HeldKey>;
         fn held_key_page(name: Option<&str>, after: Option<&str>, limit: i64) -> PageAfter<HeldKey>;
-        fn held_endpoint_urls(keys: &[HeldKey]) -> HashMap<i64, String>;
         fn pause_key(key: KeyRef<'_>, reason: &str) -> ();
         fn release_key(key: KeyRef<'_>, release: Release) -> KeyReleased;
 
@@ -191,7 +192,6 @@ impl RedactedAdmin {
 
         fn subscriptions() -> Vec<SubscriptionInfo>;
         fn subscriptions_at_a_glance() -> Vec<SubscriptionInfo>;
-        fn subscriptions_with_shared_lanes() -> Vec<String>;
         fn subscription_page(after: Option<&str>, limit: i64) -> PageAfter<SubscriptionInfo>;
         fn subscription(name: &str) -> Option<SubscriptionInfo>;
         fn create_subscription_from(new: &Subscription, from: Option<Since>) -> SubscriptionInfo;
@@ -227,7 +227,6 @@ impl RedactedAdmin {
         fn delete_retention(glob: &Glob) -> ();
 
         fn search_names(text: &str, limit: i64) -> Names;
-        fn endpoint_urls(ids: &[i64]) -> HashMap<i64, String>;
     }
 }
 
@@ -273,7 +272,6 @@ impl RedactedAdmin {
         fn access_is_open() -> bool;
         fn tokens(before: Option<i64>, limit: i64) -> Page<TokenInfo>;
         fn tokens_with_handles(before: Option<i64>, limit: i64) -> Page<ListedToken>;
-        fn token_handles(ids: &[i32]) -> HashMap<i32, Vec<String>>;
         fn create_worker_token(new: &NewToken, handles: &[String]) -> TokenInfo;
         fn revoke_token(name: &str) -> ();
         fn holder_of_token(hash: &[u8; 32]) -> Option<Holder>;
@@ -288,5 +286,22 @@ impl RedactedAdmin {
         fn free_key(key: &RequestKey, token_id: i32) -> ();
         fn event_ids(by_name: Vec<Uuid>, by_token: Vec<Uuid>, token_id: i32) -> Vec<Uuid>;
         fn created_with_keys(event_ids: &[Uuid], job_keys: &[[u8; 32]]) -> (Vec<i64>, Vec<i64>);
+    }
+}
+
+/// Names and URLs, which people have chosen.
+impl RedactedAdmin {
+    forward_plain_text! {
+        /// The names of subscriptions.
+        fn subscriptions_with_shared_lanes() -> Vec<String>;
+
+        /// The URLs of endpoints, by id.
+        fn held_endpoint_urls(keys: &[HeldKey]) -> HashMap<i64, String>;
+
+        /// The URLs of endpoints, by id.
+        fn endpoint_urls(ids: &[i64]) -> HashMap<i64, String>;
+
+        /// The names of subscriptions and job kinds, by token id.
+        fn token_handles(ids: &[i32]) -> HashMap<i32, Vec<String>>;
     }
 }

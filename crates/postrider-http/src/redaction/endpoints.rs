@@ -16,14 +16,14 @@ use postrider::webhook::{
 };
 
 use super::RedactedAdmin;
-use super::redact::forward;
-use super::visibility::{Judge, Visibility};
+use super::redact::{forward, forward_plain_text};
+use super::visibility::{CallerVisibility, Judge};
 use crate::PortalSession;
 
 /// [`Endpoints`] whose results are redacted for one caller.
 #[derive(Clone)]
 pub struct RedactedEndpoints {
-    unredacted: Endpoints,
+    pub(super) unredacted: Endpoints,
     admin: RedactedAdmin,
 }
 
@@ -42,7 +42,7 @@ impl RedactedAdmin {
         most: i64,
     ) -> RedactedEndpoints {
         let own = self.unredacted.endpoints(webhooks).of_tenant(session.tenant()).of_portal(most);
-        let admin = Self { visibility: Visibility::whole(), ..self.clone() };
+        let admin = Self { visibility: CallerVisibility::whole(), ..self.clone() };
         RedactedEndpoints { unredacted: own, admin }
     }
 }
@@ -63,13 +63,11 @@ impl RedactedEndpoints {
         fn get(id: i64) -> Endpoint;
         fn health(id: i64) -> EndpointHealth;
         fn concerns() -> Vec<Concern>;
-        fn type_warning(endpoint: &Endpoint) -> Option<String>;
 
         fn create_from(values: &Values, file: Option<(&str, &str)>) -> EndpointCreated;
         fn create_once_from(values: &Values, key: Option<&RequestKey>) -> EndpointMade;
         fn patch(id: i64, given: &Values) -> Endpoint;
         fn patch_sealed(id: i64, given: &Values) -> Endpoint;
-        fn rotate_secret(id: i64, overlap: Duration, secret: Option<&str>) -> String;
         fn enable(id: i64) -> Endpoint;
         fn disable(id: i64, reason: &str) -> Endpoint;
         fn delete(id: i64) -> ();
@@ -94,5 +92,13 @@ impl RedactedEndpoints {
         fn event_types(search: &str, after: Option<&str>, limit: i64) -> PageAfter<TypeInfo>;
         fn event_type(name: &str) -> TypeInfo;
         fn type_summaries(limit: i64) -> PageAfter<TypeSummary>;
+    }
+
+    forward_plain_text! {
+        /// Postrider's own sentence about the endpoint's globs.
+        fn type_warning(endpoint: &Endpoint) -> Option<String>;
+
+        /// The new secret.
+        fn rotate_secret(id: i64, overlap: Duration, secret: Option<&str>) -> String;
     }
 }

@@ -4,8 +4,8 @@ use std::slice;
 
 use postrider::Error;
 use postrider::admin::{
-    ErrorGroups, EventDetail, EventSummary, EventTrail, JobContext, JobDetail, JobSteps,
-    JobSummary, Recipient,
+    ErrorGroup, EventDetail, EventSummary, EventTrail, JobContext, JobDetail, JobSteps, JobSummary,
+    Recipient,
 };
 use postrider::webhook::{DELIVERY, Delivered, EndpointTrail, TestSent};
 use serde_json::value::RawValue;
@@ -123,19 +123,17 @@ impl Redact for JobSummary {
     }
 }
 
-impl Redact for ErrorGroups {
-    async fn redact(lists: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
-        for Self { items: groups, .. } in lists {
-            let errors = Vec::from_iter(groups.iter_mut().filter_map(|group| {
-                Some((Some(group.job_id), foreign(&group.subscription, Some(&mut group.error))?))
-            }));
-            judge.errors(errors).await?;
+impl Redact for ErrorGroup {
+    async fn redact(groups: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
+        let errors = Vec::from_iter(groups.iter_mut().filter_map(|group| {
+            Some((Some(group.job_id), foreign(&group.subscription, Some(&mut group.error))?))
+        }));
+        judge.errors(errors).await?;
 
-            // The common text is a part of the error, and of use only for a search.
-            for group in groups {
-                let is_withheld = group.error == super::MASK;
-                group.common_text.take_if(|_| is_withheld || !judge.may_search);
-            }
+        // The common text is a part of the error, and of use only for a search.
+        for group in groups {
+            let is_withheld = group.error == super::MASK;
+            group.common_text.take_if(|_| is_withheld || !judge.may_search);
         }
         Ok(())
     }

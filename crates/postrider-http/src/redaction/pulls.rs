@@ -12,7 +12,7 @@ pub(crate) struct Pulls<'a>(&'a Admin);
 impl As<Consumer> {
     /// Returns the handle with which the caller fetches its work.
     pub(crate) fn pulls(&self) -> Pulls<'_> {
-        Pulls(&self.admin().unredacted)
+        Pulls(&self.redacted().unredacted)
     }
 }
 

@@ -6,8 +6,8 @@ use std::slice;
 
 use postrider::admin::{
     AlertLimits, Attention, BacklogLimit, BulkDone, Cancelled, Count, DeclaredType, Erased,
-    EventPage, EventState, FleetOverview, GroupDetail, GroupSummary, Holder, JobTotals,
-    KeyReleased, KindDeclared, Left, ListedToken, Names, Overview, Page, PageAfter,
+    ErrorGroups, EventPage, EventState, FleetOverview, GroupDetail, GroupSummary, Holder,
+    JobTotals, KeyReleased, KindDeclared, Left, ListedToken, Names, Overview, Page, PageAfter,
     PeriodicDeclared, PeriodicRun, QueueInfo, QueueStatus, Rate, ReceiptStatus, ReplayPreview,
     Requeued, Retention, RetentionSet, Retried, Skipped, StateCount, SubscriptionRate, Throughput,
     TokenInfo, TypeInfo, TypeSummary, Waiting, WorkerInfo,
@@ -53,6 +53,22 @@ macro_rules! forward {
 }
 pub(super) use forward;
 
+/// Offers operations whose result is plain text, and passes it on as it is. The type does not show
+/// who wrote the text, so each operation needs a doc comment that says what its text is.
+macro_rules! forward_plain_text {
+    ($(
+        $(#[doc = $text:literal])+
+        fn $name:ident($($argument:ident: $type:ty),* $(,)?) -> $result:ty;
+    )*) => {$(
+        #[doc = concat!("Runs the library's `", stringify!($name), "`, and redacts nothing.")]
+        $(#[doc = $text])+
+        pub async fn $name(&self, $($argument: $type),*) -> Result<$result, postrider::Error> {
+            self.unredacted.$name($($argument),*).await
+        }
+    )*};
+}
+pub(super) use forward_plain_text;
+
 /// Implements [`Redact`] for a type that only holds a list of results.
 macro_rules! holds {
     ($holder:ty $(where $item:ident)?, |$one:ident| $items:expr) => {
@@ -72,10 +88,12 @@ holds!(Vec<T> where T, |list| list.as_mut_slice());
 holds!(Page<T> where T, |page| page.items.as_mut_slice());
 holds!(PageAfter<T> where T, |page| page.items.as_mut_slice());
 holds!(EventPage, |page| page.items.as_mut_slice());
+holds!(ErrorGroups, |groups| groups.items.as_mut_slice());
 holds!(Attention, |attention| attention.items.as_mut_slice());
 
 /// Declares that types hold neither a payload nor any text that a handler, a sink, a filter or a
-/// receiver has written.
+/// receiver has written. Never list `String`, or a collection of strings: every operation that
+/// returns text would then pass without a decision.
 macro_rules! has_no_job_text {
     ($($type:ty),* $(,)?) => {$(
         impl Redact for $type {
@@ -91,9 +109,9 @@ macro_rules! has_no_job_text {
 
 // Names, ids, times and counts.
 has_no_job_text! {
-    (), bool, String, Uuid, OffsetDateTime, (EventState, Count), (Vec<i64>, Vec<i64>),
-    HashMap<i32, Vec<String>>, HashMap<i64, String>, GroupDetail, GroupSummary, JobTotals, Left,
-    Names, QueueInfo, QueueStatus, Rate, ReplayPreview, StateCount, SubscriptionRate, Throughput,
+    (), bool, Uuid, OffsetDateTime, (EventState, Count), (Vec<i64>, Vec<i64>), GroupDetail,
+    GroupSummary, JobTotals, Left, Names, QueueInfo, QueueStatus, Rate, ReplayPreview, StateCount,
+    SubscriptionRate, Throughput,
 }
 // Settings, and the state of processes.
 has_no_job_text! {

@@ -25,8 +25,9 @@ impl RedactedAdmin {
         Err(Problem::forbidden(detail).hint("search by subject, key or id instead"))
     }
 
-    fn check_selection(&self, selection: &JobSelection) -> Result<(), Problem> {
-        self.check_search(selection.error.as_ref().is_some_and(|text| !text.trim().is_empty()))
+    /// Refuses a search for the text `error`, unless the caller may make it.
+    pub(super) fn check_error_search(&self, error: Option<&str>) -> Result<(), Problem> {
+        self.check_search(error.is_some_and(|text| !text.trim().is_empty()))
     }
 
     /// Returns a page of the matching events, newest first.
@@ -84,7 +85,7 @@ impl RedactedAdmin {
         selection: &JobSelection,
         time_limit: Duration,
     ) -> Result<BulkOutcome, Problem> {
-        self.check_selection(selection)?;
+        self.check_error_search(selection.error.as_deref())?;
         let counted = with_time_limit(time_limit, |tracker| {
             self.unredacted.preview_jobs(action, selection, move |counted| tracker.record(counted))
         });
@@ -98,7 +99,7 @@ impl RedactedAdmin {
         selection: &JobSelection,
         time_limit: Duration,
     ) -> Result<(BulkOutcome, i64), Problem> {
-        self.check_selection(selection)?;
+        self.check_error_search(selection.error.as_deref())?;
         let left_out = &AtomicI64::new(0);
         let changed = with_time_limit(time_limit, |tracker| async move {
             let progress = move |progress, left| {

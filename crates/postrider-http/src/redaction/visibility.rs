@@ -23,14 +23,14 @@ const ERASED: [&str; 3] = ["[erased]", "[erased with its batch]", "[left behind 
 
 /// The redaction that applies to one caller.
 #[derive(Clone)]
-pub(super) struct Visibility {
+pub(super) struct CallerVisibility {
     /// `None` if nothing is masked.
     rules: Option<Arc<Redaction>>,
     /// Whether the caller may search in errors and arguments. The matches reveal their contents.
     pub(super) may_search: bool,
 }
 
-impl Visibility {
+impl CallerVisibility {
     /// Returns the visibility of somebody who may read everything.
     pub(super) fn whole() -> Self {
         Self { rules: None, may_search: true }
@@ -53,8 +53,25 @@ impl Visibility {
 
     /// Returns the judge of what `admin` has read, unless nothing is masked.
     pub(super) fn judge<'a>(&'a self, admin: &'a Admin) -> Option<Judge<'a>> {
-        Some(Judge { admin, rules: self.rules.as_deref()?, may_search: self.may_search })
+        self.judge_from(DocumentSource::Database(admin))
     }
+
+    /// Returns a judge that takes `documents` for those of every job, unless nothing is masked.
+    pub(super) fn judge_by<'a>(&'a self, documents: &'a JobDocuments) -> Option<Judge<'a>> {
+        self.judge_from(DocumentSource::Given(documents))
+    }
+
+    fn judge_from<'a>(&'a self, source: DocumentSource<'a>) -> Option<Judge<'a>> {
+        Some(Judge { source, rules: self.rules.as_deref()?, may_search: self.may_search })
+    }
+}
+
+/// Where a judge gets the documents of a job.
+#[derive(Clone, Copy)]
+enum DocumentSource<'a> {
+    Database(&'a Admin),
+    /// For the functions of `compatibility.rs` that have no database handle and cannot wait.
+    Given(&'a JobDocuments),
 }
 
 /// Which documents of a job have a masked value.
@@ -78,7 +95,7 @@ impl Masked {
 /// Decides which texts of jobs a caller may read. Ask it after reading them, so that it finds every
 /// document that they could quote.
 pub(super) struct Judge<'a> {
-    admin: &'a Admin,
+    source: DocumentSource<'a>,
     pub(super) rules: &'a Redaction,
     pub(super) may_search: bool,
 }
@@ -137,26 +154,41 @@ impl Judge<'_> {
             return Ok(inspected);
         }
 
-        // A result may wrap a payload.
-        let nested = self.rules.nested();
-        let hides = |result: Option<&RawValue>| result.is_some_and(|result| nested.hides(result));
-        for (id, documents) in Box::pin(self.admin.job_documents(ids, bytes_max)).await? {
-            let JobDocuments { payloads, headers, step_results, progress, output, .. } = &documents;
-            if documents.is_complete {
-                let input = payloads.iter().any(|payload| self.rules.hides(payload))
-                    || headers.iter().any(|headers| self.rules.hides_header(headers))
-                    || step_results.iter().any(|result| nested.hides(result));
-                let masked = Masked {
-                    input,
-                    progress: hides(progress.as_deref()),
-                    output: hides(output.as_deref()),
-                };
-                inspected.insert(id, (masked, documents.neighbours));
+        match self.source {
+            DocumentSource::Database(admin) => {
+                for (id, documents) in Box::pin(admin.job_documents(ids, bytes_max)).await? {
+                    if let Some(masked) = self.masked_in(&documents) {
+                        inspected.insert(id, (masked, documents.neighbours));
+                    }
+                    // Other requests, such as health checks, get their turn between jobs.
+                    tokio::task::yield_now().await;
+                }
             }
-            // Other requests, such as health checks, get their turn between jobs.
-            tokio::task::yield_now().await;
+            DocumentSource::Given(documents) => {
+                if let Some(masked) = self.masked_in(documents) {
+                    inspected.extend(ids.iter().map(|id| (*id, (masked, Vec::new()))));
+                }
+            }
         }
         Ok(inspected)
+    }
+
+    /// Returns what is masked in one job's own documents, or `None` if they are incomplete.
+    fn masked_in(&self, documents: &JobDocuments) -> Option<Masked> {
+        let JobDocuments { payloads, headers, step_results, progress, output, .. } = documents;
+        if !documents.is_complete {
+            return None;
+        }
+
+        // A result may wrap a payload, so the paths of the rules must match at any depth in it.
+        let nested = self.rules.nested();
+        let hides = |result: Option<&RawValue>| result.is_some_and(|result| nested.hides(result));
+        let input = payloads.iter().any(|payload| self.rules.hides(payload))
+            || headers.iter().any(|headers| self.rules.hides_header(headers))
+            || step_results.iter().any(|result| nested.hides(result));
+
+        let progress = hides(progress.as_deref());
+        Some(Masked { input, progress, output: hides(output.as_deref()) })
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) async fn load(
         return Ok(ErrorGroups::default());
     }
     let filter = JobFilter { limit: SHOWN, ..filter.clone() };
-    caller.admin().job_errors(&filter, search).await
+    caller.redacted().job_errors(&filter, search).await
 }
 
 pub(super) fn view(frame: &Frame, params: &Params, groups: &ErrorGroups) -> Markup {

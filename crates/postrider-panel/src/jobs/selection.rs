@@ -49,7 +49,7 @@ pub(crate) async fn act(
         let frame = Frame::of(&caller).await?;
         return Ok(confirm_delete(&frame, &params, &ids).into_response());
     }
-    let done = caller.admin().change_jobs_by_id(action.bulk(), &ids).await?;
+    let done = caller.redacted().change_jobs_by_id(action.bulk(), &ids).await?;
     let code = match action {
         _ if ids.is_empty() => "none-selected",
         _ if done.jobs == 0 => "no-jobs",

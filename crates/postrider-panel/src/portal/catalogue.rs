@@ -31,7 +31,7 @@ pub(super) async fn list(
 ) -> Result<Html<String>, Problem> {
     let search = params.search.trim();
     let after = params.after.as_deref();
-    let found = session.endpoints().event_types(search, after, PAGE_SIZE).await?;
+    let found = session.redacted_endpoints().event_types(search, after, PAGE_SIZE).await?;
     let frame = Frame::of(&session);
     let path = frame.catalogue();
     let mut table = Table::new(&["Event type", "Description"]);
@@ -74,7 +74,7 @@ pub(super) async fn detail(
     session: PortalSession,
     Path(Name { name }): Path<Name>,
 ) -> Result<Html<String>, Problem> {
-    let info = session.endpoints().event_type(&name).await?;
+    let info = session.redacted_endpoints().event_type(&name).await?;
     let frame = Frame::of(&session);
     let path = frame.catalogue();
     let body = html! {

@@ -80,13 +80,13 @@ pub(crate) async fn page(
     Path(name): Path<String>,
     PageQuery(entered): PageQuery<Entered>,
 ) -> Result<(StatusCode, Html<String>), Problem> {
-    if caller.admin().subscription(&name).await?.is_none() {
+    if caller.redacted().subscription(&name).await?.is_none() {
         return Err(Problem::not_found(format!("there is no subscription `{name}`")));
     }
     let frame = Frame::of(&caller).await?;
     let counted = match entered.parse(&name) {
         _ if !entered.count => Ok(None),
-        Ok(new) => caller.admin().preview_replay(&new, COUNT_TIMEOUT).await.map(Some),
+        Ok(new) => caller.redacted().preview_replay(&new, COUNT_TIMEOUT).await.map(Some),
         Err(invalid) => Err(Error::from(invalid)),
     };
     let (status, content) = match counted {
@@ -164,6 +164,6 @@ pub(crate) async fn submit(
     Form(entered): Form<Entered>,
 ) -> Result<Response, Problem> {
     let new = entered.parse(&name)?;
-    caller.admin().start_replay(&new).await?;
+    caller.redacted().start_replay(&new).await?;
     Ok(flash::redirect(&subscriptions::path(&name), "replay-started"))
 }

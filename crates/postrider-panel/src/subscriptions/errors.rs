@@ -16,7 +16,7 @@ const SHOWN: usize = 5;
 pub(super) async fn section(caller: &As<Viewer>, name: &str) -> Result<Markup, Problem> {
     let mut groups = Vec::new();
     for view in [JobView::Retryable, JobView::Discarded] {
-        let mut found = caller.admin().subscription_errors(name, view).await?;
+        let mut found = caller.redacted().subscription_errors(name, view).await?;
         found.items.truncate(SHOWN);
         groups.extend(found.items.into_iter().map(|group| (group, view, found.is_partial)));
     }

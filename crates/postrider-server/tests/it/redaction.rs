@@ -2,6 +2,7 @@
 
 #[cfg(feature = "mcp")]
 mod crawl;
+mod own_pages;
 #[cfg(feature = "mcp")]
 mod world;
 

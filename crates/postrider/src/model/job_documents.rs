@@ -2,8 +2,8 @@
 
 use serde_json::value::RawValue;
 
-/// The JSON that is stored for one job.
-#[derive(Debug, Clone)]
+/// The JSON that is stored for one job. The default is empty and incomplete.
+#[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct JobDocuments {
     /// Its arguments or its event's data, and the data of the events that it has waited for.

@@ -51,12 +51,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if let Some(listed) = &listed {
         admin = context.in_database(listed).admin().await?;
     }
+
     let address = args.addresses.portal(args.listen.as_ref());
     let name = listed.as_ref().map(FleetDatabase::name);
     let address = address.as_str();
-    let admin = admin.into();
     let link = PortalLink::in_database(name, &admin, &keys, address, &args.tenant, args.lifetime);
     let link = link.await.map_err(|problem| Failure::usage(problem.detail()))?;
+
     if !context.output.json {
         eprintln!("valid until {}:", time(link.expires_at));
     }
@@ -64,7 +65,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the database that `--in` names or that holds the tenant, unless it is the main one.
+/// Returns the database that `--in` names or that has the tenant, unless it is the main one.
 async fn listed_database(
     tenant: &str,
     main: &Admin,
@@ -73,9 +74,10 @@ async fn listed_database(
     let Some((fleet, databases)) = context.fleet().zip(databases(context, None).await?) else {
         return Ok(context.listed().cloned());
     };
+
     let unclear = |message: &str| Failure::usage(message).hint("name the database with --in NAME");
-    let main = main.clone().into();
-    let name = databases.of_tenant(&main, tenant).await.map_err(|why| unclear(why.detail()))?;
+    let name = databases.of_tenant(main, tenant).await.map_err(|why| unclear(why.detail()))?;
+
     let all = fleet.list(&context.database()?).await?.databases;
     match all.into_iter().find(|listed| listed.name() == name) {
         None if name != Fleet::MAIN => Err(unclear(&format!("`{name}` has just left the fleet"))),
