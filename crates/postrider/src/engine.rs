@@ -15,6 +15,7 @@ mod consume;
 mod fleet;
 mod lease;
 mod lifecycle;
+pub(crate) mod loops;
 mod observer;
 mod pipe;
 mod relay;

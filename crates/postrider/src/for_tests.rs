@@ -6,6 +6,7 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Client, GenericClient as _};
 
 use crate::connect::Settings;
+use crate::engine::loops::{Loop, WhileAsleep};
 use crate::migrate::{self, Index, Migration};
 use crate::sql::Statements;
 use crate::store::Connection as _;
@@ -72,6 +73,17 @@ pub fn without_database_checks(mut engine: EngineBuilder) -> EngineBuilder {
 /// other sessions without waiting that long. Returns the length of the lease.
 pub fn advance_connected_time(engine: &Handle) -> Duration {
     engine.advance_connected_time()
+}
+
+/// Returns the name of every loop that an engine can run, with the conditions of a fleet's visit
+/// that wake a sleeping database for it.
+#[must_use]
+pub fn loops() -> Vec<(&'static str, &'static [&'static str])> {
+    let conditions = |one: Loop| match one.while_asleep() {
+        WhileAsleep::WakesOn(conditions) => conditions,
+        WhileAsleep::RunsInUpkeep | WhileAsleep::HasNoWork => &[],
+    };
+    Loop::VARIANTS.into_iter().map(|one| (one.as_str(), conditions(one))).collect()
 }
 
 /// Returns the names of an engine's tasks.

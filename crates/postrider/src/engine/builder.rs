@@ -44,12 +44,14 @@ pub struct EngineBuilder {
     lease: Duration,
     drain_limit: Duration,
     waiters_max: usize,
+    /// Whether the engine runs housekeeping, backlog limits and alerts.
     maintains: bool,
     /// Whether the start checks privileges and sequences. Only tests turn it off.
     pub(crate) checks_database: bool,
     migrate: bool,
     poll_only: bool,
     failure_hooks: FailureHooks,
+    /// The last invalid setting. The builder's methods cannot fail, so the start reports it.
     problem: Option<Error>,
     keys: Option<MasterKeys>,
     #[cfg(feature = "webhook")]
@@ -220,9 +222,9 @@ impl EngineBuilder {
         self
     }
 
-    /// Declares a subscription or job kind whose jobs go to `consumer`.
-    pub(super) fn consume(mut self, own: Subscription, handler: Handler) -> Self {
-        self.subscriptions.push((own, handler));
+    /// Declares a subscription or job kind whose jobs go to `handler`.
+    pub(super) fn consume(mut self, subscription: Subscription, handler: Handler) -> Self {
+        self.subscriptions.push((subscription, handler));
         self
     }
 

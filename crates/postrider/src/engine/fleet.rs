@@ -1,8 +1,11 @@
 //! Serves the databases of a fleet, with a task for each.
 //!
-//! Processes that do the same work form a *service*. They meet in the main database, and each
-//! computes the same [assignment] of databases from that. A [keeper] takes the lease in its
-//! database, and runs an engine there while it has work and the [budget] of its server has room.
+//! Processes that do the same work form a *service*. Each registers its [membership] in the main
+//! database, reads the others there, and so computes the same [assignment] of databases to
+//! processes. For each database, a [keeper] takes a lease, and its process then *owns* the
+//! database. The keeper *visits* the database to renew the lease and to look for work. It runs an
+//! engine there only while there is work, and while the [budget] of connections to that server
+//! allows it. A database without an engine is *asleep*.
 //!
 //! No guarantee rests on any of this: two engines in one database share its work as they always do.
 
@@ -24,18 +27,25 @@ use tokio::task::JoinSet;
 use self::keeper::Keeper;
 use self::membership::Listing;
 use self::server::Server;
-pub(super) use self::service::{Prepare, Service};
-use self::service::{Reporting, describe};
+use self::service::{LatestReport, describe};
+pub(super) use self::service::{PrepareEngine, Service};
 use super::signals::Signals;
 use crate::{Database, FleetDatabase, FleetList};
 
-/// The keepers of the listed databases.
+/// The keepers of the listed databases, and the other tasks of the fleet.
 struct Keepers {
     service: Arc<Service>,
-    /// A keeper leaves when its sender is dropped.
-    by_name: BTreeMap<String, (FleetDatabase, Reporting, watch::Sender<()>)>,
+    by_name: BTreeMap<String, RunningKeeper>,
     servers: HashMap<String, Weak<Server>>,
     tasks: JoinSet<()>,
+}
+
+/// The handle of a keeper's task.
+struct RunningKeeper {
+    database: FleetDatabase,
+    report: LatestReport,
+    /// Dropping this sender tells the keeper to give up its database and to end.
+    _is_listed: watch::Sender<()>,
 }
 
 /// Serves the fleet until `stop` turns true, or a task panics.
@@ -49,57 +59,74 @@ pub(super) async fn run(
     let service = Arc::new(service);
     let mut keepers = Keepers {
         service: Arc::clone(&service),
-        by_name: Default::default(),
-        servers: Default::default(),
-        tasks: Default::default(),
+        by_name: BTreeMap::new(),
+        servers: HashMap::new(),
+        tasks: JoinSet::new(),
     };
-    let (listing, listed) = watch::channel(keepers.follow(list));
-    keepers.tasks.spawn(membership::run(Arc::clone(&service), listed, signals));
-    let following = async {
-        while std::iter::from_fn(|| keepers.tasks.try_join_next()).all(|ended| ended.is_ok()) {
+    let (listing, listing_changes) = watch::channel(keepers.match_list(list));
+    keepers.tasks.spawn(membership::run(Arc::clone(&service), listing_changes, signals));
+
+    let rereading_list = async {
+        while !keepers.has_panicked() {
             tokio::time::sleep(service.timing.list).await;
             match service.fleet.list(&main).await {
-                Ok(list) => drop(listing.send_replace(keepers.follow(list))),
-                // The last list stays in force.
+                Ok(list) => drop(listing.send_replace(keepers.match_list(list))),
+                // If the list cannot be read, the databases of the last one are still served.
                 Err(error) => listing.send_modify(|last| last.problem = Some(describe(&error))),
             }
         }
     };
     tokio::select! {
-        () = following => {}
+        () = rereading_list => {}
         _ = stop.wait_for(|stop| *stop) => {}
     }
+
     service.stop.send_replace(true);
     keepers.by_name.clear();
     while keepers.tasks.join_next().await.is_some() {}
 }
 
 impl Keepers {
-    /// Starts and ends keepers to match `list`.
-    fn follow(&mut self, list: FleetList) -> Listing {
-        let mut before = std::mem::take(&mut self.by_name);
-        for listed in list.databases {
-            let name = listed.name().to_owned();
-            let kept = before.remove(&name).filter(|(known, ..)| known.is_unchanged_in(&listed));
-            let entry = kept.unwrap_or_else(|| {
-                let is_listed = watch::Sender::new(());
-                let reporting = Reporting::default();
-                let keeper = Keeper {
-                    service: Arc::clone(&self.service),
-                    server: self.server_of(&listed),
-                    listed: listed.clone(),
-                    reporting: reporting.clone(),
-                };
-                self.tasks.spawn(keeper.run(is_listed.subscribe()));
-                (listed, reporting, is_listed)
-            });
-            self.by_name.insert(name, entry);
-        }
-        self.servers.retain(|_, server| server.strong_count() > 0);
-        let each = self.by_name.values().map(|(listed, of, _)| (listed.clone(), of.clone()));
-        Listing { databases: each.collect(), problem: list.problems.first().map(describe) }
+    /// Collects the tasks that have ended, and returns whether one of them panicked.
+    fn has_panicked(&mut self) -> bool {
+        std::iter::from_fn(|| self.tasks.try_join_next()).any(|ended| ended.is_err())
     }
 
+    /// Starts a keeper for each new or changed database of `list`, and ends the keepers of those
+    /// that have changed or left it.
+    fn match_list(&mut self, list: FleetList) -> Listing {
+        let mut previous = std::mem::take(&mut self.by_name);
+        for listed in list.databases {
+            let name = listed.name().to_owned();
+            let unchanged =
+                previous.remove(&name).filter(|keeper| keeper.database.is_unchanged_in(&listed));
+            let keeper = unchanged.unwrap_or_else(|| self.start_keeper(listed));
+            self.by_name.insert(name, keeper);
+        }
+        self.servers.retain(|_, server| server.strong_count() > 0);
+
+        let keepers = self.by_name.values();
+        Listing {
+            databases: keepers.map(|one| (one.database.clone(), one.report.clone())).collect(),
+            problem: list.problems.first().map(describe),
+        }
+    }
+
+    fn start_keeper(&mut self, database: FleetDatabase) -> RunningKeeper {
+        let is_listed = watch::Sender::new(());
+        let report = LatestReport::default();
+        let keeper = Keeper {
+            service: Arc::clone(&self.service),
+            server: self.server_of(&database),
+            listed: database.clone(),
+            report: report.clone(),
+        };
+
+        self.tasks.spawn(keeper.run(is_listed.subscribe()));
+        RunningKeeper { database, report, _is_listed: is_listed }
+    }
+
+    /// Returns the server of a database, and starts the server's task if no keeper uses it yet.
     fn server_of(&mut self, listed: &FleetDatabase) -> Arc<Server> {
         let known = self.servers.entry(listed.server_key()).or_default();
         known.upgrade().unwrap_or_else(|| {

@@ -16,6 +16,7 @@ use tracing::{Instrument as _, Span};
 
 use super::claim::Handover;
 use super::lease::{Connectivity, Heartbeat, LEASE, rescue};
+use super::loops::Loop;
 use super::observer::Observer;
 use super::relay::{Relay, RelayConfig};
 use super::session::{Config, Sessions};
@@ -31,7 +32,7 @@ const RELAY_WAIT: Duration = Duration::from_secs(5);
 
 /// The validated configuration from the builder.
 #[derive(Clone)]
-pub(super) struct Parts {
+pub(super) struct EngineParts {
     pub(super) store: Store,
     /// The database used for `LISTEN` and session locks.
     pub(super) direct: Database,
@@ -52,21 +53,39 @@ pub struct Handle {
     observer: Observer,
     connectivity: Arc<Connectivity>,
     drain_limit: Duration,
-    /// The fan-outs, the worker and the rest, in the order in which they stop.
-    stages: [Stage; 3],
+    stages: Stages,
+}
+
+/// The engine's tasks, in the order in which they stop.
+#[derive(Default)]
+struct Stages {
+    fan_outs: Stage,
+    worker: Stage,
+    background: Stage,
+}
+
+impl Stages {
+    fn tasks(&self) -> impl Iterator<Item = &(Loop, JoinHandle<()>)> {
+        [&self.fan_outs, &self.worker, &self.background].into_iter().flat_map(|stage| &stage.tasks)
+    }
 }
 
 /// Tasks that are stopped together, and aborted when this is dropped.
 #[derive(Default)]
 struct Stage {
     stop: watch::Sender<bool>,
-    tasks: Vec<(&'static str, JoinHandle<()>)>,
+    tasks: Vec<(Loop, JoinHandle<()>)>,
     /// Names a database of a fleet in the tasks' logs.
     span: Option<Span>,
 }
 
 impl Stage {
-    fn spawn<F>(&mut self, name: &'static str, task: impl FnOnce(watch::Receiver<bool>) -> F)
+    fn new(span: Option<Span>) -> Self {
+        Self { stop: watch::Sender::new(false), tasks: Vec::new(), span }
+    }
+
+    /// Starts a loop. Its name is a [`Loop`], so that it must say what wakes a sleeping database.
+    fn spawn<F>(&mut self, name: Loop, task: impl FnOnce(watch::Receiver<bool>) -> F)
     where
         F: Future<Output = ()> + Send + 'static,
     {
@@ -79,7 +98,7 @@ impl Stage {
         self.stop.send_replace(true);
         while let Some((name, task)) = self.tasks.last_mut() {
             if task.await.is_err_and(|error| error.is_panic()) {
-                tracing::error!(task = name, "an engine task panicked; please report it");
+                tracing::error!(task = name.as_str(), "an engine task panicked; please report it");
             }
             self.tasks.pop();
         }
@@ -93,13 +112,14 @@ impl Drop for Stage {
 }
 
 /// Opens the session and starts every task.
-pub(super) async fn start(parts: Parts) -> Result<Handle, Error> {
+pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     let signals = Arc::new(Signals { counters: parts.counters, ..Signals::default() });
     let handover = Arc::new(Handover::default());
     let connectivity = Arc::new(Connectivity::new(parts.lease));
     let is_leader = Arc::new(AtomicBool::new(false));
     let store = || parts.store.clone();
     let drain_limit = parts.config.drain_limit;
+
     let sessions = Sessions {
         config: parts.config,
         store: store(),
@@ -109,40 +129,52 @@ pub(super) async fn start(parts: Parts) -> Result<Handle, Error> {
         handover: Arc::clone(&handover),
     };
     let session = sessions.open().await?;
+
     let span = parts.store.listed().map(|_| Span::current());
-    let stage =
-        |()| Stage { stop: watch::Sender::default(), tasks: Vec::new(), span: span.clone() };
-    let [mut fan_outs, mut worker, mut rest] = [(); 3].map(stage);
-    rest.spawn("rescue", |stop| rescue::run(store(), connectivity.clone(), signals.clone(), stop));
-    rest.spawn("waits", |stop| waits::run(store(), signals.clone(), stop));
+    let mut fan_outs = Stage::new(span.clone());
+    let mut worker = Stage::new(span.clone());
+    let mut background = Stage::new(span);
+
+    background.spawn(Loop::Rescue, |stop| {
+        rescue::run(store(), connectivity.clone(), signals.clone(), stop)
+    });
+    background.spawn(Loop::Waits, |stop| waits::run(store(), signals.clone(), stop));
+
     if parts.maintains {
-        rest.spawn("housekeeping", |stop| housekeeping::run(store(), signals.clone(), stop));
-        rest.spawn("backpressure", |stop| backpressure::run(store(), stop));
-        rest.spawn("alerts", |stop| alerts::run(store(), signals.clone(), stop));
+        background
+            .spawn(Loop::Housekeeping, |stop| housekeeping::run(store(), signals.clone(), stop));
+        background.spawn(Loop::Backpressure, |stop| backpressure::run(store(), stop));
+        background.spawn(Loop::Alerts, |stop| alerts::run(store(), signals.clone(), stop));
     }
+
     #[cfg(feature = "webhook")]
     if let Some(kind) = parts.delivery_kind {
         use super::relay::endpoints::Expander;
         let expander = Expander::new(store(), signals.clone(), handover.clone(), kind);
-        fan_outs.spawn("endpoints", |stop| expander.run(sessions.config.poll, stop));
+        fan_outs.spawn(Loop::Endpoints, |stop| expander.run(sessions.config.poll, stop));
     }
+
     if parts.listens {
         let direct = parts.direct.clone();
         let is_leader = Arc::clone(&is_leader);
-        rest.spawn("listener", |stop| {
+        background.spawn(Loop::Listener, |stop| {
             listener::run(direct, store(), signals.clone(), is_leader, stop)
         });
     }
+
     if let Some(config) = parts.relay {
-        rest.spawn("periodic", |stop| periodic::run(store(), signals.clone(), stop));
-        rest.spawn("replay", |stop| replay::run(store(), signals.clone(), stop));
+        background.spawn(Loop::Periodic, |stop| periodic::run(store(), signals.clone(), stop));
+        background.spawn(Loop::Replay, |stop| replay::run(store(), signals.clone(), stop));
         let relay = Relay::new(store(), config, signals.clone(), handover, parts.direct, is_leader);
-        fan_outs.spawn("relay", |stop| relay.run(session.id, parts.lease, stop));
+        fan_outs.spawn(Loop::Relay, |stop| relay.run(session.id, parts.lease, stop));
     }
-    worker.spawn("worker", |stop| sessions.run(session, stop));
+
+    worker.spawn(Loop::Worker, |stop| sessions.run(session, stop));
+
     let waiters = Arc::new(Semaphore::new(parts.waiters_max));
     let observer = Observer { store: store(), signals, waiters };
-    Ok(Handle { observer, connectivity, drain_limit, stages: [fan_outs, worker, rest] })
+    let stages = Stages { fan_outs, worker, background };
+    Ok(Handle { observer, connectivity, drain_limit, stages })
 }
 
 impl Handle {
@@ -165,6 +197,7 @@ impl Handle {
                     .with_hint("restart the process, and please report this with its log"))
             }
         };
+
         self.shutdown().await;
         ended
     }
@@ -176,45 +209,42 @@ impl Handle {
     }
 
     /// Adds a task that stops together with the worker.
-    pub(super) fn spawn<F>(
-        &mut self,
-        name: &'static str,
-        task: impl FnOnce(watch::Receiver<bool>) -> F,
-    ) where
+    pub(super) fn spawn<F>(&mut self, name: Loop, task: impl FnOnce(watch::Receiver<bool>) -> F)
+    where
         F: Future<Output = ()> + Send + 'static,
     {
-        self.stages[1].spawn(name, task);
+        self.stages.worker.spawn(name, task);
     }
 
     /// Stops everything but the running attempts and their lease.
     pub(super) async fn retire(&mut self) {
         self.observer.signals.is_retiring.send_replace(true);
-        let [fan_outs, worker, rest] = &mut self.stages;
+
+        let Stages { fan_outs, worker, background } = &mut self.stages;
         let _ = tokio::time::timeout(RELAY_WAIT, std::mem::take(fan_outs).stop()).await;
         worker.stop.send_replace(true);
-        let _ = tokio::time::timeout(RELAY_WAIT, std::mem::take(rest).stop()).await;
+        let _ = tokio::time::timeout(RELAY_WAIT, std::mem::take(background).stop()).await;
     }
 
     /// Waits for the attempts of a retired engine. The drain limit begins only with `shutdown`.
     pub(super) async fn finish(mut self, shutdown: impl Future<Output = ()> + Send) {
         tokio::select! {
-            () = self.stages[1].stop() => return,
+            () = self.stages.worker.stop() => return,
             () = shutdown => {}
         }
+
         self.signals.is_retiring.send_replace(false);
         self.shutdown().await;
     }
 
     /// Returns the name of a task that exited unexpectedly.
     pub(super) fn ended_task(&self) -> Option<&'static str> {
-        let mut tasks = self.stages.iter().flat_map(|stage| &stage.tasks);
-        tasks.find(|(_, task)| task.is_finished()).map(|(name, _)| *name)
+        self.stages.tasks().find(|(_, task)| task.is_finished()).map(|(name, _)| name.as_str())
     }
 
     /// Returns the names of the tasks, and the store that they share.
     pub(crate) fn tasks(&self) -> (Vec<&'static str>, &Store) {
-        let tasks = self.stages.iter().flat_map(|stage| &stage.tasks);
-        (tasks.map(|(name, _)| *name).collect(), &self.observer.store)
+        (self.stages.tasks().map(|(name, _)| name.as_str()).collect(), &self.observer.store)
     }
 
     /// Resolves with the name of a task that exited unexpectedly.
@@ -243,11 +273,11 @@ impl Handle {
 
     /// Stops the tasks in order. They stay in the handle, which aborts any that are left.
     async fn stop_tasks(&mut self) {
-        let [fan_outs, worker, rest] = &mut self.stages;
+        let Stages { fan_outs, worker, background } = &mut self.stages;
         let _ = tokio::time::timeout(RELAY_WAIT, fan_outs.stop()).await;
         worker.stop().await;
         fan_outs.stop().await;
-        rest.stop().await;
+        background.stop().await;
     }
 
     /// Runs one round of maintenance now, by the engine's clock: rescues jobs, enqueues due
@@ -264,7 +294,8 @@ impl Handle {
         periodic::check(&self.store, &self.signals).await?;
         self.store.write_tally().await;
 
-        // Housekeeping skips a table that stays locked for 50 ms, so the engine's own loops pause.
+        // Housekeeping skips a table that stays locked for 50 ms. These locks pause the engine's
+        // own housekeeping and alerts, whose table locks could make this round skip one.
         let _housekeeping = self.signals.housekeeping.lock().await;
         let _checking = self.signals.checking.lock().await;
         self.store.housekeeping().await?;
@@ -280,7 +311,7 @@ impl Handle {
         periodic::check(&self.store, &self.signals).await
     }
 
-    /// Runs one batch of a replay now, by the engine's clock, and returns whether one was due.
+    /// Runs one chunk of a replay now, by the engine's clock, and returns whether one was due.
     /// Every process with a relay does so by itself; tests call this to go step by step.
     ///
     /// # Errors
@@ -332,14 +363,14 @@ mod tests {
             observer: Observer { store, signals, waiters },
             connectivity: Arc::new(Connectivity::new(LEASE)),
             drain_limit: Duration::from_secs(20),
-            stages: Default::default(),
+            stages: Stages::default(),
         }
     }
 
     #[tokio::test]
     async fn an_engine_one_of_whose_tasks_ended_unasked_ends_with_an_error_that_names_it() {
         let mut handle = handle();
-        handle.stages[0].spawn("relay", |_| async {});
+        handle.stages.fan_outs.spawn(Loop::Relay, |_| async {});
         let ended = handle.run_until(std::future::pending()).await.expect_err("a task ended");
         assert_eq!(ended.kind(), ErrorKind::Bug);
         assert!(ended.to_string().contains("relay"), "{ended}");
@@ -350,7 +381,10 @@ mod tests {
         for hanging in 0..3 {
             let (alive, mut ended) = tokio::sync::mpsc::channel::<()>(1);
             let mut handle = handle();
-            handle.stages[hanging].spawn("hanging", |_| async move { alive.closed().await });
+            let Stages { fan_outs, worker, background } = &mut handle.stages;
+            let stages = [fan_outs, worker, background];
+            stages[hanging].spawn(Loop::Worker, |_| async move { alive.closed().await });
+
             let began = tokio::time::Instant::now();
             handle.shutdown().await;
             assert_eq!(began.elapsed().as_secs(), 35);

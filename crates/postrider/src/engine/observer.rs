@@ -94,6 +94,7 @@ impl Observer {
             let rows = self.store.query(&self.store.statements.fanned_out, &[&ids]).await?;
             let known: i64 = rows.first().map_or(Ok(0), |row| row.try_get("known"))?;
             let fanned: i64 = rows.first().map_or(Ok(0), |row| row.try_get("fanned"))?;
+
             let distinct = ids.iter().collect::<std::collections::HashSet<_>>().len();
             let expected = i64::try_from(distinct).unwrap_or(i64::MAX);
             if known < expected {
@@ -101,6 +102,7 @@ impl Observer {
                 return Err(Error::new(ErrorKind::NotFound, message)
                     .with_hint("commit the transaction that recorded them before you wait"));
             }
+
             Ok((fanned == expected).then_some(()))
         })
         .await
@@ -125,6 +127,7 @@ impl Observer {
             let rows = self.store.query(statement, &[&id, &subscription]).await?;
             let missing = |what: &str| Error::new(ErrorKind::NotFound, what.to_owned());
             let row = rows.first().ok_or_else(|| missing("the event was not found"))?;
+
             if !row.try_get::<_, bool>("subscription_known")? {
                 return Err(missing(&format!("there is no subscription `{subscription}`")));
             }
@@ -134,6 +137,7 @@ impl Observer {
             if row.try_get::<_, Option<i64>>("job_id")?.is_none() {
                 return Ok(Some(None));
             }
+
             let state: Option<&str> = row.try_get("state")?;
             let found = JobState::ALL.into_iter().find(|known| Some(known.as_str()) == state);
             Ok(found.filter(|state| state.is_final()).map(Some))
@@ -162,6 +166,7 @@ impl Observer {
             if let Some(found) = check().await? {
                 return Ok(Awaited::Done(found));
             }
+
             let next = (Instant::now() + CHECK_EVERY).min(deadline);
             let _ = tokio::time::timeout_at(next, changes.changed()).await;
             if Instant::now() >= deadline {

@@ -21,9 +21,9 @@ pub(super) struct Signals {
     pub(super) counters: Arc<Counters>,
     /// Whether the engine stops while its process goes on, so that attempts may take their time.
     pub(super) is_retiring: watch::Sender<bool>,
-    /// Held during a check for alerts, so that an older finding never replaces a newer one.
+    /// Locked during a check for alerts, so that an older finding never replaces a newer one.
     pub(super) checking: Mutex<()>,
-    /// Held during a round of housekeeping, so that two rounds do not compete for table locks.
+    /// Locked during a round of housekeeping, so that two rounds do not compete for table locks.
     pub(super) housekeeping: Mutex<()>,
 }
 

@@ -8,6 +8,7 @@ use super::EngineBuilder;
 use crate::engine::claim::ProcessLimits;
 use crate::engine::fleet;
 use crate::engine::lifecycle::{self, Handle};
+use crate::engine::loops::Loop;
 use crate::{Database, Error, Fleet};
 
 /// How many databases get their declarations at once.
@@ -26,40 +27,49 @@ impl EngineBuilder {
         self
     }
 
+    /// Starts the engine of the main database, with one more loop that serves the other databases.
     pub(super) async fn start_fleet(self, fleet: Fleet) -> Result<Handle, Error> {
         let main = self.database.clone();
         let list = fleet.list(&self.database).await?;
         let template = self.copy_for(main.clone());
-        let pool_size = self.check_pool()?.0;
+        let pool_size = self.check_pool()?.needed;
+
         let mut parts = self.prepare(None).await?;
         parts.config.process_limits = ProcessLimits::of_fleet();
-        let store = parts.store.clone();
-        let prepare: fleet::Prepare = Box::new(move |database| {
+
+        let main_store = parts.store.clone();
+        let prepare: fleet::PrepareEngine = Box::new(move |database| {
             let builder = template.copy_for(database.pool_size(pool_size));
-            let main = store.clone();
-            Box::pin(async move { builder.prepare(Some(&main)).await })
+            let main_store = main_store.clone();
+            Box::pin(async move { builder.prepare(Some(&main_store)).await })
         });
+
         let mut handle = lifecycle::start(parts.clone()).await?;
         let service = fleet::Service::new(fleet, parts, prepare, pool_size);
         let signals = Arc::clone(&handle.signals);
-        handle.spawn("fleet", |stop| fleet::run(service, main, list, signals, stop));
+        handle.spawn(Loop::Fleet, |stop| fleet::run(service, main, list, signals, stop));
         Ok(handle)
     }
 
+    /// Stores the declarations in every database that it can, and returns the first problem.
     pub(super) async fn declare_in_fleet(self, fleet: &Fleet) -> Result<(), Error> {
         let list = fleet.list(&self.database).await?;
         let template = &self.copy_for(self.database.clone());
         let main = &self.prepare(None).await?.store;
-        let each = futures_util::stream::iter(list.databases).map(|listed| async move {
+
+        let declaring = futures_util::stream::iter(list.databases).map(|listed| async move {
             let builder = template.copy_for(listed.database().clone());
             let error = builder.prepare(Some(main)).await.err()?;
             let message = format!("database {}: {}", listed.name(), error.chain());
             Some(error.hint().into_iter().fold(Error::new(error.kind(), message), Error::with_hint))
         });
-        let errors: Vec<_> = each.buffered(DECLARING_MAX).collect().await;
-        list.problems.into_iter().chain(errors.into_iter().flatten()).next().map_or(Ok(()), Err)
+        let errors: Vec<_> = declaring.buffered(DECLARING_MAX).collect().await;
+
+        let mut problems = list.problems.into_iter().chain(errors.into_iter().flatten());
+        problems.next().map_or(Ok(()), Err)
     }
 
+    /// Returns a builder with the same declarations and handlers, for one database of the fleet.
     fn copy_for(&self, database: Database) -> Self {
         Self {
             database,

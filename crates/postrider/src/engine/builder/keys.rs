@@ -12,10 +12,12 @@ impl EngineBuilder {
         let of_webhooks = self.webhooks.as_ref().map(|webhooks| webhooks.keys.as_ref());
         #[cfg(not(feature = "webhook"))]
         let of_webhooks: Option<Option<&MasterKeys>> = None;
+
         let keys = self.keys.iter().chain(of_webhooks.flatten());
         let mut ids: Vec<String> = keys.flat_map(MasterKeys::ids).map(str::to_owned).collect();
         ids.sort_unstable();
         ids.dedup();
+
         if of_webhooks.is_some() || !ids.is_empty() {
             store.warn_of_missing_master_keys(&ids).await?;
         }

@@ -24,13 +24,16 @@ impl EngineBuilder {
     pub async fn run_due(mut self) -> Result<Counts, Error> {
         self.check_schema().await?;
         Testing::new(&self.database, &self.schema).require_test_database().await?;
+
         self.sinks.clear();
         self.fleet = None;
         #[cfg(feature = "webhook")]
         drop(self.webhooks.take());
+
         let names: Vec<String> = self.subscriptions.iter().map(|own| own.0.name.clone()).collect();
         let relays = self.relay.is_some();
         let engine = Box::pin(self.without_maintenance().start()).await?;
+
         let idle = async {
             if relays {
                 engine.enqueue_ticks().await?;
@@ -48,6 +51,7 @@ impl EngineBuilder {
                     "look for a handler that waits, or that causes its own work without a delay",
                 ))
         });
+
         let observer = engine.observer();
         engine.shutdown().await;
         ended.map(|()| observer.counts())

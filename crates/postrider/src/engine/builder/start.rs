@@ -12,7 +12,7 @@ use super::EngineBuilder;
 use crate::connect::Pooling;
 use crate::engine::claim::ProcessLimits;
 use crate::engine::consume::Handler;
-use crate::engine::lifecycle::{self, Handle, Parts};
+use crate::engine::lifecycle::{self, EngineParts, Handle};
 use crate::engine::session::{Config, Declared};
 use crate::store::Store;
 use crate::{Error, ErrorKind, Fleet, Recorder, admin, migrate};
@@ -59,14 +59,16 @@ impl EngineBuilder {
 
     /// Checks the configuration and the database, and stores the declarations. A database of a
     /// fleet first gets those of `main`.
-    pub(super) async fn prepare(mut self, main: Option<&Store>) -> Result<Parts, Error> {
+    pub(super) async fn prepare(mut self, main: Option<&Store>) -> Result<EngineParts, Error> {
         if let Some(problem) = self.problem.take() {
             return Err(problem);
         }
+
         self.check_subscriptions()?;
-        let (_, function_slots) = self.check_pool()?;
+        let function_slots = self.check_pool()?.function_slots;
         self.check_schema().await?;
         let store = self.open_store(main).await?;
+
         let master_key_ids = self.check_master_keys(&store).await?;
         let recorder = Arc::new(Recorder::new(&self.schema));
         let declare = |(subscription, handler): (Subscription, Handler)| Declared {
@@ -74,11 +76,13 @@ impl EngineBuilder {
             holds_connection: handler.holds_connection(),
             consumer: handler.consumer(&store, &recorder),
         };
+
         let deliveries = self.add_webhooks(&store).await?;
         let has_deliveries = deliveries.is_some();
         let is_piped = self.subscriptions.iter().any(|own| matches!(own.1, Handler::Piped(_)));
         let own = Vec::from_iter(self.subscriptions.into_iter().map(declare).chain(deliveries));
         let subscriptions: Vec<_> = own.iter().map(|own| own.subscription.clone()).collect();
+
         let declared =
             store.declare_from(&self.types, &subscriptions, &self.backfills, None).await?;
         for (name, glob) in &declared.unmatched {
@@ -87,6 +91,7 @@ impl EngineBuilder {
         for periodic in &self.periodic {
             admin::periodic::declare(&store, periodic).await?;
         }
+
         let config = Config {
             declared: own,
             sinks: self.sinks,
@@ -104,7 +109,7 @@ impl EngineBuilder {
             isolation: Arc::default(),
             failure_hooks: self.failure_hooks,
         };
-        Ok(Parts {
+        Ok(EngineParts {
             store,
             direct: self.sessions.unwrap_or(self.database.clone()).marked_as(&self.database),
             config,
@@ -126,10 +131,12 @@ impl EngineBuilder {
         if self.poll_only || self.sessions.is_some() {
             store = store.unnamed_statements();
         }
+
         if self.checks_database {
             store.check_privileges("engine").await?;
             store.check_not_moved().await?;
         }
+
         if let Some(main) = main {
             store.clock = main.clock.clone();
             Box::pin(store.join_fleet(main)).await?;
@@ -144,10 +151,12 @@ impl EngineBuilder {
         use crate::engine::consume::webhook::Deliverer;
         use crate::webhook;
         let Some(webhooks) = self.webhooks.take() else { return Ok(None) };
+
         if let Some(listener) = webhooks.listener.clone() {
             let handler = alert::handler(webhooks.clone(), listener);
             self.subscriptions.push((alert::kind().into_subscription(), handler));
         }
+
         if webhooks.keys.is_none() {
             return Ok(None);
         }
@@ -173,6 +182,7 @@ impl EngineBuilder {
                     format!("`{}` has a handler, so its sink must be `handler`", subscription.name);
                 return Err(Error::new(ErrorKind::Configuration, message).with_field("sink"));
             }
+
             if handler.takes_batches() && subscription.batch_max().is_none() {
                 let message =
                     format!("`{}` has a batch handler, but no batch size", subscription.name);
@@ -180,6 +190,7 @@ impl EngineBuilder {
                     .with_field("batch")
                     .with_hint("declare it with `batch`, such as 200"));
             }
+
             if !names.insert(&subscription.name) {
                 let message = format!("two handlers for the subscription `{}`", subscription.name);
                 return Err(Error::new(ErrorKind::Configuration, message));
@@ -198,31 +209,41 @@ impl EngineBuilder {
             }
         }
         self.database.in_time(migrate::require_current(&client, &self.schema)).await?;
+
         if !self.poll_only {
-            let (direct, client) = match &self.sessions {
-                Some(sessions) => (sessions, sessions.connect_when_free().await?),
-                None => (&self.database, client),
-            };
-            let pooling = direct.pooling(&client).await?;
-            let place = direct.place();
-            self.poll_only = match pooling {
-                Pooling::Session => false,
-                Pooling::Transaction => {
-                    tracing::warn!(place, "{POOLED}");
-                    true
-                }
-                Pooling::Statement => {
-                    let message = format!("the pooler at {place} does not allow transactions");
-                    return Err(Error::new(ErrorKind::Configuration, message).with_hint(
-                        "set its pool_mode to transaction, or connect directly to the server",
-                    ));
-                }
-            };
+            self.poll_only = self.is_pooled_by_transaction(client).await?;
         }
         if let Some(relay) = &mut self.relay {
             relay.uses_sessions = !self.poll_only;
         }
         Ok(())
+    }
+
+    /// Whether the connections for `LISTEN` and session locks lead to a pooler in transaction mode,
+    /// where neither works. `client` is a connection to the engine's main database.
+    async fn is_pooled_by_transaction(
+        &self,
+        client: tokio_postgres::Client,
+    ) -> Result<bool, Error> {
+        let (direct, client) = match &self.sessions {
+            Some(sessions) => (sessions, sessions.connect_when_free().await?),
+            None => (&self.database, client),
+        };
+
+        let place = direct.place();
+        match direct.pooling(&client).await? {
+            Pooling::Session => Ok(false),
+            Pooling::Transaction => {
+                tracing::warn!(place, "{POOLED}");
+                Ok(true)
+            }
+            Pooling::Statement => {
+                let message = format!("the pooler at {place} does not allow transactions");
+                Err(Error::new(ErrorKind::Configuration, message).with_hint(
+                    "set its pool_mode to transaction, or connect directly to the server",
+                ))
+            }
+        }
     }
 }
 

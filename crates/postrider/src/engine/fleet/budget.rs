@@ -1,32 +1,38 @@
 //! A process's share of the connections to one server.
 //!
-//! An engine reserves all the connections that it may hold before it starts, so none waits for
-//! another's. Requests are granted in their order. When no engine is awake, one may exceed the
-//! share, so that neither a small budget nor a few long jobs of retired engines stop a server.
+//! An engine reserves all the connections that it may hold before it starts, so that no running
+//! engine waits for the connections of another. Requests are granted in their order. When no engine
+//! is awake, one request may exceed the share. Otherwise a small budget, or a few long jobs of
+//! retired engines, would stop all work on the server.
 
 use std::collections::VecDeque;
 
 use tokio::sync::watch;
 
 #[derive(Debug, Default)]
-struct State {
+struct BudgetState {
+    /// The number of connections that this process may reserve.
     limit: usize,
+    /// The number of reserved connections, including those of retired engines.
     used: usize,
-    /// The number of reservations that are not retired.
+    /// The number of reservations that are granted and not retired.
     awake: usize,
+    /// The tickets of the requests that are not granted yet, oldest first.
     waiting: VecDeque<u64>,
-    tickets: u64,
+    next_ticket: u64,
 }
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct Budget(watch::Sender<State>);
+pub(super) struct Budget(watch::Sender<BudgetState>);
 
-/// Connections, or the place in the line for them. Released when this is dropped.
+/// A request for connections, which waits in line until it is granted. Dropping it withdraws the
+/// request, or returns the connections.
 #[derive(Debug)]
 pub(super) struct Reservation {
     budget: Budget,
     ticket: u64,
     connections: usize,
+    /// Whether the request was granted, and has not retired since.
     is_awake: bool,
 }
 
@@ -35,30 +41,31 @@ impl Budget {
         self.0.send_if_modified(|state| std::mem::replace(&mut state.limit, limit) != limit);
     }
 
-    /// Joins the line.
+    /// Puts a new request at the end of the line.
     pub(super) fn request(&self) -> Reservation {
         let mut ticket = 0;
         self.0.send_modify(|state| {
-            ticket = state.tickets;
-            state.tickets += 1;
+            ticket = state.next_ticket;
+            state.next_ticket += 1;
             state.waiting.push_back(ticket);
         });
         Reservation { budget: self.clone(), ticket, connections: 0, is_awake: false }
     }
 
-    /// Whether engines should make room.
+    /// Whether engines should give up connections: a request waits, or several engines are awake
+    /// while the limit is exceeded.
     pub(super) fn is_short(&self) -> bool {
         self.0.borrow().is_short()
     }
 
     pub(super) async fn until_short(&self) {
-        let _ = self.0.subscribe().wait_for(State::is_short).await;
+        let _ = self.0.subscribe().wait_for(BudgetState::is_short).await;
     }
 }
 
-impl State {
+impl BudgetState {
     fn is_short(&self) -> bool {
-        !self.waiting.is_empty() || self.used > self.limit && self.awake > 1
+        !self.waiting.is_empty() || (self.used > self.limit && self.awake > 1)
     }
 }
 
@@ -67,14 +74,17 @@ impl Reservation {
         self.is_awake
     }
 
-    /// Takes `connections` if it is this request's turn. Returns whether it has them.
+    /// Takes `connections` if this request is the oldest and the budget allows it. Returns whether
+    /// the request is granted.
     pub(super) fn try_take(&mut self, connections: usize) -> bool {
         self.budget.0.send_if_modified(|state| {
-            let fits = state.used + connections <= state.limit
-                || state.awake == 0 && state.used <= state.limit.max(connections);
-            if !fits || state.waiting.front() != Some(&self.ticket) {
+            let fits = state.used + connections <= state.limit;
+            let may_exceed = state.awake == 0 && state.used <= state.limit.max(connections);
+            let is_oldest = state.waiting.front() == Some(&self.ticket);
+            if !is_oldest || !(fits || may_exceed) {
                 return false;
             }
+
             state.waiting.pop_front();
             state.used += connections;
             state.awake += 1;
@@ -85,7 +95,7 @@ impl Reservation {
         self.is_awake
     }
 
-    /// Waits for `connections`. Cancel-safe: the request keeps its place.
+    /// Waits for `connections`. Cancel-safe: the request keeps its position in the line.
     pub(super) async fn take(&mut self, connections: usize) {
         let mut changes = self.budget.0.subscribe();
         while !self.try_take(connections) {
@@ -93,7 +103,7 @@ impl Reservation {
         }
     }
 
-    /// Releases all but `kept` connections.
+    /// Returns all but `kept` connections to the budget, and stops counting as an awake engine.
     pub(super) fn retire(&mut self, kept: usize) {
         self.budget.0.send_modify(|state| {
             state.used = state.used + kept - std::mem::replace(&mut self.connections, kept);
@@ -120,12 +130,15 @@ mod tests {
         let [mut first, mut second, mut third, mut small] = [(); 4].map(|()| budget.request());
         assert!(first.try_take(8) && second.try_take(8));
         assert!(!third.try_take(8) && !small.try_take(2) && budget.is_short());
+
         first.retire(3);
         assert!(!third.try_take(8));
         drop((first, small));
         assert!(third.try_take(8) && !budget.is_short());
+
         budget.set_limit(0);
         assert!(budget.is_short(), "more processes share the budget now");
+
         second.retire(3);
         third.retire(3);
         assert!(budget.request().try_take(8));

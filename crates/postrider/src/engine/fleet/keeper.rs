@@ -1,8 +1,9 @@
-//! Takes the lease on one database, and holds it by visits.
+//! Takes the lease on one database of a fleet, and renews it by visits.
 //!
 //! The lease is a session that registers the process's subscriptions and never has jobs. So to
-//! retention, alerts and the doctor, a sleeping database has a running engine. A holder keeps the
-//! lease until another process takes it, so a database is not left unserved in between.
+//! retention, alerts and the doctor, a sleeping database has a running engine. When a database is
+//! assigned to another process, its owner keeps the lease until that process takes it, so that the
+//! database is not left unserved in between.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,12 +17,12 @@ use tracing::Instrument as _;
 use uuid::Uuid;
 
 use super::assignment::Role;
-use super::engines::Engines;
+use super::engines::DatabaseEngines;
 use super::server::{ANSWER_WITHIN, Server};
-use super::service::{Reporting, Service, describe};
-use super::upkeep::Upkeep;
+use super::service::{LatestReport, Service, describe};
+use super::upkeep::DatabaseUpkeep;
 use crate::engine::lease::neighbours::Presence;
-use crate::engine::lifecycle::Parts;
+use crate::engine::lifecycle::EngineParts;
 use crate::jitter::jittered;
 use crate::model::duration::pause_after;
 use crate::model::fleet::{DatabaseState, Load};
@@ -29,21 +30,24 @@ use crate::store::Store;
 use crate::store::fleet::Visit;
 use crate::{Error, FleetDatabase};
 
-/// How long one database may keep the others of its server from being taken.
-const TAKE_WITHIN: Duration = Duration::from_secs(5);
+/// A process opens the databases of a server one at a time. After this long, it lets the next
+/// begin.
+const OPEN_ALONE_FOR: Duration = Duration::from_secs(5);
 
 /// The task of one listed database.
 pub(super) struct Keeper {
     pub(super) service: Arc<Service>,
     pub(super) server: Arc<Server>,
     pub(super) listed: FleetDatabase,
-    pub(super) reporting: Reporting,
+    pub(super) report: LatestReport,
 }
 
-/// The hold on a database.
-struct Lease {
+/// The lease by which this process owns a database.
+struct DatabaseLease {
     session: Uuid,
-    parts: Parts,
+    /// What each engine of the database is started from.
+    parts: EngineParts,
+    /// Is notified when the server's statistics show inserts into the database.
     hints: Arc<Notify>,
     _presence: Presence,
 }
@@ -53,6 +57,7 @@ impl Keeper {
     pub(super) async fn run(self, mut is_listed: watch::Receiver<()>) {
         let span = tracing::warn_span!("fleet", database = self.listed.name());
         let mut retired = JoinSet::new();
+
         let keeping = async {
             loop {
                 let lease = tokio::select! {
@@ -60,11 +65,14 @@ impl Keeper {
                     _ = is_listed.changed() => break,
                     lease = self.until_taken() => lease,
                 };
-                self.hold(&lease, &mut retired, &mut is_listed).boxed().await;
-                // Two processes may disagree for a moment about who is the owner.
+                self.own(&lease, &mut retired, &mut is_listed).boxed().await;
+
+                // Two processes may both count as the assignee for a moment. Without this pause,
+                // they would take the lease from each other in a tight loop.
                 let _ = timeout(self.service.timing.beat, is_listed.changed()).await;
             }
         };
+
         keeping.instrument(span).await;
         while retired.join_next().await.is_some() {}
     }
@@ -73,196 +81,241 @@ impl Keeper {
         self.service.assignment.borrow().role(self.listed.name())
     }
 
-    async fn until_owner(&self, is_owner: bool) {
+    /// Waits until the database is assigned to this process, or with `false` until it is not.
+    async fn until_assigned(&self, is_assigned: bool) {
         let mut changes = self.service.assignment.subscribe();
-        while (self.role() == Role::Owner) != is_owner {
+        while (self.role() == Role::Assignee) != is_assigned {
             let _ = changes.changed().await;
         }
     }
 
-    async fn until_taken(&self) -> Box<Lease> {
+    /// Tries to take the lease whenever this process's role allows it, until that works.
+    async fn until_taken(&self) -> Box<DatabaseLease> {
         let retry = || jittered(self.service.timing.retry);
         loop {
-            let before = self.role();
-            let _ = timeout(retry(), self.until_owner(true)).await;
-            // A standby acts only on what lasts.
-            let taken = match (before, self.role()) {
-                (_, Role::Owner) | (Role::Standby, Role::Standby) => self.take().boxed().await,
+            let role_before = self.role();
+            let _ = timeout(retry(), self.until_assigned(true)).await;
+
+            // A standby tries only if it was a standby before the wait too. The role also comes up
+            // briefly, at the start and while the processes read a changed list one after another.
+            let taken = match (role_before, self.role()) {
+                (_, Role::Assignee) | (Role::Standby, Role::Standby) => self.take().boxed().await,
                 _ => Ok(None),
             };
+
             match taken {
                 Ok(Some(lease)) => return lease,
-                Ok(None) => self.reporting.clear(),
+                Ok(None) => self.report.clear(),
                 Err(error) => {
-                    self.report((DatabaseState::Failing, Some(describe(&error))), None);
-                    let _ = timeout(retry(), self.until_owner(false)).await;
+                    self.report_failure(&error);
+                    let _ = timeout(retry(), self.until_assigned(false)).await;
                 }
             }
         }
     }
 
-    /// Returns `None` if another process has the lease, and is to keep it.
-    async fn take(&self) -> Result<Option<Box<Lease>>, Error> {
-        let store = Store::new(self.listed.database(), &self.service.main.store.schema)?;
-        let asking = async { store.unnamed_statements().is_held(&self.service.id).await };
-        let is_held = match self.briefly(asking).await {
-            Err(error) if error.is_transient() => return Err(error),
-            // A missing schema is installed or explained below.
-            is_held => is_held.unwrap_or(false),
-        };
-        let permit = self.server.taking.acquire().await;
-        if self.role() == Role::None || is_held && self.role() == Role::Standby {
+    /// Takes the lease. Returns `None` if this process's role leaves the database to another.
+    async fn take(&self) -> Result<Option<Box<DatabaseLease>>, Error> {
+        let is_owned = self.has_owner().await?;
+        let permit = self.server.opening.acquire().await;
+        if self.role() == Role::Bystander || (is_owned && self.role() == Role::Standby) {
             return Ok(None);
         }
+
         let mut opening = std::pin::pin!(self.open());
-        if let Ok(opened) = timeout(TAKE_WITHIN, &mut opening).await {
+        if let Ok(opened) = timeout(OPEN_ALONE_FOR, &mut opening).await {
             return opened;
         }
-        // It waits for a lock, or for a long migration.
+
+        // This database waits for a lock or a long migration, which must not delay the others.
         drop(permit);
         opening.await
     }
 
-    async fn open(&self) -> Result<Option<Box<Lease>>, Error> {
+    /// Whether a process of this service has the lease.
+    async fn has_owner(&self) -> Result<bool, Error> {
+        let store = Store::new(self.listed.database(), &self.service.main.store.schema)?;
+        let asking = async { store.unnamed_statements().is_held(&self.service.id).await };
+        match self.on_visit_connection(asking).await {
+            Err(error) if error.is_transient() => Err(error),
+            // Any other error, such as a missing schema, is left to `open` to mend or to explain.
+            is_owned => Ok(is_owned.unwrap_or(false)),
+        }
+    }
+
+    /// Prepares the database for engines, opens a session there, and makes that session the lease.
+    /// Returns `None` if another process has the lease, and this one is not the assignee.
+    async fn open(&self) -> Result<Option<Box<DatabaseLease>>, Error> {
         let service = &*self.service;
         let database = self.listed.database();
         let mut parts = (service.prepare)(database.clone()).await?;
         parts.config.process_limits.clone_from(&service.main.config.process_limits);
         parts.config.isolation.clone_from(&service.main.config.isolation);
         parts.counters = Arc::clone(&service.main.counters);
+
         let store = &parts.store;
         let session = Uuid::new_v4();
         let lifetime = service.timing.lease;
         let presence = Presence::of(session);
         store.open_session(session, &parts.config.new_session(), lifetime).await?;
         parts.config.ids = Some(parts.config.register(store, session).await?);
-        let is_owner = self.role() == Role::Owner;
-        let Some(id) = store.take_database(&service.id, session, is_owner).await? else {
+
+        let is_assignee = self.role() == Role::Assignee;
+        let Some(id) = store.take_database(&service.id, session, is_assignee).await? else {
             return store.close_session(session).await.map(|()| None);
         };
+
         store.close_idle();
         tracing::info!("serving a database");
         let hints = self.server.hints(id, database.clone());
-        Ok(Some(Box::new(Lease { session, parts, hints, _presence: presence })))
+        Ok(Some(Box::new(DatabaseLease { session, parts, hints, _presence: presence })))
     }
 
-    /// Serves the database until the lease is lost or the database leaves the list.
-    async fn hold(
+    /// Serves the database and runs its upkeep. When serving ends, gives up the lease.
+    async fn own(
         &self,
-        lease: &Lease,
+        lease: &DatabaseLease,
         retired: &mut JoinSet<()>,
         is_listed: &mut watch::Receiver<()>,
     ) {
         let store = &lease.parts.store;
-        let upkeep = Upkeep::default();
-        let mut engines = Engines::new(&self.service, &self.server.budget, &lease.parts, retired);
+        let upkeep = DatabaseUpkeep::default();
+        let mut engines =
+            DatabaseEngines::new(&self.service, &self.server.budget, &lease.parts, retired);
         tokio::select! {
             () = self.serve(lease, &mut engines, &upkeep, is_listed) => {}
             never = upkeep.run(&self.service, &self.server, store) => match never {},
         }
         engines.retire().await;
         drop(engines);
+
         let leave = async {
             store.close_session(lease.session).await?;
             store.narrow_globs().await
         };
-        // Otherwise the lease expires.
-        let _ = timeout(ANSWER_WITHIN * 2, self.briefly(leave)).await;
+        // If closing the session fails, the lease expires by itself.
+        let _ = timeout(ANSWER_WITHIN * 2, self.on_visit_connection(leave)).await;
         store.close_idle();
     }
 
+    /// Visits the database again and again, and starts or retires its engine by what it finds.
+    /// Returns when the lease is lost, the database leaves the list, or an error is not transient.
     async fn serve(
         &self,
-        lease: &Lease,
-        engines: &mut Engines<'_>,
-        upkeep: &Upkeep,
+        lease: &DatabaseLease,
+        engines: &mut DatabaseEngines<'_>,
+        upkeep: &DatabaseUpkeep,
         is_listed: &mut watch::Receiver<()>,
     ) {
         loop {
-            let was_owner = self.role() == Role::Owner;
-            let awake_at = engines.has_connections().then(Instant::now);
+            let was_assignee = self.role() == Role::Assignee;
+            let has_connections = engines.has_connections();
+            let began = Instant::now();
             let visit = tokio::select! {
                 biased;
                 _ = is_listed.changed() => return,
-                visit = self.visit(lease, awake_at.is_some()) => visit,
+                visit = self.visit(lease, has_connections) => visit,
             };
-            // A visit reads the jobs as a claim's full scan does, and is paced like that.
-            let pause = awake_at.map_or(Duration::ZERO, |at| pause_after(at.elapsed(), 10));
+
+            // A visit reads the jobs as a claim's full scan does. So while an engine runs, a slow
+            // visit is followed by a pause in proportion, as such a scan is.
+            let pause =
+                if has_connections { pause_after(began.elapsed(), 10) } else { Duration::ZERO };
             let paused = sleep(pause.min(self.service.timing.visit));
 
-            let followed = match visit {
-                Ok(Some(visit)) => engines.follow(&visit).await.map(|()| visit),
-                Ok(None) => return self.reporting.clear(),
+            let outcome = match visit {
+                Ok(Some(visit)) => engines.act_on(&visit).await.map(|()| visit),
+                Ok(None) => return self.report.clear(),
                 Err(error) => Err(error),
             };
-            let work_in = match followed {
+            let work_in = match outcome {
                 Ok(visit) => {
-                    self.note(engines, upkeep, visit.load);
+                    self.report_visit(engines, upkeep, visit.load);
                     visit.work_in
                 }
                 Err(error) => {
-                    self.report((DatabaseState::Failing, Some(describe(&error))), None);
+                    self.report_failure(&error);
                     if !error.is_transient() {
-                        // It may have been dropped or restored, and must be checked anew.
+                        // The database may have been dropped or restored. Taking the lease again
+                        // checks its schema and stores the declarations anew.
                         return;
                     }
                     engines.give_way().await;
                     self.service.timing.retry
                 }
             };
-            let handed_over = async {
-                self.until_owner(false).await;
+
+            let reassigned = async {
+                self.until_assigned(false).await;
                 sleep(self.service.timing.beat).await;
             };
             tokio::select! {
                 _ = is_listed.changed() => return,
                 _ = join(paused, engines.until_visit(work_in, &lease.hints)) => {}
-                () = handed_over, if was_owner => {}
-                // The lease may have gone to a process that has died since.
-                () = self.until_owner(true), if !was_owner => {}
+                // The new assignee has had time to take the lease; a visit shows whether it did.
+                () = reassigned, if was_assignee => {}
+                // The previous assignee may have taken the lease and died. A visit finds that out.
+                () = self.until_assigned(true), if !was_assignee => {}
             }
         }
     }
 
-    async fn visit(&self, lease: &Lease, has_connections: bool) -> Result<Option<Visit>, Error> {
+    /// Renews the lease and looks for work. Returns `None` if the lease is lost.
+    async fn visit(
+        &self,
+        lease: &DatabaseLease,
+        has_connections: bool,
+    ) -> Result<Option<Visit>, Error> {
         let store = &lease.parts.store;
         let Service { timing, duties, main, .. } = &*self.service;
         let visit = store.visit((lease.session, timing.lease), duties, main.lease / 3);
-        if has_connections { visit.await } else { self.briefly(visit).await }
+        if has_connections { visit.await } else { self.on_visit_connection(visit).await }
     }
 
     /// Runs `work` on one of the connections that the server has set aside for visits. The caller
-    /// closes it, or hands it to an engine.
-    async fn briefly<T>(
+    /// closes that connection, or hands it to an engine.
+    async fn on_visit_connection<T>(
         &self,
         work: impl Future<Output = Result<T, Error>> + Send,
     ) -> Result<T, Error> {
-        let silent = || self.listed.database().silent();
-        // If the server is silent, its databases must not queue for minutes to find that out.
+        let no_answer = || self.listed.database().silent();
+
+        // The wait for a permit is limited too. On a server that does not answer, each database
+        // would otherwise wait for the timeouts of all before it, and be reported minutes late.
         let patience = self.service.timing.visit.max(ANSWER_WITHIN * 2);
         let permits = async {
-            let of_failing = self.reporting.is_failing().then(|| self.server.failing.acquire());
-            (OptionFuture::from(of_failing).await, self.server.visits.acquire().await)
+            let failing_permit =
+                self.report.is_failing().then(|| self.server.failing_visits.acquire());
+            (OptionFuture::from(failing_permit).await, self.server.visits.acquire().await)
         };
-        let _permits = timeout(patience, permits).await.map_err(|_| silent())?;
-        timeout(ANSWER_WITHIN, work).await.unwrap_or_else(|_| Err(silent()))
+        let _permits = timeout(patience, permits).await.map_err(|_| no_answer())?;
+
+        timeout(ANSWER_WITHIN, work).await.unwrap_or_else(|_| Err(no_answer()))
     }
 
-    fn note(&self, engines: &Engines<'_>, upkeep: &Upkeep, load: Load) {
-        let mut state = engines.state();
-        if state.0 != DatabaseState::Asleep || load != Load::default() {
-            upkeep.is_eventful.send_replace(true);
+    /// Reports the database after a visit that worked, and tells the upkeep of any activity.
+    fn report_visit(&self, engines: &DatabaseEngines<'_>, upkeep: &DatabaseUpkeep, load: Load) {
+        let (state, problem) = engines.state();
+        if state != DatabaseState::Asleep || load != Load::default() {
+            upkeep.has_activity.send_replace(true);
         }
+
         if *upkeep.is_failing.borrow() {
             let process = &self.service.main.config.name;
             let problem = format!("its upkeep fails; see the log of {process}");
-            state = (DatabaseState::Failing, Some(problem));
+            self.report_state(DatabaseState::Failing, Some(problem), Some(load));
+        } else {
+            self.report_state(state, problem, Some(load));
         }
-        self.report(state, Some(load));
     }
 
-    fn report(&self, (state, problem): (DatabaseState, Option<String>), load: Option<Load>) {
-        if self.reporting.set(state, problem.clone(), load) {
+    fn report_failure(&self, error: &Error) {
+        self.report_state(DatabaseState::Failing, Some(describe(error)), None);
+    }
+
+    /// Updates the report, and logs a change of state.
+    fn report_state(&self, state: DatabaseState, problem: Option<String>, load: Option<Load>) {
+        if self.report.set(state, problem.clone(), load) {
             match problem {
                 Some(problem) => tracing::warn!(problem, "cannot serve a database; will retry"),
                 None => tracing::debug!(state = state.as_str(), "a database changed its state"),

@@ -1,4 +1,5 @@
-//! Renews this process in the main database, with its reports, and learns of the others.
+//! Renews this process's row in the main database, with its reports on the databases. Each renewal
+//! also returns the other live processes, from which the assignment follows.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use tokio::time::{Instant, timeout};
 use uuid::Uuid;
 
 use super::assignment::{Assignment, Role};
-use super::service::{Reporting, Service};
+use super::service::{LatestReport, Service};
 use crate::engine::signals::{Part, Signals};
 use crate::model::fleet::{DatabaseState, Report};
 use crate::schema::fnv1a;
@@ -18,10 +19,11 @@ use crate::{Error, FleetDatabase};
 /// The timeout of a renewal.
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 
-/// The list as this process last read it.
+/// The list of databases as this process last read it.
 pub(super) struct Listing {
-    /// By name.
-    pub(super) databases: Vec<(FleetDatabase, Reporting)>,
+    /// The databases, sorted by name, each with its keeper's report.
+    pub(super) databases: Vec<(FleetDatabase, LatestReport)>,
+    /// Why the list, or an entry of it, could not be read.
     pub(super) problem: Option<String>,
 }
 
@@ -29,9 +31,9 @@ struct Membership {
     service: Arc<Service>,
     listing: watch::Receiver<Listing>,
     signals: Arc<Signals>,
-    own: Peer,
-    /// The reports that are known to be stored.
-    stored: Option<Vec<Report>>,
+    this_process: Peer,
+    /// The reports that the main database is known to have. A renewal sends only changed reports.
+    stored_reports: Option<Vec<Report>>,
     list_problem: Option<String>,
 }
 
@@ -41,85 +43,119 @@ pub(super) async fn run(
     listing: watch::Receiver<Listing>,
     signals: Arc<Signals>,
 ) {
-    let own = Peer { id: Uuid::new_v4(), service: service.id.clone(), list: 0, failing: vec![] };
     let timing = &service.timing;
-    let mut this = Membership {
+    let mut membership = Membership {
         service: Arc::clone(&service),
         listing,
         signals,
-        own,
-        stored: None,
+        this_process: Peer {
+            id: Uuid::new_v4(),
+            service: service.id.clone(),
+            list: 0,
+            failing: Vec::new(),
+        },
+        stored_reports: None,
         list_problem: None,
     };
+
     let mut trusted_from = Instant::now();
     let mut renewed_at = Instant::now();
     while !*service.stop.borrow() {
-        let others = this.renew(timing.process_lifetime).await;
+        let others = membership.renew(timing.process_lifetime).await;
         if others.is_err() || renewed_at.elapsed() > timing.process_lifetime {
-            // After an outage, the first to return would take every database from the others.
+            // After an outage, the rows of all processes have expired. The first to renew would see
+            // no others and take every database from them, so it gives them time to renew too.
             trusted_from = Instant::now() + timing.process_lifetime;
         }
         renewed_at = Instant::now();
-        this.assign(others.ok().filter(|_| Instant::now() >= trusted_from));
+
+        membership.publish_assignment(others.ok().filter(|_| Instant::now() >= trusted_from));
         let _ = timeout(timing.beat, service.stopping()).await;
     }
-    let _ = this.renew(Duration::ZERO).await;
+
+    let _ = membership.renew(Duration::ZERO).await;
 }
 
 impl Membership {
-    /// Returns the other live processes.
+    /// Renews this process for `lifetime`, and returns the other live processes.
     async fn renew(&mut self, lifetime: Duration) -> Result<Vec<Peer>, Error> {
-        let reports = self.gather();
+        self.note_list_problem();
+        let reports = self.gather_reports();
+        let changed =
+            (self.stored_reports.take().as_ref() != Some(&reports)).then_some(&reports[..]);
+
         let main = &self.service.main;
-        let changed = (self.stored.take().as_ref() != Some(&reports)).then_some(&reports[..]);
-        let own = (&self.own, main.config.name.as_str());
+        let own = (&self.this_process, main.config.name.as_str());
         let beat = main.store.beat(own, lifetime, self.list_problem.as_deref(), changed);
         let live = timeout(ANSWER_WITHIN, beat).await.unwrap_or_else(|_| Err(main.direct.silent()));
-        let failing = reports.iter().find_map(|one| Some((&one.name, one.problem.as_ref()?)));
-        let failing = failing.map(|(name, problem)| format!("database {name}: {problem}"));
-        match self.list_problem.clone().or(failing) {
-            Some(problem) => self.signals.health.set_failing(Part::Fleet, problem),
-            None => self.signals.health.note(Part::Fleet, &live),
-        }
-        let (own, others): (Vec<_>, _) = live?.into_iter().partition(|peer| peer.id == self.own.id);
-        self.stored = own.first().map(|_| reports);
+        self.note_health(&reports, &live);
+
+        // If this process had expired, its row may have lost the reports, so they are sent again.
+        let (this_process, others): (Vec<_>, _) =
+            live?.into_iter().partition(|peer| peer.id == self.this_process.id);
+        self.stored_reports = this_process.first().map(|_| reports);
         Ok(others)
     }
 
-    fn gather(&mut self) -> Vec<Report> {
+    /// Takes over the problem of the latest listing, and logs it if it is new.
+    fn note_list_problem(&mut self) {
         let listing = self.listing.borrow();
-        let assignment = self.service.assignment.borrow();
         if let Some(problem) = &listing.problem
             && self.list_problem != listing.problem
         {
             tracing::warn!("{problem}");
         }
         self.list_problem.clone_from(&listing.problem);
+    }
+
+    /// Returns the keepers' reports, and updates what the other processes learn of this one: which
+    /// databases it cannot serve, and the hash of its list.
+    fn gather_reports(&mut self) -> Vec<Report> {
+        let listing = self.listing.borrow();
+        let assignment = self.service.assignment.borrow();
         let shift = Duration::from_micros(self.service.main.store.clock.shift().unsigned_abs());
+
         let mut reports = Vec::new();
         let mut names = Vec::new();
-        for (listed, reporting) in &listing.databases {
-            if assignment.role(listed.name()) == Role::Owner {
-                reporting.begin();
+        for (listed, report) in &listing.databases {
+            if assignment.role(listed.name()) == Role::Assignee {
+                report.begin();
             }
-            reports.extend(reporting.read(listed, shift));
+            reports.extend(report.read(listed, shift));
             names.push(listed.name());
         }
+
         let failing = reports.iter().filter(|report| report.state == DatabaseState::Failing);
-        self.own.failing = failing.map(|report| report.name.clone()).collect();
-        self.own.list = fnv1a(names.join(",").as_bytes()).cast_signed();
+        self.this_process.failing = failing.map(|report| report.name.clone()).collect();
+        self.this_process.list = fnv1a(names.join(",").as_bytes()).cast_signed();
         reports
     }
 
-    fn assign(&self, others: Option<Vec<Peer>>) {
-        self.service.assignment.send_if_modified(|before| {
-            let mut now = Assignment { peers: Vec::new(), processes: before.processes };
+    /// Marks the fleet as failing in the engine's health if the list, a database or the renewal is.
+    fn note_health(&self, reports: &[Report], renewal: &Result<Vec<Peer>, Error>) {
+        let database_problem = reports.iter().find_map(|report| {
+            Some(format!("database {}: {}", report.name, report.problem.as_ref()?))
+        });
+        match self.list_problem.clone().or(database_problem) {
+            Some(problem) => self.signals.health.set_failing(Part::Fleet, problem),
+            None => self.signals.health.note(Part::Fleet, renewal),
+        }
+    }
+
+    /// Tells the keepers of a changed assignment. `others` is `None` while the other processes are
+    /// unknown, which makes this one a standby for every database.
+    fn publish_assignment(&self, others: Option<Vec<Peer>>) {
+        self.service.assignment.send_if_modified(|current| {
+            let mut new = Assignment { peers: Vec::new(), processes: current.processes };
             if let Some(others) = others {
-                now.processes = others.len() + 1;
-                now.peers.push(self.own.clone());
-                now.peers.extend(others.into_iter().filter(|of| of.service == self.own.service));
+                new.processes = others.len() + 1;
+                new.peers.push(self.this_process.clone());
+                new.peers.extend(others.into_iter().filter(|peer| peer.service == self.service.id));
             }
-            std::mem::replace(before, now) != *before
+
+            let has_changed = new != *current;
+            *current = new;
+            has_changed
         });
     }
 }

@@ -8,27 +8,28 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::assignment::Assignment;
-use crate::engine::lifecycle::Parts;
+use crate::engine::lifecycle::EngineParts;
 use crate::model::fleet::{DatabaseState, Load, Report};
 use crate::schema::fnv1a;
 use crate::store::fleet::Duties;
 use crate::{Database, Error, Fleet, FleetDatabase};
 
+/// How much of an error, and of its hint, a report keeps.
 const PROBLEM_CHARS_MAX: usize = 400;
 
 /// Checks a database, stores the declarations in it, and returns the parts of its engine.
-pub(in crate::engine) type Prepare =
-    Box<dyn Fn(Database) -> BoxFuture<'static, Result<Parts, Error>> + Send + Sync>;
+pub(in crate::engine) type PrepareEngine =
+    Box<dyn Fn(Database) -> BoxFuture<'static, Result<EngineParts, Error>> + Send + Sync>;
 
 /// This process's part in its service.
 pub(in crate::engine) struct Service {
-    /// The same for all processes that could replace this one.
+    /// The hash of this process's work, and so the same for all processes that could replace it.
     pub(super) id: String,
     pub(super) fleet: Fleet,
     /// The parts of the main database's engine.
-    pub(super) main: Parts,
-    pub(super) prepare: Prepare,
-    /// The pool size of the other engines, the heartbeat's connection included.
+    pub(super) main: EngineParts,
+    pub(super) prepare: PrepareEngine,
+    /// The pool size of the listed databases' engines, the heartbeat's connection included.
     pub(super) pool_size: usize,
     pub(super) duties: Duties,
     pub(super) timing: Timing,
@@ -36,7 +37,8 @@ pub(in crate::engine) struct Service {
     pub(super) stop: watch::Sender<bool>,
 }
 
-/// However long the lease, one slow answer must not leave a database unserved for longer than this.
+/// The cap on [`Timing::retry`]. With a long lease, one failed try would otherwise leave a database
+/// unserved for minutes.
 const RETRY_MAX: Duration = Duration::from_secs(20);
 
 /// The intervals of a fleet. They scale with the engine's lease.
@@ -57,39 +59,47 @@ pub(super) struct Timing {
     pub(super) turn: Duration,
 }
 
+impl Timing {
+    fn for_lease(engine_lease: Duration) -> Self {
+        // With the default lease of 15 seconds, a unit is one second.
+        let unit = engine_lease / 15;
+        Self {
+            beat: unit * 2,
+            process_lifetime: unit * 10,
+            list: unit * 5,
+            retry: (unit * 10).min(RETRY_MAX),
+            visit: unit * 20,
+            lease: unit * 60,
+            turn: unit * 5,
+        }
+    }
+}
+
 impl Service {
     pub(in crate::engine) fn new(
         fleet: Fleet,
-        main: Parts,
-        prepare: Prepare,
+        main: EngineParts,
+        prepare: PrepareEngine,
         pool_size: usize,
     ) -> Self {
-        let kinds = main.config.sinks.iter().map(|sink| sink.kind);
-        let kinds = kinds.chain(main.delivery_kind.map(|_| SinkKind::Webhook));
-        let relays = main.relay.is_some();
-        let maintains = main.maintains;
-        let duties = Duties { sinks: kinds.map(SinkKind::as_str).collect(), relays, maintains };
-        let names = main.config.declared.iter().map(|own| own.subscription.name.clone());
-        let mut work = Vec::from_iter(names);
-        work.extend(duties.sinks.iter().map(|sink| format!("sink {sink}")));
-        work.sort_unstable();
-        let work = format!("{relays},{maintains},{}", work.join(","));
-        // With the default lease, these are seconds.
-        let [beat, process_lifetime, list, retry, visit, lease, turn] =
-            [2, 10, 5, 10, 20, 60, 5].map(|units| main.lease / 15 * units);
-        let retry = retry.min(RETRY_MAX);
-        let timing = Timing { beat, process_lifetime, list, retry, visit, lease, turn };
-        let id = format!("{:016x}", fnv1a(work.as_bytes()));
+        let sinks = main.config.sinks.iter().map(|sink| sink.kind);
+        let sinks = sinks.chain(main.delivery_kind.map(|_| SinkKind::Webhook));
+        let duties = Duties {
+            sinks: sinks.map(SinkKind::as_str).collect(),
+            relays: main.relay.is_some(),
+            maintains: main.maintains,
+        };
+
         Self {
-            id,
+            id: service_id(&main, &duties),
+            timing: Timing::for_lease(main.lease),
             fleet,
             main,
             prepare,
             pool_size,
             duties,
-            timing,
-            assignment: Default::default(),
-            stop: Default::default(),
+            assignment: watch::Sender::default(),
+            stop: watch::Sender::new(false),
         }
     }
 
@@ -99,12 +109,26 @@ impl Service {
     }
 }
 
-/// A keeper's latest report, with the time since which its database has been unserved.
-#[derive(Clone, Default)]
-pub(super) struct Reporting(Arc<Mutex<Option<(Report, Instant)>>>);
+/// Hashes the work of a process. All versions must compute the same id, or the old and the new
+/// processes of an upgrade would form two services.
+fn service_id(main: &EngineParts, duties: &Duties) -> String {
+    let names = main.config.declared.iter().map(|declared| declared.subscription.name.clone());
+    let mut work = Vec::from_iter(names);
+    work.extend(duties.sinks.iter().map(|sink| format!("sink {sink}")));
+    work.sort_unstable();
 
-impl Reporting {
-    /// Returns whether the state has changed. Without a `load`, the last one stays.
+    let description = format!("{},{},{}", duties.relays, duties.maintains, work.join(","));
+    format!("{:016x}", fnv1a(description.as_bytes()))
+}
+
+/// A keeper's latest report, with the time since which its database has been unserved. The keeper
+/// writes it, and each renewal of the process copies it to the main database.
+#[derive(Clone, Default)]
+pub(super) struct LatestReport(Arc<Mutex<Option<(Report, Instant)>>>);
+
+impl LatestReport {
+    /// Updates the report, and returns whether the state has changed. Without a `load`, the report
+    /// keeps its last load.
     pub(super) fn set(
         &self,
         state: DatabaseState,
@@ -116,12 +140,13 @@ impl Reporting {
         if report.state.is_served() {
             *since = Instant::now();
         }
+
         report.problem = problem;
         report.load = load.unwrap_or(report.load);
         std::mem::replace(&mut report.state, state) != state
     }
 
-    /// Reports the database as starting, unless more is known.
+    /// Reports the database as starting, unless the keeper has reported on it already.
     pub(super) fn begin(&self) {
         self.lock().get_or_insert_with(|| (Report::default(), Instant::now()));
     }
@@ -130,20 +155,22 @@ impl Reporting {
         self.lock().as_ref().is_some_and(|(report, _)| report.state == DatabaseState::Failing)
     }
 
-    /// Leaves the report to another process.
+    /// Stops reporting on the database, because another process serves it.
     pub(super) fn clear(&self) {
         *self.lock() = None;
     }
 
-    /// Returns the report. `shift` is that of the engine's clock.
-    pub(super) fn read(&self, of: &FleetDatabase, shift: Duration) -> Option<Report> {
+    /// Returns the report, if there is one. `shift` is how far a test has moved the engine's clock.
+    pub(super) fn read(&self, listed: &FleetDatabase, shift: Duration) -> Option<Report> {
         let (report, since) = self.lock().clone()?;
-        let unserved_ms = match report.state.is_served() {
-            true => 0,
-            false => i64::try_from((since.elapsed() + shift).as_millis()).unwrap_or(i64::MAX),
+        let unserved_ms = if report.state.is_served() {
+            0
+        } else {
+            i64::try_from((since.elapsed() + shift).as_millis()).unwrap_or(i64::MAX)
         };
-        let name = of.name().to_owned();
-        let place = of.database().place();
+
+        let name = listed.name().to_owned();
+        let place = listed.database().place();
         Some(Report { name, place, unserved_ms, ..report })
     }
 
@@ -152,7 +179,7 @@ impl Reporting {
     }
 }
 
-/// Describes an error and its cure in one line.
+/// Describes an error and its hint in one line, for a report.
 pub(super) fn describe(error: &Error) -> String {
     let hint = error.hint().map(|hint| format!("; {hint}")).unwrap_or_default();
     format!("{:.PROBLEM_CHARS_MAX$}{hint:.PROBLEM_CHARS_MAX$}", error.chain())

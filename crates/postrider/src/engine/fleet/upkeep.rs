@@ -1,4 +1,5 @@
-//! Alerts, backlog limits and housekeeping for a held database, which may have no engine for days.
+//! Alerts, backlog limits and housekeeping for an owned database, which may have no engine for
+//! days.
 
 use std::convert::Infallible;
 
@@ -12,69 +13,83 @@ use crate::engine::upkeep::alerts;
 use crate::jitter::chance;
 use crate::store::Store;
 
-/// The rounds between two checks of a database in which nothing happens. A round is a minute, and
-/// a backlog limit that goes unmeasured for five is no longer enforced.
+/// The rounds between two checks of alerts and backlog limits in a database without activity. A
+/// round is a minute by default, and a limit that goes unmeasured for five minutes is not enforced.
 const CHECK_EVERY: u32 = 4;
 /// The rounds between two runs of housekeeping.
 const HOUSEKEEPING_EVERY: u32 = 32;
-/// The evaluation of concerns runs two statements at once.
+/// The connections that a round reserves, because the check for alerts runs two statements at once.
 const CONNECTIONS: usize = 2;
 
-/// What the keeper and the upkeep of a database tell each other.
+/// The upkeep of one database, with what it and the database's keeper tell each other.
 #[derive(Default)]
-pub(super) struct Upkeep {
+pub(super) struct DatabaseUpkeep {
     /// Whether the database has had work or alerts since the last round.
-    pub(super) is_eventful: watch::Sender<bool>,
+    pub(super) has_activity: watch::Sender<bool>,
     /// Whether the last two rounds failed.
     pub(super) is_failing: watch::Sender<bool>,
 }
 
-impl Upkeep {
-    pub(super) async fn run(&self, service: &Service, server: &Server, of: &Store) -> Infallible {
+impl DatabaseUpkeep {
+    /// Runs rounds until the future is dropped.
+    pub(super) async fn run(
+        &self,
+        service: &Service,
+        server: &Server,
+        store: &Store,
+    ) -> Infallible {
         if !service.duties.maintains {
             return std::future::pending().await;
         }
-        // Spread out, because a process takes all its databases at once.
+
+        // A process takes all its databases at once, so the first round comes at a random time.
         let every = service.timing.lease;
         let mut next = Instant::now() + every.mul_f64(1.0 + chance() / 2.0);
-        let mut unchecked = 0;
-        let mut unkept = HOUSEKEEPING_EVERY;
+        let mut rounds_since_check = 0;
+        let mut rounds_since_housekeeping = HOUSEKEEPING_EVERY;
         let mut failures = 0_u32;
+
         loop {
             sleep_until(next).await;
             next = Instant::now() + every;
-            unchecked += 1;
-            unkept += 1;
-            let keeps_house = unkept >= HOUSEKEEPING_EVERY;
-            let is_due = unchecked >= CHECK_EVERY || keeps_house || failures > 0;
-            if !self.is_eventful.send_replace(false) && !is_due {
+            rounds_since_check += 1;
+            rounds_since_housekeeping += 1;
+
+            let with_housekeeping = rounds_since_housekeeping >= HOUSEKEEPING_EVERY;
+            let is_due = rounds_since_check >= CHECK_EVERY || with_housekeeping || failures > 0;
+            if !self.has_activity.send_replace(false) && !is_due {
                 continue;
             }
+
             let _permit = server.upkeep.acquire().await;
             let mut reservation = server.budget.request();
             reservation.take(CONNECTIONS).await;
+            // Keeps the connections, but the budget must not count this round as an awake engine.
             reservation.retire(CONNECTIONS);
-            let done = Box::pin(round(of, service, keeps_house)).await;
-            // Visits report an outage, and notice its end sooner.
-            let has_failed = done.as_ref().is_err_and(|error| !error.is_server_outage());
+            let outcome = Box::pin(round(store, service, with_housekeeping)).await;
+
+            // An outage of the server is left to the visits to report, which notice its end sooner.
+            let has_failed = outcome.as_ref().is_err_and(|error| !error.is_server_outage());
             failures = if has_failed { failures + 1 } else { 0 };
             self.is_failing.send_replace(failures > 1);
-            match done {
-                Ok(true) => {
-                    unchecked = 0;
-                    unkept = 0;
+
+            match outcome {
+                Ok(is_housekeeping_done) => {
+                    rounds_since_check = 0;
+                    if is_housekeeping_done {
+                        rounds_since_housekeeping = 0;
+                    }
                 }
-                Ok(false) => unchecked = 0,
                 Err(error) => tracing::warn!(%error, "upkeep failed; will retry"),
             }
         }
     }
 }
 
-/// Returns whether housekeeping ran, and left nothing undone.
-async fn round(of: &Store, service: &Service, keeps_house: bool) -> Result<bool, Error> {
-    let store = of.apart(CONNECTIONS, service.main.direct.answer_limit_set())?;
+/// Runs one round on a pool of its own. Returns whether housekeeping ran, and left nothing undone.
+async fn round(store: &Store, service: &Service, with_housekeeping: bool) -> Result<bool, Error> {
+    let store = store.apart(CONNECTIONS, service.main.direct.answer_limit_set())?;
     store.measure_backlogs(false).await?;
     alerts::check(&store, false).await?;
-    if keeps_house { store.housekeeping().await } else { Ok(false) }
+    if with_housekeeping { store.housekeeping().await } else { Ok(false) }
 }

@@ -61,6 +61,7 @@ impl Counters {
         };
         counter.fetch_add(1, Ordering::Relaxed);
         self.duplicates.fetch_add(u64::from(is_duplicate), Ordering::Relaxed);
+
         let took_us = took.as_micros() as u64;
         let fits = |most: &u64| took_us <= most * 1000;
         let bucket = ATTEMPT_BUCKETS_MS.iter().position(fits).unwrap_or(ATTEMPT_BUCKETS_MS.len());
@@ -95,6 +96,7 @@ mod tests {
         counters.ended(AttemptOutcome::Released, false, Duration::from_secs(3600));
         counters.ended(AttemptOutcome::Completed, true, Duration::from_millis(5));
         counters.fanned_out(3);
+
         let counts = counters.snapshot();
         assert_eq!((counts.completed, counts.failed, counts.snoozed, counts.stopped), (2, 1, 0, 1));
         assert_eq!(counts.duplicates, 1);

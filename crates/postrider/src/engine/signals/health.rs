@@ -32,7 +32,7 @@ pub enum Part {
     Listener,
     /// Wakes the jobs whose event has come, and finishes groups.
     Waits,
-    /// Serves the databases of a fleet. It fails while one of them does, or their list.
+    /// Serves the databases of a fleet. It fails while a database, or the list of them, does.
     Fleet,
 }
 
@@ -135,7 +135,8 @@ impl HealthRegistry {
     pub(crate) fn failed(&self, part: Part, error: &Error) {
         if error.kind() == ErrorKind::Unreachable {
             let mut state = self.lock();
-            // Other parts may use a separate connection that stays down for days.
+            // The parts that run jobs always show an outage. Another part shows one only by its
+            // first failure, because it may use a separate connection that stays down for days.
             let is_for_work = matches!(part, Part::Claims | Part::Settles | Part::Lease);
             if is_for_work || !state.troubles.contains_key(&part) {
                 state.away_at = Some(Instant::now());
@@ -183,11 +184,13 @@ mod tests {
         assert!(health.snapshot().is_well());
         health.set_failing(Part::Relay, "one".into());
         let first = health.snapshot().troubles;
+
         health.set_failing(Part::Relay, "two".into());
         let second = health.snapshot();
         assert_eq!((second.troubles[0].since, second.troubles.len()), (first[0].since, 1));
         assert_eq!(second.troubles[0].error, "two");
         assert!(second.is_in_trouble(Part::Relay) && !second.is_in_trouble(Part::Lease));
+
         health.set_ok(Part::Relay);
         assert!(health.snapshot().is_well());
     }
@@ -198,9 +201,11 @@ mod tests {
         let before = Instant::now();
         health.failed(Part::Relay, &Error::new(ErrorKind::Database, "refused"));
         assert!(!health.was_away_since(before));
+
         let gone = Error::new(ErrorKind::Unreachable, "gone");
         health.failed(Part::Relay, &gone);
         assert!(!health.was_away_since(before), "it has failed for long, for reasons of its own");
+
         health.failed(Part::Claims, &gone);
         health.set_ok(Part::Claims);
         assert!(health.was_away_since(before));

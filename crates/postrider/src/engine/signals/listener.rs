@@ -48,16 +48,18 @@ pub(crate) async fn run(
             ended = listen(&database, &store, &signals, &is_leader, &mut wait) => ended,
             _ = stop.wait_for(|stop| *stop) => break,
         };
+
         wakes.set_listening(false);
         if let Err(error) = ended {
             tracing::warn!(%error, "the listening connection is down; polling until it is back");
             signals.health.failed(Part::Listener, &error);
             if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) {
-                // Our own pool may be holding all available connections.
+                // This process's own pool may be holding all the server's free connections.
                 store.close_idle();
                 wait = RECONNECT_MIN;
             }
         }
+
         tokio::select! {
             () = tokio::time::sleep(wait) => wait = (wait * 2).min(RECONNECT_MAX),
             _ = stop.wait_for(|stop| *stop) => break,
@@ -81,6 +83,7 @@ async fn listen(
         database.connect_with(move |notice: Notice| on_notification(&notice, &shared, &leader));
     let (client, driver) = connect.await?;
     let mut driver = tokio::spawn(driver);
+
     let listen = store
         .schema
         .render(include_str!("../../../sql/session/listen.sql"))
@@ -92,12 +95,14 @@ async fn listen(
     };
     answered(&driver, set_up).await?;
     *wait = RECONNECT_MIN;
+
     let wakes = &signals.wakes;
     // Notifications sent before LISTEN took effect are lost, so wake every loop once.
     wakes.everything();
+
     loop {
         if !wakes.is_listening() {
-            // Receiving this proves that notifications get through.
+            // Receiving this notification proves that notifications get through.
             store.notify("hello").await?;
         }
         tokio::select! {
@@ -106,6 +111,7 @@ async fn listen(
                 return Err(Error::new(ErrorKind::Unreachable, "the connection ended"));
             }
         }
+
         answered(&driver, takes_writes(&client)).await?;
         if !wakes.is_listening() {
             tracing::warn!("{NO_NOTIFICATIONS}");
@@ -150,7 +156,7 @@ fn on_notification(notice: &Notice, signals: &Signals, is_leader: &AtomicBool) {
     match Notification::parse(&notice.payload) {
         // Wake only the leader; followers would just compete with it.
         Some(Notification::Owed) if is_leader.load(Ordering::Acquire) => wakes.relay.notify_one(),
-        // The relay wakes too, so that further writers stay silent for a while. Letting the worker
+        // The relay wakes too, because writers do not notify while it is awake. Letting the worker
         // go first would save only a tenth of the idle latency, and writers would notify longer.
         Some(Notification::Enqueued) => {
             wakes.due();

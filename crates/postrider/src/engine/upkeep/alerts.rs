@@ -34,6 +34,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
             }
             wait = CHECK_EVERY;
         };
+
         tokio::select! {
             () = turn => {}
             _ = stop.wait_for(|stop| *stop) => {}
@@ -43,26 +44,30 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
 
 /// Takes a sample. Evaluates the alerts if this process stored the sample or `always` is set.
 pub(crate) async fn check(store: &Store, always: bool) -> Result<(), Error> {
-    // What was found before a test moved the clock must not count as found after it.
+    // The clock is read first. If a test moves it during the check, the concerns that were found
+    // before the move must not be stored with the later time.
     let shift = store.clock.shift();
     let backlog = store.backlog().await?;
     let taken = store.take_sample(backlog.owed, backlog.oldest_age_ms).await?;
     if !taken && !always {
         return Ok(());
     }
+
     let concerns = attention::examine(store, &backlog).await?.items;
-    for turn in store.note_alerts(&concerns, shift).await? {
-        let cause = turn.cause;
-        let about = turn.about;
-        if turn.raised {
+    for change in store.note_alerts(&concerns, shift).await? {
+        let cause = change.cause;
+        let about = change.about;
+        if change.raised {
             tracing::warn!(cause, about, "an alert was raised; see: postrider alerts list");
         } else {
             tracing::info!(cause, about, "an alert was cleared");
         }
     }
+
     #[cfg(feature = "webhook")]
     if store.enqueue_alerts(crate::webhook::alerts::ALERT).await? > 0 {
         store.notify("due").await?;
     }
+
     store.sample_subscriptions(always).await
 }

@@ -1,6 +1,6 @@
 //! The loop that measures the backlogs that have a limit.
 //!
-//! Every process asks, and the database lets one of them measure when that is due.
+//! Every process asks for a measurement, and the database lets one of them take it when it is due.
 
 use std::time::Duration;
 
@@ -24,6 +24,7 @@ pub(crate) async fn run(store: Store, mut stop: watch::Receiver<bool>) {
     while !*stop.borrow() {
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
+
             let measured = store.measure_backlogs(false).await;
             has_limits = matches!(measured, Ok(true));
             wait = if has_limits { MEASURE_EVERY } else { LOOK_EVERY };
@@ -31,12 +32,15 @@ pub(crate) async fn run(store: Store, mut stop: watch::Receiver<bool>) {
                 tracing::debug!(%error, "measuring the backlogs failed; will retry");
             }
         };
+
         tokio::select! {
             () = turn => {}
             _ = stop.wait_for(|stop| *stop) => break,
         }
     }
-    // If this is the last engine, its last measurement stays in force.
+
+    // If this is the last engine, nothing measures after it. Its last measurement then decides for
+    // some minutes whether writers are refused, so that measurement should be fresh.
     if has_limits {
         let _ = tokio::time::timeout(LAST_WITHIN, store.measure_backlogs(true)).await;
     }

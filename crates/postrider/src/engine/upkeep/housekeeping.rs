@@ -34,6 +34,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
                 tracing::debug!(%error, "housekeeping did not finish; will retry");
             }
         };
+
         tokio::select! {
             () = turn => {}
             _ = stop.wait_for(|stop| *stop) => {}

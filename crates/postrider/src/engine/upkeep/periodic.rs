@@ -23,7 +23,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 /// Checks periodically until `stop` turns true.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
-    // Staggered after the rescue, because loops that start together would each open a connection.
+    // Starts later than the rescue, because loops that start together would each open a connection.
     tokio::time::sleep(CHECK_FIRST).await;
     while !*stop.borrow() {
         if let Err(error) = check(&store, &signals).await {
@@ -43,6 +43,7 @@ pub(crate) async fn check(store: &Store, signals: &Signals) -> Result<(), Error>
     for due in store.due_periodic().await? {
         fired |= fire(store, &due).await? == Fired::Enqueued;
     }
+
     if fired {
         signals.wakes.due();
         store.notify("due").await?;
@@ -63,6 +64,7 @@ async fn fire(store: &Store, due: &DuePeriodic) -> Result<Fired, Error> {
             return Ok(Fired::Taken);
         }
     };
+
     let fired = store.fire_periodic(due, &plan).await?;
     if fired == Fired::NoKind {
         tracing::warn!(name = due.name, "the kind of a periodic job is deleted; skipping ticks");

@@ -32,11 +32,15 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
             () = signals.wakes.replay.notified() => {}
             () = tokio::time::sleep(pause) => {}
         }
+
         if fanouts.borrow_and_update().has_changed() {
             yields_until = Instant::now() + YIELD_FOR;
         }
         let outcome = advance(&store, &signals, Instant::now() < yields_until).await;
-        if let (Err(error), false) = (&outcome, is_failing) {
+
+        if let Err(error) = &outcome
+            && !is_failing
+        {
             tracing::warn!(%error, "cannot advance replays; will retry");
         }
         is_failing = outcome.is_err();
@@ -44,7 +48,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
     }
 }
 
-/// Runs one batch, and returns the time until the next.
+/// Runs one chunk of a replay, and returns the time until the next.
 pub(crate) async fn advance(
     store: &Store,
     signals: &Signals,

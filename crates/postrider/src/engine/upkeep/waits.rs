@@ -34,7 +34,9 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
             let mut settled = signals.wakes.on_settled();
             let outcome = round(&store, &signals, &mut last_call).await;
             signals.health.note(Part::Waits, &outcome);
-            if let (Err(error), false) = (&outcome, is_failing) {
+            if let Err(error) = &outcome
+                && !is_failing
+            {
                 tracing::warn!(%error, "cannot wake waiting jobs or finish groups; will retry");
             }
             is_failing = outcome.is_err();
@@ -47,6 +49,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
                     next
                 }
             };
+
             match next {
                 NextRound::Now => {}
                 NextRound::Soon => tokio::time::sleep(PACE).await,
@@ -62,13 +65,15 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
             }
         }
     };
+
     tokio::select! {
         () = rounds => {}
         _ = stop.wait_for(|stop| *stop) => {}
     }
 }
 
-/// Runs one round, which answers the groups' calls above the id `last_call`.
+/// Runs one round. A *call* is a row that asks for a group to be checked; the round takes those
+/// with an id above `last_call`, and sets that to where the next round continues.
 pub(crate) async fn round(
     store: &Store,
     signals: &Signals,
@@ -79,9 +84,11 @@ pub(crate) async fn round(
         signals.wakes.due();
         store.notify("due").await?;
     }
+
     if !woken.has_groups {
         return Ok(woken.next);
     }
+
     *last_call = store.finish_groups(*last_call).await?;
     Ok(woken.next.max(if *last_call > 0 { NextRound::Soon } else { NextRound::AfterActivity }))
 }

@@ -158,11 +158,14 @@ async fn the_list_has_every_loop_and_every_statement_that_an_engine_runs() {
     let name_of: BTreeMap<&str, &str> =
         statements.iter().map(|(name, text, _)| (text.as_str(), *name)).collect();
 
+    let running = for_tests::task_names(&engine);
     let mut firsts = Vec::new();
-    for task in for_tests::task_names(&engine) {
-        let listed = loops.iter().find(|one| one.name == task);
-        let listed = listed.unwrap_or_else(|| panic!("add the loop `{task}` to loops.txt"));
-        firsts.extend(listed.measured.first().map(|first| first.statement.as_str()));
+    for (name, _) in for_tests::loops() {
+        let listed = loops.iter().find(|one| one.name == name);
+        let listed = listed.unwrap_or_else(|| panic!("add the loop `{name}` to loops.txt"));
+        if running.contains(&name) {
+            firsts.extend(listed.measured.first().map(|first| first.statement.as_str()));
+        }
     }
 
     let mut run = wait_until("every loop has run", PATIENCE, async || {
