@@ -150,8 +150,8 @@ impl Database {
         self
     }
 
-    /// Starts a wait for a connection slot. Another client may disconnect, or one of our
-    /// connections may return to the pool.
+    /// Starts a wait for a connection slot on the server, which is freed when another client
+    /// disconnects or one of our connections returns to the pool.
     pub(crate) fn queue(&self) -> Queue {
         Queue { until: Instant::now() + self.full_wait, wait: FULL_AGAIN_MIN }
     }
@@ -323,7 +323,7 @@ impl From<postrider_connect::Error> for Error {
     }
 }
 
-/// The wait for a free connection.
+/// The wait for a free connection slot on the server.
 pub(crate) struct Queue {
     until: Instant,
     wait: Duration,
@@ -354,7 +354,7 @@ pub(crate) async fn only_text<C: GenericClient + Sync>(
     }))
 }
 
-/// Receives the notifications of a listening connection.
+/// A notification that a listening connection has received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Notice {
     pub(crate) payload: String,

@@ -27,7 +27,7 @@ pub enum ErrorKind {
     IdTaken,
     /// The event is older than the inbox retention, so it may or may not have been applied.
     Forgotten,
-    /// The job is no longer held under the caller's lease.
+    /// The job is no longer leased to the caller.
     Stale,
     /// The requested object does not exist.
     NotFound,
@@ -133,6 +133,7 @@ impl Error {
         if !OPTIONAL_SINKS.contains(&name) {
             return error;
         }
+
         error.with_hint(format!(
             "install a package, which has every sink: `postrider-server` for pip or npm, the \
              Debian package, the archive or the image; or build with `--features {name}`"
@@ -174,6 +175,7 @@ impl Error {
             None if report.refused => ErrorKind::Database,
             code => kind_of_sqlstate(code),
         };
+
         let mut error = Self::new(kind, report.message);
         error.0.hint = report.hint.filter(|hint| !hint.is_empty());
         error.0.field = report.column.filter(|column| !column.is_empty());

@@ -128,7 +128,7 @@ pub enum FieldKind {
     Rate,
     /// Retry delays: `5s,5m` or `2s..6h`.
     Backoff,
-    /// Any JSON, held as a string so that numbers keep their digits.
+    /// Any JSON, kept as a string so that numbers keep their digits.
     Json,
     /// The name of a sink.
     Sink,

@@ -20,7 +20,8 @@ use crate::{Error, ErrorKind};
 const NONCE_BYTES: usize = 24;
 /// The maximum number of keys: the current one plus those being rotated out.
 const KEYS_MAX: usize = 16;
-/// Advice for a missing or invalid key. A key that only this process has would be useless.
+/// Advice for a missing or invalid key. It points to the server's key, because secrets that this
+/// process encrypted with a new one could not be decrypted there.
 pub(crate) const MASTER_KEY_HINT: &str = "set POSTRIDER_MASTER_KEY to the same key as the server; \
     if it has none yet, generate one with `openssl rand -base64 32` and start the server with it";
 
@@ -104,6 +105,7 @@ impl MasterKeys {
         let parts = [key.nonces.as_slice(), &length, context.as_bytes(), plain].concat();
         let digest = Sha256::digest(Zeroizing::new(parts).as_slice());
         let nonce = XNonce::try_from(&digest[..NONCE_BYTES]).expect("a digest is longer");
+
         self.encrypt_with(&nonce, context, plain)
     }
 
@@ -127,11 +129,13 @@ impl MasterKeys {
                     known.join(", ")
                 )));
         };
+
         let broken = || {
             let message = "an encrypted secret was changed or moved, so it cannot be decrypted";
             Error::new(ErrorKind::Conflict, message)
                 .with_hint("create a new secret, or set it again")
         };
+
         let (nonce, rest) = sealed.bytes.split_at_checked(NONCE_BYTES).ok_or_else(broken)?;
         let nonce = XNonce::try_from(nonce).map_err(|_| broken())?;
         let payload = Payload { msg: rest, aad: context.as_bytes() };
@@ -145,8 +149,10 @@ fn key(text: &str) -> Result<Key, Error> {
     if bytes.len() != 32 {
         return Err(invalid("must be 32 bytes long"));
     }
+
     let cipher =
         XChaCha20Poly1305::new_from_slice(&bytes).map_err(|_| invalid("not a valid key"))?;
+
     let digest = Sha256::digest([b"postrider master key: ".as_slice(), &bytes].concat());
     let id = digest[..4].iter().map(|byte| format!("{byte:02x}")).collect();
     let nonces = Sha256::digest([b"postrider nonces: ".as_slice(), &bytes].concat());
@@ -170,6 +176,7 @@ mod tests {
         assert!(!sealed.bytes.windows(6).any(|bytes| bytes == b"secret"));
         assert_eq!(keys.open("acme 7", &sealed).expect("decrypts").as_slice(), b"secret");
         assert_ne!(keys.seal("acme 7", b"secret"), sealed, "another nonce each time");
+
         let changed = |at: usize| {
             let mut changed = sealed.clone();
             changed.bytes[at] ^= 1;

@@ -159,6 +159,7 @@ impl Periodic {
             Invalid::new("name", text.strip_prefix("kind: ").unwrap_or(&text))
         })?;
         NewJob::new(self.kind.as_str())?;
+
         if has_large_exponents(self.arguments.get()) {
             let problem = "contain numbers whose exponents are too large; write them as strings";
             return Err(Invalid::new("arguments", problem));
@@ -169,6 +170,7 @@ impl Periodic {
         if self.version < 1 {
             return Err(Invalid::new("version", "must be at least 1"));
         }
+
         Schedule::parse(&self.cron, &self.time_zone).map(|_| ())
     }
 }

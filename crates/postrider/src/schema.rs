@@ -92,11 +92,13 @@ impl Schema {
             ("{routing_key}", self.key("routing").to_string()),
             ("{mark_class}", MARK_CLASS.to_string()),
         ];
+
         let mut text = String::with_capacity(template.len() * 2);
         let template = match self.body_quote().as_str() {
             "$$" => Cow::Borrowed(template),
             quote => Cow::Owned(template.replace("$$", quote)),
         };
+
         let mut rest = template.as_ref();
         while let Some(start) = rest.find('{') {
             let (before, from) = rest.split_at(start);
@@ -106,6 +108,7 @@ impl Schema {
             text.push_str(value);
             rest = &from[length..];
         }
+
         text.push_str(rest);
         text
     }

@@ -83,12 +83,15 @@ impl Webhooks {
     /// stored or used, so endpoints can only be viewed.
     #[must_use]
     pub fn new(keys: Option<MasterKeys>, client: Client) -> Self {
-        let envelopes = message::Envelopes::new("/postrider").expect("a valid URI reference");
-        let deadline = TIMEOUT_DEFAULT;
-        let consent_origin = None;
-        let listener = None;
-        let logins = login::Logins::default();
-        Self { keys, client, logins, envelopes, deadline, consent_origin, listener }
+        Self {
+            keys,
+            client,
+            logins: login::Logins::default(),
+            envelopes: message::Envelopes::new("/postrider").expect("a valid URI reference"),
+            deadline: TIMEOUT_DEFAULT,
+            consent_origin: None,
+            listener: None,
+        }
     }
 
     /// Replaces the HTTP client, and with it the address guard.

@@ -29,9 +29,8 @@ const SUFFIX_BYTES: usize = 9;
 /// The most handlers that a token can name.
 const HANDLES_MAX: usize = 1_000;
 
-/// The shortest and the longest lifetime of a token.
-const LIFETIMES: (Duration, Duration) =
-    (Duration::from_secs(60), Duration::from_secs(3_650 * 86_400));
+const LIFETIME_MIN: Duration = Duration::from_secs(60);
+const LIFETIME_MAX: Duration = Duration::from_secs(3_650 * 86_400);
 
 impl Admin {
     /// Returns the schema's key for hashing tokens and sessions.
@@ -75,7 +74,7 @@ impl Admin {
         new: &NewToken,
         handles: &[String],
     ) -> Result<TokenInfo, Error> {
-        check(new, NAME_BYTES_MAX)?;
+        check_token(new, NAME_BYTES_MAX)?;
         check_handles(new.role, handles)?;
         let created =
             self.store.acting("token.create", &new.name).insert_token(new, handles).await?;
@@ -103,7 +102,7 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::Invalid`] for a name over 119 bytes or a lifetime out of range.
     pub async fn admit_person(&self, person: &NewToken) -> Result<Option<Holder>, Error> {
-        check(person, NAME_BYTES_MAX - SUFFIX_BYTES)?;
+        check_token(person, NAME_BYTES_MAX - SUFFIX_BYTES)?;
         self.store.acting("token.create", &person.name).put_person(person).await
     }
 
@@ -138,6 +137,7 @@ impl Admin {
         let Page { items, next } = self.tokens(before, limit).await?;
         let ids: Vec<i32> = items.iter().map(|info| info.id).collect();
         let mut handles = self.token_handles(&ids).await?;
+
         let listed = |info: TokenInfo| ListedToken {
             handles: handles.remove(&info.id).unwrap_or_default(),
             info,
@@ -208,6 +208,7 @@ fn check_handles(role: Role, handles: &[String]) -> Result<(), Error> {
     if handles.len() > HANDLES_MAX {
         return Err(Invalid::new("handles", format!("must be at most {HANDLES_MAX} names")).into());
     }
+
     for name in handles {
         postrider_core::check_name("handles", name)?;
         super::reserved::reject("handles", name)?;
@@ -215,19 +216,22 @@ fn check_handles(role: Role, handles: &[String]) -> Result<(), Error> {
     Ok(())
 }
 
-fn check(new: &NewToken, name_bytes_max: usize) -> Result<(), Error> {
+fn check_token(new: &NewToken, name_bytes_max: usize) -> Result<(), Error> {
     if !(1..=name_bytes_max).contains(&new.name.len()) || new.name.chars().any(char::is_control) {
         let message =
             format!("name: must have 1 to {name_bytes_max} bytes and no control characters");
         return Err(Error::new(ErrorKind::Invalid, message).with_field("name"));
     }
+
     if new.name == TOKEN_LOCAL {
         let message = format!("name: `{TOKEN_LOCAL}` is reserved for the audit log");
         return Err(Error::new(ErrorKind::Invalid, message).with_field("name"));
     }
-    if !(LIFETIMES.0..=LIFETIMES.1).contains(&new.lifetime) {
+
+    if !(LIFETIME_MIN..=LIFETIME_MAX).contains(&new.lifetime) {
         let message = "lifetime: must be between one minute and ten years";
         return Err(Error::new(ErrorKind::Invalid, message).with_field("lifetime"));
     }
+
     Ok(())
 }

@@ -52,11 +52,13 @@ impl Admin {
             let alert = alerts.iter().find(|alert| concern.has_raised(alert));
             concern.raised_at = alert.map(|alert| alert.raised_at);
         }
+
         Ok(attention)
     }
 }
 
-/// Finds all current concerns, most urgent first. Boxed, because every page may await it.
+/// Finds all current concerns, most urgent first. The future is boxed, because every page of the
+/// panel may await it, and would otherwise grow by its size.
 pub(crate) fn examine<'a>(
     store: &'a Store,
     backlog: &'a Backlog,
@@ -64,14 +66,16 @@ pub(crate) fn examine<'a>(
     Box::pin(async move {
         let limits = store.alert_limits().await?;
         let mut attention = of_subscriptions(store, Examined::SUMMARY, &limits).await?;
+
         let concerns = &mut attention.items;
         concerns.extend(of_backlog(backlog, &limits));
         concerns.extend(of_features(store, &limits).await?);
         concerns.extend(store.stalled_adoptions().await?);
         concerns.extend(store.endpoint_concerns(None).await?);
-        concerns.extend(of_holders(&store.horizon_holders().await?, &limits));
-        concerns.extend(of_queue(store.notification_queue_usage().await?, &limits));
+        concerns.extend(of_old_snapshots(&store.horizon_holders().await?, &limits));
+        concerns.extend(of_notification_queue(store.notification_queue_usage().await?, &limits));
         concerns.extend(of_pinned(store.pinned().await?, &limits));
+
         concerns.sort_by_key(|concern| concern.kind.rank());
         Ok(attention)
     })
@@ -85,10 +89,12 @@ async fn of_subscriptions(
 ) -> Result<Attention, Error> {
     let items = store.stalled(examined, i64::from(limits.owed_age_max_s) * 1_000).await?;
     let mut attention = Attention { items, ..Attention::default() };
+
     for (concern, discards) in store.discarded(examined).await? {
         attention.discards.insert(concern.about.clone(), discards);
-        attention.items.extend(over(discards.jobs, limits.discarded_max).then_some(concern));
+        attention.items.extend(exceeds(discards.jobs, limits.discarded_max).then_some(concern));
     }
+
     attention.items.extend(of_outages(&store.outages(examined).await?));
     attention.items.sort_by_key(|concern| concern.kind.rank());
     Ok(attention)
@@ -99,6 +105,7 @@ async fn of_subscriptions(
 async fn of_features(store: &Store, limits: &AlertLimits) -> Result<Vec<Concern>, Error> {
     let in_use = store.features_in_use().await?;
     let mut concerns = Vec::new();
+
     if in_use.backlog_limits {
         concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
     }
@@ -123,29 +130,33 @@ async fn of_features(store: &Store, limits: &AlertLimits) -> Result<Vec<Concern>
         concerns.extend(of_watches(&watches));
         concerns.extend(watches.iter().filter_map(of_snapshot).take(CONCERNS_MAX as usize));
     }
+
     Ok(concerns)
 }
 
 /// Whether a count exceeds `limit`. A count that hit its cap exceeds every limit.
-fn over(count: Count, limit: i32) -> bool {
+fn exceeds(count: Count, limit: i32) -> bool {
     !count.exact || count.at_least > i64::from(limit)
 }
 
 fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Concern> {
     let mut found = Vec::new();
     let Backlog { owed, poisoned, .. } = *backlog;
-    if over(owed, limits.owed_max) {
+    if exceeds(owed, limits.owed_max) {
         let details = json!({"owed": owed.at_least, "more": !owed.exact});
         found.push(Concern::new(ConcernKind::Backlog, "", details));
     }
+
     let age_ms = backlog.oldest_age_ms.unwrap_or(0);
     if age_ms > i64::from(limits.owed_age_max_s) * 1_000 {
         found.push(Concern::new(ConcernKind::OldBacklog, "", json!({"owed_age_ms": age_ms})));
     }
-    if over(poisoned, 0) {
+
+    if exceeds(poisoned, 0) {
         let details = json!({"events": poisoned.at_least, "more": !poisoned.exact});
         found.push(Concern::new(ConcernKind::PoisonedEvents, "", details));
     }
+
     found
 }
 
@@ -160,11 +171,12 @@ fn of_watches(watches: &[WatchReport]) -> impl Iterator<Item = Concern> {
 }
 
 fn of_snapshot(WatchReport { info, snapshot, .. }: &WatchReport) -> Option<Concern> {
-    let rows = snapshot
-        .as_ref()
-        .filter(|snapshot| snapshot.is_stalled && info.state != WatchState::Gone)?
-        .rows;
-    let details = json!({"watch": info.declared.event_type, "rows": rows});
+    let snapshot = snapshot.as_ref()?;
+    if !snapshot.is_stalled || info.state == WatchState::Gone {
+        return None;
+    }
+
+    let details = json!({"watch": info.declared.event_type, "rows": snapshot.rows});
     let concern = Concern::new(ConcernKind::UnfinishedSnapshot, &info.full_name, details);
     Some(Concern { raises_alert: false, ..concern })
 }
@@ -173,7 +185,7 @@ fn of_source(source: &WebhookSource) -> Option<Concern> {
     let name = &source.name;
     let reason = source.refusal.as_ref()?;
     let tenant = source.settings.get("tenant");
-    // `sink` is a released field of the JSON.
+    // Nothing here reads `sink`, but it is a released field of the JSON.
     let details = json!({"source": name, "reason": reason, "tenant": tenant, "sink": "incoming"});
     Some(Concern::new(ConcernKind::FailingSource, &format!("source {name}"), details))
 }
@@ -185,9 +197,10 @@ fn of_stalls(stalls: &Stalls) -> Option<Concern> {
     Some(Concern::new(ConcernKind::StalledWaits, "waits and groups", details))
 }
 
-fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Concern> {
+fn of_old_snapshots(holders: &[Holder], limits: &AlertLimits) -> Vec<Concern> {
     let limit = Duration::from_secs(u64::try_from(limits.held_max_s).unwrap_or(0));
     let long = holders.iter().filter(|holder| holder.holds_for(limit));
+
     long.map(|holder| {
         let known = [holder.application.as_str(), holder.detail.as_str()];
         let who: Vec<&str> = known.into_iter().filter(|text| !text.is_empty()).collect();
@@ -218,7 +231,7 @@ fn of_outages(outages: &[Outage]) -> Vec<Concern> {
         .collect()
 }
 
-fn of_queue(usage: f64, limits: &AlertLimits) -> Option<Concern> {
+fn of_notification_queue(usage: f64, limits: &AlertLimits) -> Option<Concern> {
     // `usage` is between 0 and 1, so the cast cannot overflow.
     let percent = (usage * 100.0).round() as i64;
     let details = json!({"used_percent": percent});
@@ -228,5 +241,5 @@ fn of_queue(usage: f64, limits: &AlertLimits) -> Option<Concern> {
 
 fn of_pinned(pinned: Count, limits: &AlertLimits) -> Option<Concern> {
     let details = json!({"events": pinned.at_least, "more": !pinned.exact});
-    over(pinned, limits.pinned_max).then(|| Concern::new(ConcernKind::PinnedEvents, "", details))
+    exceeds(pinned, limits.pinned_max).then(|| Concern::new(ConcernKind::PinnedEvents, "", details))
 }

@@ -63,6 +63,7 @@ pub(super) fn concerns(limits: &[BacklogLimit]) -> Vec<Concern> {
             BacklogState::Refusing => (ConcernKind::RefusedEvents, true),
             BacklogState::Unmeasured => (ConcernKind::UnmeasuredBacklog, false),
         };
+
         let scope = limit.scope.as_str();
         let name = &limit.name;
         let details = json!({"owed": limit.backlog, "limit": limit.backlog_max, scope: name});

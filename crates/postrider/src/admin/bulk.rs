@@ -1,8 +1,8 @@
 //! Bulk actions on jobs: retry, cancel, reschedule, purge.
 //!
-//! Each batch of 1,000 commits separately, so an interrupted action can resume. Jobs created after
-//! the start are not affected. A batch never waits for a locked job, so it cannot deadlock with an
-//! application's transaction. Locked jobs are retried, and reported if they stay locked.
+//! Each chunk of 1,000 jobs commits separately, so an interrupted action can resume. Jobs created
+//! after the start are not affected. A chunk never waits for a locked job, so it cannot deadlock
+//! with an application's transaction. Locked jobs are retried, and reported if they stay locked.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -57,6 +57,7 @@ impl BulkProgress {
             let last_id = last_id.parse().ok()?;
             Some(Self { jobs: 0, of_finished, looked_up_to, last_id })
         };
+
         parse().ok_or_else(|| Invalid::new("after", "is not a cursor from a bulk action"))
     }
 }
@@ -83,16 +84,16 @@ impl Admin {
         selection: &JobSelection,
         mut progress: impl FnMut(BulkProgress),
     ) -> Result<i64, Error> {
-        Ok(self.in_batches(action, true, selection, |at, _| progress(at)).await?.jobs)
+        Ok(self.in_chunks(action, true, selection, |at, _| progress(at)).await?.jobs)
     }
 
-    /// Applies an action to the selected jobs, committing each batch, and returns how many jobs
-    /// changed. Reports progress at the start and after each batch. Use [`Admin::change_jobs`] to
+    /// Applies an action to the selected jobs, committing each chunk, and returns how many jobs
+    /// changed. Reports progress at the start and after each chunk. Use [`Admin::change_jobs`] to
     /// also get the number of skipped jobs.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] for a state that the action does not apply to, or an invalid `after`
-    /// cursor. After [`ErrorKind::Database`] or [`ErrorKind::Unreachable`], earlier batches stay
+    /// cursor. After [`ErrorKind::Database`] or [`ErrorKind::Unreachable`], earlier chunks stay
     /// committed.
     pub async fn act_on_jobs(
         &self,
@@ -114,10 +115,12 @@ impl Admin {
         selection: &JobSelection,
         progress: impl FnMut(BulkProgress, i64),
     ) -> Result<BulkDone, Error> {
-        let done = self.in_batches(action, false, selection, progress).await?;
-        // An interrupted earlier run did not notify the workers.
-        let may_wait = done.jobs > 0 || selection.after.is_some();
-        if may_wait && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
+        let done = self.in_chunks(action, false, selection, progress).await?;
+
+        // A resumed action notifies even if it changed nothing, because the interrupted run may
+        // have made jobs due without notifying the workers.
+        let may_be_due = done.jobs > 0 || selection.after.is_some();
+        if may_be_due && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
             self.store.notify("due").await?;
         }
         Ok(done)
@@ -138,9 +141,11 @@ impl Admin {
             let message = format!("at most {IDS_MAX} jobs at a time; select more with a filter");
             return Err(Invalid::new("ids", message).into());
         }
+
         let ids: BTreeSet<i64> = ids.iter().copied().collect();
         let names: Vec<String> = ids.iter().map(i64::to_string).collect();
         let store = self.store.acting(action.name(), format!("jobs {}", names.join(", ")));
+
         let any = JobSelection::default();
         let mut done = BulkDone { jobs: 0, left: 0 };
         for (table, of_finished) in [(Jobs::Unfinished, false), (Jobs::Finished, true)] {
@@ -150,18 +155,22 @@ impl Admin {
             }
             for id in &ids {
                 let range = (id.saturating_sub(1), *id);
-                let batch = store.bulk(table, (action, false), &any, &states, range).await?;
-                done.jobs += batch.changed;
-                done.left += i64::from(!batch.left.is_empty());
+                let chunk = store.bulk(table, (action, false), &any, &states, range).await?;
+                done.jobs += chunk.changed;
+                done.left += i64::from(!chunk.left.is_empty());
             }
         }
+
         if done.jobs > 0 && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
             self.store.notify("due").await?;
         }
         Ok(done)
     }
 
-    async fn in_batches(
+    /// Applies an action, or with `dry_run` only counts, first for the unfinished jobs and then for
+    /// the finished ones. `progress` also gets the number of jobs that are skipped because of
+    /// locks.
+    async fn in_chunks(
         &self,
         action: BulkAction,
         dry_run: bool,
@@ -171,10 +180,13 @@ impl Admin {
         let states = states(action, selection)?;
         let mut left = 0;
         let count = |locked: &Vec<i64>| i64::try_from(locked.len()).unwrap_or(i64::MAX);
+
         let mut at = self.bulk_start(selection).await?;
         progress(at, 0);
-        // One audit entry covers all batches.
+
+        // One audit entry covers all chunks.
         let store = self.store.acting(action.name(), selection);
+
         for (table, of_finished) in [(Jobs::Unfinished, false), (Jobs::Finished, true)] {
             let state_names = names_in_table(&states, of_finished);
             if state_names.is_empty() || (at.of_finished && !of_finished) {
@@ -183,27 +195,30 @@ impl Admin {
             if at.of_finished != of_finished {
                 at = BulkProgress { of_finished, looked_up_to: 0, ..at };
             }
+
             let mut locked = Vec::new();
             loop {
                 let mode = (action, dry_run);
                 let range = (at.looked_up_to, at.last_id);
-                let batch = store.bulk(table, mode, selection, &state_names, range).await?;
-                at.jobs += batch.changed;
-                at.looked_up_to = batch.last_id.unwrap_or(at.last_id);
-                locked.extend(batch.left);
+                let chunk = store.bulk(table, mode, selection, &state_names, range).await?;
+                at.jobs += chunk.changed;
+                at.looked_up_to = chunk.last_id.unwrap_or(at.last_id);
+                locked.extend(chunk.left);
                 progress(at, left + count(&locked));
-                if batch.is_last {
+                if chunk.is_last {
                     break;
                 }
             }
+
             if !locked.is_empty() {
-                at.jobs +=
-                    retry_locked(&store, (table, action), selection, &state_names, &mut locked)
-                        .await?;
+                let retry =
+                    retry_locked(&store, table, action, selection, &state_names, &mut locked);
+                at.jobs += retry.await?;
                 progress(at, left + count(&locked));
             }
             left += count(&locked);
         }
+
         Ok(BulkDone { jobs: at.jobs, left })
     }
 
@@ -220,7 +235,8 @@ impl Admin {
 /// Retries locked jobs one by one until none is left or time runs out. Returns how many changed.
 async fn retry_locked(
     store: &Store,
-    (table, action): (Jobs, BulkAction),
+    table: Jobs,
+    action: BulkAction,
     selection: &JobSelection,
     state_names: &[&str],
     locked: &mut Vec<i64>,
@@ -228,19 +244,22 @@ async fn retry_locked(
     let started = Instant::now();
     let mut wait = LOCKED_RETRY_DELAY;
     let mut changed = 0;
+
     while !locked.is_empty() && started.elapsed() < LOCKED_TIMEOUT {
         tokio::time::sleep(wait).await;
         wait *= 2;
+
         let mut remaining = Vec::new();
         for (index, id) in locked.iter().enumerate() {
             if started.elapsed() >= LOCKED_TIMEOUT {
                 remaining.extend_from_slice(&locked[index..]);
                 break;
             }
+
             let range = (id - 1, *id);
-            let batch = store.bulk(table, (action, false), selection, state_names, range).await?;
-            changed += batch.changed;
-            remaining.extend(batch.left);
+            let chunk = store.bulk(table, (action, false), selection, state_names, range).await?;
+            changed += chunk.changed;
+            remaining.extend(chunk.left);
         }
         *locked = remaining;
     }
@@ -259,6 +278,7 @@ fn states(action: BulkAction, selection: &JobSelection) -> Result<Vec<JobView>, 
     if selection.states.is_empty() {
         return Ok(possible.to_vec());
     }
+
     match selection.states.iter().find(|view| !possible.contains(view)) {
         None => Ok(selection.states.clone()),
         Some(invalid) => {

@@ -26,9 +26,11 @@ pub async fn install_on_citus(
         return Err(Error::new(ErrorKind::Configuration, message)
             .with_hint("connect to the coordinator, or run `postrider migrate` without Citus"));
     }
+
     let list = Fleet::citus().list(coordinator).await?;
     install(coordinator, &main, &mut progress).await?;
     let grants = main.distribute_calls(table).await?;
+
     let mut problems = list.problems;
     for node in &list.databases {
         let installing = async {
@@ -41,9 +43,11 @@ pub async fn install_on_citus(
         progress(&format!("{}: {}", node.name(), failed.as_ref().map_or("ready", |_| "failed")));
         problems.extend(failed);
     }
+
     if let Some(first) = problems.into_iter().next() {
         return Err(first);
     }
+
     main.route_calls("").await?;
     Ok(list.databases.iter().map(|node| node.name().to_owned()).collect())
 }

@@ -50,6 +50,7 @@ impl Endpoints {
         check_limit(filter.limit)?;
         let endpoint = self.get(endpoint).await?;
         let store = &self.admin.store;
+
         let (events, scanned_to) = match (search.event, &search.subject) {
             (Some(EventRef::Seq(seq)), _) => (Some(vec![seq]), None),
             (Some(event), _) => {
@@ -64,11 +65,13 @@ impl Endpoints {
             }
             (None, None) => (None, None),
         };
+
         let mut items = store.deliveries(&endpoint, filter, events.as_deref()).await?;
         items.retain(|item| search.subject.is_none() || item.subject == search.subject);
         if self.is_portal() {
             items.iter_mut().for_each(|item| for_tenant::error(&mut item.last_error));
         }
+
         Ok(page(items, filter.limit).or_from(scanned_to))
     }
 
@@ -88,10 +91,12 @@ impl Endpoints {
     pub async fn delivery(&self, job: i64) -> Result<JobDetail, Error> {
         self.owner(job).await?;
         let mut detail = self.admin.job(job).await?.ok_or_else(|| not_found(job))?;
+
         // The report of the successful attempt is stored as the job's output.
         if let Some(last) = detail.attempts.last_mut().filter(|last| last.outcome == "completed") {
             last.report = detail.output.take();
         }
+
         if self.is_portal() {
             for_tenant::error(&mut detail.summary.last_error);
             for attempt in &mut detail.attempts {
@@ -123,7 +128,18 @@ impl Endpoints {
     }
 
     async fn recall(&self, job: i64, key: Option<&RequestKey>) -> Result<Recalled, Error> {
-        let redelivery = single_redelivery(self.owner(job).await?);
+        let DeliveryOwner { endpoint, event_seq, occurred_at } = self.owner(job).await?;
+
+        // Redelivers this one event to this one endpoint, regardless of earlier deliveries.
+        let redelivery = Redelivery {
+            endpoint,
+            since: occurred_at,
+            which: "all",
+            only_counts: false,
+            apart: Duration::ZERO,
+            only_event: Some(event_seq),
+        };
+
         let store = self.admin.store.acting("delivery.redeliver", format_args!("job/{job}"));
         store.recall(job, &redelivery, key).await
     }
@@ -139,6 +155,7 @@ impl Endpoints {
             Some(found) => store.read_event(&found).await?.map(|event| (found.seq, event)),
             None => None,
         };
+
         match read.filter(|(_, event)| self.may_see(&event.tenant)) {
             Some((seq, event)) => {
                 store.deliveries_of_event(seq, event.occurred_at, RECEIVERS_MAX).await
@@ -148,39 +165,36 @@ impl Endpoints {
     }
 
     /// Returns the endpoint and event of a delivery, if it is visible to this handle.
-    async fn owner(&self, job: i64) -> Result<(i64, i64, OffsetDateTime), Error> {
+    async fn owner(&self, job: i64) -> Result<DeliveryOwner, Error> {
         let found = self.admin.store.delivery_owner(job).await?;
         match found {
-            Some((endpoint, tenant, event, at)) if self.may_see(&tenant) => {
-                Ok((endpoint, event, at))
+            Some((endpoint, tenant, event_seq, occurred_at)) if self.may_see(&tenant) => {
+                Ok(DeliveryOwner { endpoint, event_seq, occurred_at })
             }
             _ => Err(not_found(job)),
         }
     }
 }
 
-/// Builds the redelivery of one event to one endpoint, regardless of earlier deliveries.
-fn single_redelivery((endpoint, event, since): (i64, i64, OffsetDateTime)) -> Redelivery<'static> {
-    Redelivery {
-        endpoint,
-        since,
-        which: "all",
-        only_counts: false,
-        apart: Duration::ZERO,
-        only_event: Some(event),
-    }
+/// The endpoint and the event that a delivery belongs to.
+struct DeliveryOwner {
+    endpoint: i64,
+    event_seq: i64,
+    occurred_at: OffsetDateTime,
 }
 
 /// Builds a page that ends at an event boundary, because the cursor identifies an event.
 fn page(mut items: Vec<Delivered>, limit: i64) -> Page<Delivered> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-    let Some(over) = items.get(limit).map(|delivered| delivered.event_seq) else {
+    let Some(first_beyond) = items.get(limit).map(|delivered| delivered.event_seq) else {
         return Page { items, next: None };
     };
+
     items.truncate(limit);
-    let whole = items.iter().take_while(|delivered| delivered.event_seq != over).count();
+    let whole = items.iter().take_while(|delivered| delivered.event_seq != first_beyond).count();
     // If a single event has more deliveries than fit on a page, the rest are omitted.
     items.truncate(if whole > 0 { whole } else { limit });
+
     let next = items.last().map(|delivered| delivered.event_seq);
     Page { items, next }
 }

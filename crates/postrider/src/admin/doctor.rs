@@ -97,7 +97,7 @@ pub struct Report {
 /// The doctor's warning thresholds.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// How long a snapshot may be held open; zero reports every holder. Defaults to 5 minutes.
+    /// How long a snapshot may stay open; zero reports every holder. Defaults to 5 minutes.
     pub held: Duration,
 }
 
@@ -160,6 +160,7 @@ async fn report(
         }
         findings => findings?,
     };
+
     let level = findings.iter().map(|finding| finding.level).max().unwrap_or(Level::Ok);
     Ok(Report { level, findings })
 }
@@ -174,16 +175,19 @@ async fn run_checks(
     let database = database.clone().with_purpose("doctor").pool_size(1).full_wait(Duration::ZERO);
     let client = database.connect().await?;
     let pooling = database.pooling(&client).await?;
+
     let store = Store::new(&database, schema)?;
     let store = match pooling {
         Pooling::Statement => store.bare_statements(),
         _ => store.unnamed_statements(),
     };
+
     // Warm up the pool, so that connection time does not distort the clock comparison.
     store.server_info().await?;
     let before = OffsetDateTime::now_utc();
     let info = store.server_info().await?;
     let after = OffsetDateTime::now_utc();
+
     let connections = store.connections(&name).await?;
     let mut findings = vec![
         Finding::ok("connection", format!("PostgreSQL {} at {}", info.version, database.place())),
@@ -197,13 +201,27 @@ async fn run_checks(
     findings.extend(server::limits(&connections, &info.role));
     findings.extend(server::horizon(&store.horizon_holders().await?, limits.held));
     findings.push(server::visibility(&info));
+
+    findings.extend(check_schema(&client, &store, &info.role, keys).await?);
+    Ok(findings)
+}
+
+/// Checks the schema's version and the privileges of `role`, and then the tables if it can.
+async fn check_schema(
+    client: &tokio_postgres::Client,
+    store: &Store,
+    role: &str,
+    keys: OwnKeys<'_>,
+) -> Result<Vec<Finding>, Error> {
     let lacking = store.lacking("engine").await?;
     let to_serve = store.lacking("operator").await?;
-    let schema_checks = async {
-        let status = migrate::status(&client, schema).await?;
-        let mut findings = vec![schema_finding(status, schema)];
+    let privileges = || upkeep::privileges(&lacking, &to_serve, role);
+
+    let checks = async {
+        let status = migrate::status(client, &store.schema).await?;
+        let mut findings = vec![schema_finding(status, &store.schema)];
         if !matches!(status, Status::Missing) {
-            findings.push(upkeep::privileges(&lacking, &to_serve, &info.role));
+            findings.push(privileges());
             findings.push(server::locks(&store.locks().await?));
         }
         if matches!(status, Status::Current | Status::Ahead { .. }) {
@@ -213,17 +231,16 @@ async fn run_checks(
         }
         Ok::<_, Error>(findings)
     };
-    match schema_checks.await {
-        Ok(more) => findings.extend(more),
-        // Report the other findings even if the role cannot read the tables.
+
+    match checks.await {
+        // A role that cannot read the tables is a finding, so that the server's are still reported.
         Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {
-            findings.push(upkeep::privileges(&lacking, &to_serve, &info.role));
             let advice = "connect as a role that can read the tables";
-            findings.push(Finding::problem("inside", format!("not checked: {error}"), advice));
+            let unchecked = Finding::problem("inside", format!("not checked: {error}"), advice);
+            Ok(vec![privileges(), unchecked])
         }
-        Err(error) => return Err(error),
+        findings => findings,
     }
-    Ok(findings)
 }
 
 /// The SQLSTATE of a missing grant.
@@ -232,13 +249,17 @@ const INSUFFICIENT_PRIVILEGE: &str = "42501";
 /// Runs the checks that need an installed schema.
 async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, Error> {
     let moved = admin.store.move_faults().await?;
-    let mut findings = Vec::from_iter(moved.iter().map(|fault| match fault.is_warning {
-        true => Finding::warning(fault.check, &fault.found, &fault.advice),
-        false => Finding::problem(fault.check, &fault.found, &fault.advice),
+    let mut findings = Vec::from_iter(moved.iter().map(|fault| {
+        if fault.is_warning {
+            Finding::warning(fault.check, &fault.found, &fault.advice)
+        } else {
+            Finding::problem(fault.check, &fault.found, &fault.advice)
+        }
     }));
     if moved.iter().any(|fault| fault.lacks_rows) {
         return Ok(findings);
     }
+
     let owed = admin.store.backlog().await?;
     let sessions = admin.store.sessions().await?;
     let subscriptions = admin.subscriptions().await?;
@@ -257,9 +278,11 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
         backlog::filters(&subscriptions),
         backlog::sinks(&admin.store.outages(Examined::SUMMARY).await?),
     ]);
+
     findings.extend(master_keys::findings(&admin.store.needed_master_keys().await?, keys));
     let concerns = admin.attention().await?.items;
     findings.extend(attention::findings(&concerns));
+
     #[cfg(feature = "webhook")]
     findings.extend(sources::limits(&admin.store.sources(None).await?));
     #[cfg(feature = "webhook")]
@@ -267,14 +290,17 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
         findings.extend(webhooks::stages(&subscriptions));
         findings.extend(webhooks::certificates(&admin.store.expiring_certificates().await?));
     }
+
     findings.extend(clients::pulled_types(&admin.store.pulled_endpoint_types().await?));
     match admin.store.expiring_tokens().await {
-        // An engine's role serves no tokens, and cannot read them.
+        // An engine's role cannot read the tokens. It serves none, so that is no finding.
         Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {}
         expiring => findings.extend(clients::tokens(&expiring?)),
     }
+
     findings.extend(waits::findings(&admin.store.stalls(true).await?));
     findings.extend(replays::stalled(admin).await?);
+
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));
@@ -331,11 +357,15 @@ fn short_list(names: &[String], separator: &str) -> String {
     }
 }
 
-/// Says when each named thing expires. Its milliseconds are negative once it has.
+/// Says when each of `expiring` expires. Each has a name and the milliseconds that it has left,
+/// which are negative once it has expired.
 fn expiries(expiring: &[(String, i64)]) -> String {
-    let describe = |(name, left_ms): &(String, i64)| match *left_ms > 0 {
-        true => format!("{name} expires in {}", duration(*left_ms)),
-        false => format!("{name} expired {} ago", duration(-left_ms)),
+    let describe = |(name, left_ms): &(String, i64)| {
+        if *left_ms > 0 {
+            format!("{name} expires in {}", duration(*left_ms))
+        } else {
+            format!("{name} expired {} ago", duration(-left_ms))
+        }
     };
     short_list(&Vec::from_iter(expiring.iter().map(describe)), ", ")
 }

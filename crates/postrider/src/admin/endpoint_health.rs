@@ -35,6 +35,7 @@ impl Endpoints {
     pub async fn retry(&self, id: i64) -> Result<EndpointHealth, Error> {
         let endpoint = self.get(id).await?;
         let health = self.health(id).await?;
+
         if endpoint.state == EndpointState::Disabled {
             return Err(Error::new(ErrorKind::Conflict, format!("endpoint {id} is disabled"))
                 .with_hint("enable it, then redeliver the events that it missed"));
@@ -44,6 +45,7 @@ impl Endpoints {
             return Err(Error::new(ErrorKind::Conflict, message)
                 .with_hint("they continue when an operator resumes them"));
         }
+
         let kind = self.admin.store.delivery_kind().await?;
         self.acting("endpoint.retry", id).retry_endpoint(kind, &endpoint).await?;
         Ok(health)
@@ -54,9 +56,11 @@ impl Endpoints {
         if self.get(id).await?.state != EndpointState::Failing {
             return Ok(());
         }
+
         let kind = self.admin.store.delivery_kind().await?;
         let store = self.acting("endpoint.resume", id);
         store.endpoint_recovered(kind, id).await?;
+
         // The endpoint keeps failing until a `Retry-After` of its receiver has passed.
         let endpoint = self.get(id).await?;
         if endpoint.state == EndpointState::Healthy {

@@ -34,6 +34,7 @@ pub struct Endpoints {
     pub(super) admin: Admin,
     pub(super) webhooks: Webhooks,
     pub(super) tenant: Option<String>,
+    /// For a handle of the portal, how many endpoints the tenant may create through it.
     of_portal_max: Option<i64>,
 }
 
@@ -253,6 +254,7 @@ impl Endpoints {
         let mut after = EndpointSettings { headers: BTreeMap::new(), ..before.clone() };
         change(&mut after);
         after.headers.clone_from(&before.headers);
+
         let mut changes = after.values().changed_from(&before.values());
         if let Some(headers) = headers {
             changes.set("headers", json!(headers));
@@ -284,18 +286,22 @@ impl Endpoints {
         if overlap > OVERLAP_MAX {
             return Err(refused("overlap", "must be at most 30 days"));
         }
+
         let endpoint = self.get(id).await?;
         let signing = if endpoint.public_key.is_some() { Signing::Ed25519 } else { Signing::Hmac };
         let new_secret = NewSecret::new(signing, secret)?;
         let (_, secret_id) = self.admin.store.endpoint_numbers().await?;
         let put = new_secret.put(secret_id, overlap);
+
         let store = self.acting("endpoint.rotate", id);
         let keys = self.master_keys().await?;
         let is_failing = endpoint.state == crate::webhook::EndpointState::Failing;
         let lacked_key = is_failing && !self.can_decrypt(id).await?;
+
         if !store.rotate_secret(id, &endpoint.tenant, &put, keys).await? {
             return Err(not_found(id));
         }
+
         if lacked_key && self.can_decrypt(id).await? {
             self.enable(id).await?;
         }
@@ -359,20 +365,24 @@ impl Endpoints {
     pub async fn test(&self, id: i64) -> Result<TestSent, Error> {
         self.get(id).await?;
         self.admin.note("endpoint.test", &format!("endpoint/{id}")).await?;
+
         let mut found = self.admin.store.endpoints_to_call(&[id], &self.webhooks).await?;
         let endpoint = found.remove(&id).ok_or_else(|| not_found(id))?;
         let endpoint = endpoint.map_err(|error| self.without_key_details(error))?;
+
         let data = serde_json::value::to_raw_value(&serde_json::json!({ "endpoint_id": id }));
         let data = data.map_err(|error| refused("data", &error.to_string()))?;
         let test = Uuid::new_v4().simple();
         let now = OffsetDateTime::now_utc();
         let content = Content::plain(format!("test_{test}"), TEST_TYPE, now, &data);
+
         let sent = self.webhooks.send(&endpoint, &content).await;
         let status = sent.called.as_ref().ok().map(|response| response.status);
         let delivered = status.is_some_and(|status| (200..300).contains(&status));
         if delivered {
             self.test_succeeded(id).await?;
         }
+
         let mut failure = sent.called.err().map(|failure| failure.to_string());
         let mut report = sent.report;
         if self.is_portal() {
@@ -391,6 +401,7 @@ impl Endpoints {
     pub async fn rewrap(&self) -> Result<i64, Error> {
         let keys = self.master_keys().await?;
         let store = self.admin.store.acting("endpoint.rewrap", "endpoints");
+
         // Sink secrets use the same master keys.
         let mut wrapped = store.reseal_settings(keys).await?;
         loop {
@@ -428,12 +439,14 @@ impl NewSecret {
             None if signing == Signing::Ed25519 => SigningSecret::generate_ed25519(),
             None => SigningSecret::generate_hmac(),
         };
+
         let secret = SigningSecret::parse(&text).map_err(refused)?;
         let public_key = secret.public_key();
         if public_key.is_some() != (signing == Signing::Ed25519) {
             let message = "secret: does not match the signature scheme";
             return Err(Error::new(ErrorKind::Invalid, message).with_field("secret"));
         }
+
         let shown = public_key.clone().unwrap_or_else(|| text.to_string());
         Ok(Self { text, shown, public_key })
     }

@@ -1,6 +1,6 @@
 //! Erasure of a tenant's or subject's data. `sql/functions/erase.sql` explains the steps.
 //!
-//! Every batch commits on its own, and no lock is held while a running job is awaited.
+//! Every chunk commits on its own, and no lock is held while a running job is awaited.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::Admin;
 use crate::Error;
 use crate::model::erasure::{Cursor, Erased, Erasure};
 
-/// The pause before a batch that has to wait is tried again.
+/// The pause before a chunk that has to wait is tried again.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl Admin {
@@ -18,7 +18,7 @@ impl Admin {
     /// Owed events are skipped, pending jobs are cancelled, and running jobs are asked to stop and
     /// awaited. Ends with a receipt in the audit log.
     ///
-    /// Runs at least one batch, and returns after about `time_limit`. If [`Erased::next`] is set,
+    /// Runs at least one chunk, and returns after about `time_limit`. If [`Erased::next`] is set,
     /// pass it as [`Erasure::after`]. After a crash, repeat the call: the receipt counts both runs.
     ///
     /// ```no_run
@@ -63,11 +63,14 @@ impl Admin {
         let started = Instant::now();
         let mut cursor =
             erasure.after.as_deref().map(Cursor::parse).transpose()?.unwrap_or_default();
+
         loop {
-            let erased = match dry_run {
-                true => self.preview_batch(erasure, &mut cursor).await?,
-                false => self.store.erase_batch(erasure, false, &mut cursor).await?,
+            let erased = if dry_run {
+                self.preview_chunk(erasure, &mut cursor).await?
+            } else {
+                self.store.erase_batch(erasure, false, &mut cursor).await?
             };
+
             if erased.next.is_none() || started.elapsed() >= time_limit {
                 return Ok(erased);
             }
@@ -77,7 +80,8 @@ impl Admin {
         }
     }
 
-    async fn preview_batch(&self, erasure: &Erasure, cursor: &mut Cursor) -> Result<Erased, Error> {
+    /// Counts the next chunk of a preview. Once nothing is left to erase, searches for mentions.
+    async fn preview_chunk(&self, erasure: &Erasure, cursor: &mut Cursor) -> Result<Erased, Error> {
         if !cursor.is_at_mentions() {
             let erased = self.store.erase_batch(erasure, true, cursor).await?;
             if !erased.is_clean() {
@@ -85,6 +89,7 @@ impl Admin {
             }
             *cursor = Cursor::at_mentions(1, 0);
         }
+
         self.store.find_mentions(erasure, cursor).await
     }
 }

@@ -83,10 +83,12 @@ impl Admin {
         let Some(found) = self.store.find_event(event).await? else {
             return Ok(Requeued::NotFound);
         };
+
         let store = self.store.acting("event.requeue", format_args!("event/{}", found.seq));
         if store.requeue_event(found.seq).await? {
             return Ok(Requeued::Requeued);
         }
+
         let now = self.store.find_event(EventRef::Seq(found.seq)).await?;
         Ok(now.map_or(Requeued::NotFound, |found| Requeued::NotPoisoned(found.state)))
     }
@@ -99,10 +101,12 @@ impl Admin {
         let Some(found) = self.store.find_event(event).await? else {
             return Ok(Skipped::NotFound);
         };
+
         let store = self.store.acting("event.skip", format_args!("event/{}", found.seq));
         if store.skip_event(found.seq).await? {
             return Ok(Skipped::Skipped);
         }
+
         let now = self.store.find_event(EventRef::Seq(found.seq)).await?;
         Ok(now.map_or(Skipped::NotFound, |found| Skipped::NotPoisoned(found.state)))
     }

@@ -49,6 +49,7 @@ pub(super) fn concerns(fleet: &FleetOverview) -> Vec<Concern> {
         let details = json!({"waits_for": "fleet", "reason": reason});
         Concern::new(ConcernKind::UnservedDatabase, "the fleet's list", details)
     });
+
     let of_databases = fleet.databases.iter().filter_map(of_database);
     of_list.into_iter().chain(of_databases).take(CONCERNS_MAX as usize).collect()
 }
@@ -57,6 +58,7 @@ fn of_database(database: &DatabaseStatus) -> Option<Concern> {
     let DatabaseStatus { name, state, problem, unserved_ms, alerts, .. } = database;
     let about = format!("database {name}");
     let raises_alert = *unserved_ms > UNSERVED_MAX_MS;
+
     let (kind, details) = if raises_alert || *state >= DatabaseState::Unserved {
         let details = json!({
             "waits_for": "fleet", "database": name, "reason": problem, "owed_age_ms": unserved_ms,
@@ -67,5 +69,6 @@ fn of_database(database: &DatabaseStatus) -> Option<Concern> {
     } else {
         return None;
     };
+
     Some(Concern { raises_alert, ..Concern::new(kind, &about, details) })
 }

@@ -50,7 +50,8 @@ impl Admin {
         event_type: &str,
         tenant: &str,
     ) -> Result<(), Error> {
-        // The name is a subject, which an erasure would not find in the audit log.
+        // The audit log gets the group's id. Its name is a subject, and an erasure of that subject
+        // would not find it there.
         let target = match self.store.group_id(name, tenant).await? {
             Some(id) => format!("group/{id}"),
             None => format!("type/{event_type}"),

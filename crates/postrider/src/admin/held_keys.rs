@@ -182,6 +182,7 @@ impl Admin {
         if store.hold_lane(lane, Held::Paused.as_str(), &reason, None).await? {
             return Ok(());
         }
+
         let held = self.store.held_lane(lane).await?;
         let was = held.as_ref().map_or("held", |held| held.was.as_str());
         let message = format!("`{}` is {was} by a delivery that failed permanently", key.key);
@@ -192,7 +193,8 @@ impl Admin {
 
     fn acting_on_key(&self, action: &'static str, key: KeyRef<'_>) -> Store {
         let KeyRef { subscription, tenant, key } = key;
-        // Otherwise an erasure could not tell the tenant `a/b` from a key of the tenant `a`.
+        // The tenant is escaped, so that an erasure can tell the audit entries of the tenant `a/b`
+        // from those of a key of the tenant `a`.
         let tenant = tenant.replace('%', "%25").replace('/', "%2F");
         self.store.acting(action, format_args!("subscription/{subscription}/{tenant}/{key}"))
     }
@@ -214,6 +216,7 @@ impl Admin {
         let lane = self.lane(key).await?;
         let all = self.store.subscriptions().await?;
         let stored = all.iter().find(|stored| stored.id == lane.subscription_id);
+
         if rate.is_some() && stored.is_some_and(|stored| stored.declared.batch_max().is_some()) {
             let message = format!(
                 "`{}` is batched, so its jobs start together and cannot have a rate limit",
@@ -221,6 +224,7 @@ impl Admin {
             );
             return Err(Error::new(ErrorKind::Invalid, message).with_field("rate"));
         }
+
         let is_ordered = stored.and_then(|stored| stored.declared.policy.lanes?.in_order).is_some();
         if is_ordered && running_max.is_some_and(|max| max > 1) {
             let message = format!(
@@ -229,6 +233,7 @@ impl Admin {
             );
             return Err(Error::new(ErrorKind::Invalid, message).with_field("running"));
         }
+
         let store = self.acting_on_key("key.limit", key);
         store.put_lane(lane, running_max, rate).await?;
         self.store.notify("changed").await
@@ -254,9 +259,11 @@ impl Admin {
             return Err(Error::new(ErrorKind::NotFound, format!("`{}` is not held", key.key))
                 .with_hint("see: postrider keys list"));
         };
+
         let failed = held.job_id;
         let store = self.acting_on_key("key.release", key);
-        // Do this before releasing the key, so that no job overtakes the failed one.
+
+        // The failed job is dealt with before the key is released, so that no job overtakes it.
         if let Some(job) = failed {
             match release {
                 Release::Retry => retry_failed(&store, job).await?,
@@ -266,8 +273,10 @@ impl Admin {
                 Release::Skip => {}
             }
         }
+
         store.release_lane(lane, Some(&held.was)).await?;
         self.store.notify("changed").await?;
+
         Ok(KeyReleased {
             was: Held::parse(&held.was),
             retried: failed.filter(|_| release == Release::Retry),
@@ -299,6 +308,7 @@ async fn retry_failed(store: &Store, job: i64) -> Result<(), Error> {
         Retried::SubscriptionDeleted => "its subscription was deleted".to_owned(),
         Retried::NotFound => "it was purged or has expired".to_owned(),
     };
+
     let message = format!("the failed job {job} cannot be retried: {reason}");
     Err(Error::new(ErrorKind::Conflict, message)
         .with_hint("release the key with --skip (`skip` over HTTP) to continue without it"))

@@ -1,8 +1,9 @@
 //! Receives webhooks: verifies a request, records its event, and counts the outcome.
 //!
-//! Requests are judged by a copy of the sources, yet a change counts at once: the statement that
-//! records checks the source's revision, and a refusal is confirmed against a new copy. Refused
-//! requests share those reads and the writes of their counts, so a flood costs the database little.
+//! Requests are checked against a cached copy of the sources, yet a change of a source takes effect
+//! at once: the statement that records checks the source's revision, and a request is refused only
+//! after the copy has been reloaded. Refused requests share those reloads and the writes of their
+//! counts, so a flood of them costs the database little.
 
 mod cache;
 mod counts;
@@ -12,8 +13,8 @@ use std::time::Duration;
 
 use postrider_http_client::HeaderMap;
 
-use self::cache::{Cache, Cached};
-use self::counts::Counts;
+use self::cache::{CachedSource, SourceCache};
+use self::counts::RequestCounts;
 use super::Admin;
 use crate::store::Store;
 use crate::webhook::incoming::Arrival;
@@ -22,11 +23,11 @@ use crate::{Error, ErrorKind};
 
 /// How long a refusal waits for a new copy of the sources.
 const CONFIRM_WITHIN: Duration = Duration::from_secs(1);
-/// How often a request is judged while its source keeps changing.
+/// How often a request is checked while its source keeps changing.
 const ROUNDS_MAX: usize = 3;
-/// A larger body is verified and parsed on a thread of its own, so that it holds up no other task.
+/// A larger body is verified and parsed on a thread of its own, so that it delays no other task.
 const INLINE_BYTES_MAX: usize = 256 << 10;
-/// After a larger body the connections are closed, because their buffers never shrink.
+/// After a larger body, idle database connections are closed, because their buffers never shrink.
 const KEPT_BYTES_MAX: usize = 2 << 20;
 
 /// Why a listener has no body to hand over.
@@ -43,8 +44,8 @@ pub enum Unread {
 /// Receives the webhooks of one listener.
 pub struct Incoming {
     store: Store,
-    cache: Arc<Cache>,
-    counts: Arc<Counts>,
+    cache: Arc<SourceCache>,
+    counts: Arc<RequestCounts>,
 }
 
 impl Incoming {
@@ -52,8 +53,8 @@ impl Incoming {
     #[must_use]
     pub fn new(admin: &Admin, webhooks: &Webhooks) -> Self {
         let store = admin.store.clone();
-        let cache = Cache::new(store.clone(), webhooks.clone());
-        Self { cache, counts: Counts::new(store.clone()), store }
+        let cache = SourceCache::new(store.clone(), webhooks.clone());
+        Self { cache, counts: RequestCounts::new(store.clone()), store }
     }
 
     /// Returns the limit for a body that has at least `length` bytes, as sent or decompressed.
@@ -71,6 +72,7 @@ impl Incoming {
             return Ok(limit);
         }
 
+        // The limit may have been raised, so the request is checked against a reloaded copy.
         self.has_changed(&source).await;
         let limit = self.source(name).await?.body_limit(headers, length);
         limit.map_err(|reply| self.counted(name, reply))
@@ -111,7 +113,7 @@ impl Incoming {
         self.counted(name, unavailable())
     }
 
-    async fn source(&self, name: &str) -> Result<Arc<Cached>, Reply> {
+    async fn source(&self, name: &str) -> Result<Arc<CachedSource>, Reply> {
         if self.cache.get(name).is_none() && !self.cache.reload().await {
             return Err(unavailable());
         }
@@ -120,25 +122,27 @@ impl Incoming {
             .ok_or_else(|| RequestOutcome::UnknownSource.with("there is no such source"))
     }
 
-    async fn has_changed(&self, source: &Arc<Cached>) -> bool {
+    /// Reloads the sources, and returns whether `source` has been changed or deleted.
+    async fn has_changed(&self, source: &Arc<CachedSource>) -> bool {
         _ = tokio::time::timeout(CONFIRM_WITHIN, self.cache.reload()).await;
         self.cache.get(&source.stored.name).is_none_or(|now| !Arc::ptr_eq(&now, source))
     }
 
-    /// Returns `None` if the source has changed.
-    async fn record(&self, source: &Cached, mut arrival: Arrival) -> Option<Reply> {
+    /// Records the event of a verified request. Returns `None` if the source has changed.
+    async fn record(&self, source: &CachedSource, mut arrival: Arrival) -> Option<Reply> {
         loop {
             let recorded = self.store.record_incoming(&source.stored, &arrival).await;
             if arrival.body.len() > KEPT_BYTES_MAX {
                 self.store.close_idle();
             }
+
             let error = match recorded {
                 Ok(outcome) => return outcome.map(|outcome| outcome.with("")),
                 Err(error) => error,
             };
 
             // `jsonb` cannot hold huge numbers or deep nesting, and may print far longer than the
-            // body was. The bytes can be kept all the same.
+            // body was. After such an error, the event is recorded with only the body's bytes.
             let is_about_json = error.sqlstate().is_some_and(|code| {
                 code.starts_with("22") || code.starts_with("54") || code == "PR003"
             });
@@ -154,8 +158,9 @@ impl Incoming {
     }
 }
 
+/// Verifies and parses a request.
 async fn read(
-    source: &Arc<Cached>,
+    source: &Arc<CachedSource>,
     headers: &HeaderMap,
     body: &RequestBody,
 ) -> Result<Arrival, Reply> {

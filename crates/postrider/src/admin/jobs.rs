@@ -107,8 +107,10 @@ impl Admin {
     pub async fn job_totals(&self, subscription: Option<&str>) -> Result<JobTotals, Error> {
         let states = [JobView::Running, JobView::Retryable, JobView::Discarded];
         let counts = self.store.job_counts(subscription, None, Some(&states)).await?;
-        let [running, retryable, discarded] = states
-            .map(|state| counts.iter().filter(|of| of.state == state).map(|of| of.jobs).sum());
+        let total = |state| {
+            counts.iter().filter(|count| count.state == state).map(|count| count.jobs).sum()
+        };
+        let [running, retryable, discarded] = states.map(total);
         Ok(JobTotals { running, retryable, discarded })
     }
 
@@ -121,6 +123,7 @@ impl Admin {
         let FoundJob { summary, output, arguments, key, tick_at } = found;
         let mut attempts = self.store.job_attempts(id).await?;
         attempts.extend(last_attempt(&summary));
+
         let event = match summary.event_seq {
             Some(seq) => match self.store.find_event(EventRef::Seq(seq)).await? {
                 Some(found) => self.store.read_event(&found).await?,
@@ -246,6 +249,7 @@ impl Admin {
             Some(_) => return Ok(Cancelled::AskedToStop),
             None => {}
         }
+
         let found = self.store.find_job(id).await?;
         Ok(found.map_or(Cancelled::NotFound, |found| {
             Cancelled::AlreadyFinished(found.summary.state.stored())

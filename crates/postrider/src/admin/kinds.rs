@@ -39,6 +39,7 @@ impl Admin {
             Some(before) if before == declared => return Ok(KindDeclared::Unchanged),
             _ => {}
         }
+
         let store =
             self.store.acting("kind.declare", format_args!("subscription/{}", declared.name));
         store.declare(&[], &[declared], None).await?;
@@ -86,6 +87,7 @@ impl Admin {
         if let Some(key) = key {
             return self.store.enqueue_once(request, key).await;
         }
+
         let mut connection = self.store.connection().await?;
         Recorder::new(&self.store.schema).enqueue_request(&mut connection, request).await
     }

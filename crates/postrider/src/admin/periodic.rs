@@ -35,6 +35,7 @@ pub(crate) async fn declare(store: &Store, new: &Periodic) -> Result<PeriodicDec
 async fn put(store: &Store, new: &Periodic) -> Result<PeriodicDeclared, Error> {
     let next = next_tick(store, new).await?;
     let put = store.put_periodic(new, Some(next)).await?;
+
     Ok(match put.stood_at {
         _ if put.changed => PeriodicDeclared::Declared,
         Some(version) if version > new.version => PeriodicDeclared::NewerStands(version),

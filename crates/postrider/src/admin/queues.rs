@@ -97,13 +97,14 @@ impl Admin {
         for info in self.subscriptions_at_a_glance().await? {
             users.entry(info.declared.policy.queue.clone()).or_default().push(info);
         }
+
         let mut workers = HashMap::<String, i64>::new();
-        let all = self.workers().await?.into_iter();
-        for queue in
-            all.filter(|one| one.state == ProcessState::Alive).flat_map(|one| one.work.queues)
-        {
+        let alive =
+            self.workers().await?.into_iter().filter(|one| one.state == ProcessState::Alive);
+        for queue in alive.flat_map(|one| one.work.queues) {
             *workers.entry(queue).or_default() += 1;
         }
+
         let running = self.store.running_by_queue().await?;
         let statuses = self.queues().await?.into_iter().map(|queue| {
             let users = users.remove(&queue.name).unwrap_or_default();
@@ -131,6 +132,7 @@ impl Admin {
             let message = "running_max: must be between 1 and 100,000";
             return Err(Error::new(ErrorKind::Invalid, message).with_field("running_max"));
         }
+
         let store = self.store.acting("queue.limit", format!("queue/{name}"));
         store.put_queue(name, Some(running_max), None).await
     }
@@ -162,16 +164,19 @@ impl Admin {
         queue.map(check_queue).transpose()?;
         let deadline = tokio::time::Instant::now() + bounded(timeout);
         let newest = self.store.newest_seq().await?;
-        // The last job is only known once the events have created theirs.
+        // The last job to wait for is known only once all these events have been fanned out.
         let mut last_job = None;
+
         loop {
             let cutoff = (newest, last_job.unwrap_or(i64::MAX));
             let (events, jobs) =
                 self.store.left_of((subscription, queue), cutoff, COUNT_MAX).await?;
             let left = Left { events: Count::of(events), jobs: Count::of(jobs) };
+
             if left.is_nothing() || tokio::time::Instant::now() >= deadline {
                 return Ok(left);
             }
+
             if events == 0 && last_job.is_none() {
                 last_job = Some(self.store.last_job_id().await?);
             }

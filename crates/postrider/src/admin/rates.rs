@@ -50,6 +50,7 @@ fn rates(samples: &[Sample]) -> Vec<Rate> {
             };
             let batched =
                 before.batched.zip(after.batched).map_or(0, |(was, is)| (is - was).max(0));
+
             Rate {
                 at: after.at,
                 recorded_per_s: rate(before.recorded, after.recorded),
@@ -88,13 +89,14 @@ impl Admin {
         span: Duration,
     ) -> Result<Vec<SubscriptionRate>, Error> {
         let minutes = span.as_secs().div_ceil(60).clamp(1, 7 * 24 * 60);
-        // The lengths that `subscription_sample_thin` leaves.
+        // These are the lengths of the intervals that `subscription_sample_thin` leaves.
         let step = match minutes {
             ..=60 => 1,
             61..=1440 => 15,
             _ => 90,
         };
-        // The database rejects a text with a zero byte.
+
+        // The database rejects a name with a zero byte, which must give "not found" like any other.
         let stored = postrider_core::text::storable(name);
         let steps = minutes.div_ceil(step).cast_signed();
         let step = Duration::from_mins(step);

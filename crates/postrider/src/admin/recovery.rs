@@ -1,6 +1,6 @@
 //! Resends the events that an endpoint missed.
 //!
-//! Each batch commits separately. A recovery that stops early returns a cursor to resume from.
+//! Each chunk commits separately. A recovery that stops early returns a cursor to resume from.
 
 use std::time::{Duration, Instant};
 
@@ -13,7 +13,7 @@ use crate::webhook::refused;
 use crate::{Error, ErrorKind};
 
 /// The maximum number of events that one statement scans.
-const BATCH: i64 = 1_000;
+const CHUNK_EVENTS: i64 = 1_000;
 
 /// Which events to resend to an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
@@ -44,7 +44,7 @@ pub struct Recovery {
     pub per_second: u32,
     /// Count the events without sending them.
     pub dry_run: bool,
-    /// Stop between batches once this much time has passed. Defaults to no limit.
+    /// Stop between chunks once this much time has passed. Defaults to no limit.
     pub within: Option<Duration>,
 }
 
@@ -108,7 +108,7 @@ impl Endpoints {
         Ok(Recovering { events, next })
     }
 
-    /// Resends matching events to an endpoint. Reports the running total after each batch.
+    /// Resends matching events to an endpoint. Reports the running total after each chunk.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such endpoint; [`ErrorKind::Conflict`] when it is
@@ -120,30 +120,32 @@ impl Endpoints {
         mut progress: impl FnMut(i64) + Send,
     ) -> Result<Resent, Error> {
         let redelivery = self.redelivery(endpoint, recovery).await?;
-        let store = match recovery.dry_run {
-            true => self.admin.store.clone(),
-            false => {
-                let target = format_args!("endpoint/{endpoint}");
-                self.admin.store.acting("endpoint.recover", target)
-            }
+        let store = if recovery.dry_run {
+            self.admin.store.clone()
+        } else {
+            self.admin.store.acting("endpoint.recover", format_args!("endpoint/{endpoint}"))
         };
+
         let started = Instant::now();
         let mut after = recovery.after;
         let mut events = 0;
         let mut unverified = 0;
+
         let next = loop {
-            let batch = store.send_again(&redelivery, after, BATCH, events).await?;
-            events += batch.meant;
-            unverified += batch.unverified;
+            let chunk = store.send_again(&redelivery, after, CHUNK_EVENTS, events).await?;
+            events += chunk.meant;
+            unverified += chunk.unverified;
             progress(events);
-            match batch.last_seq {
-                Some(last) if batch.looked_at == BATCH => after = last,
+            match chunk.last_seq {
+                Some(last) if chunk.looked_at == CHUNK_EVENTS => after = last,
                 _ => break None,
             }
+
             if recovery.within.is_some_and(|within| started.elapsed() >= within) {
                 break Some(after);
             }
         };
+
         if events > 0 && !recovery.dry_run {
             self.admin.store.notify("due").await?;
         }
@@ -161,16 +163,19 @@ impl Endpoints {
             return Err(Error::new(ErrorKind::Conflict, message)
                 .with_hint(format!("enable it first: postrider endpoints enable {endpoint}")));
         }
+
         let apart = match recovery.per_second {
             0 => Duration::ZERO,
             per_second if per_second <= 1_000_000 => Duration::from_secs(1) / per_second,
             _ => return Err(refused("per_second", "must be at most 1,000,000")),
         };
+
         let which = match recovery.which {
             Recovered::Missing => "missing",
             Recovered::Discarded => "discarded",
             Recovered::All => "all",
         };
+
         let since = recovery.since;
         let only_counts = recovery.dry_run;
         Ok(Redelivery { endpoint, since, which, only_counts, apart, only_event: None })

@@ -64,10 +64,12 @@ impl Admin {
             return Err(Error::from(Invalid::new("subscription", problem))
                 .with_hint("see: postrider deliveries redeliver --help"));
         }
+
         let all = self.store.subscriptions().await?;
         let types = self.store.types().await?;
         let stored = all.iter().find(|stored| stored.declared.name == *name);
         let stored = stored.ok_or_else(|| not_found(name))?;
+
         if stored.declared.source == Source::Enqueue {
             let problem = format!("`{name}` is a job kind, which receives no events");
             return Err(Invalid::new("subscription", problem).into());
@@ -78,6 +80,7 @@ impl Admin {
             let problem = format!("`{name}` receives only the events of `{own}`");
             return Err(Invalid::new("tenant", problem).into());
         }
+
         let received = stored.split(&types).0;
         let is_unmatched = |glob: &&Glob| !received.iter().any(|one| glob.matches(&one.name));
         if let Some(glob) = new.types.iter().find(is_unmatched) {
@@ -126,11 +129,13 @@ impl Admin {
             ReplayAction::Resume => acting("replay.resume").pause_replay(id, false).await?,
             ReplayAction::Cancel => acting("replay.cancel").cancel_replay(id).await?,
         }
+
         let replay = self.replay(id).await?;
         let is_cancelled = (action, replay.state) == (ReplayAction::Cancel, ReplayState::Cancelled);
-        Ok(match replay.state.is_final() && !is_cancelled {
-            true => ReplayChanged::AlreadyFinished(replay),
-            false => ReplayChanged::Done(replay),
+        Ok(if replay.state.is_final() && !is_cancelled {
+            ReplayChanged::AlreadyFinished(replay)
+        } else {
+            ReplayChanged::Done(replay)
         })
     }
 }

@@ -46,6 +46,7 @@ impl Admin {
                 return Err(too_many_rules());
             }
         }
+
         for declared in self.store.types().await? {
             if let Some(rule) = rule_of(&mut rules, &declared.name) {
                 rule.types += 1;
@@ -56,6 +57,7 @@ impl Admin {
                 rule.add(&growth);
             }
         }
+
         let (stored_bytes, inbox_ms) = self.store.event_storage().await?;
         let mut warnings = Vec::from_iter(self.lock_warning(&rules).await?);
         warnings.extend(rules.iter().filter_map(|rule| warning(rule, inbox_ms)));
@@ -92,6 +94,7 @@ impl Admin {
             let problem = "`**` is the default retention, which can be set but not deleted";
             return Err(Invalid::new("glob", problem).into());
         }
+
         let store = self.store.acting("retention.delete", format_args!("retention/{glob}"));
         if store.delete_retention(glob).await? {
             return Ok(());
@@ -103,7 +106,7 @@ impl Admin {
     /// Returns a warning if a retention needs more locks than the server has room for.
     async fn lock_warning(&self, rules: &[RetentionRule]) -> Result<Option<String>, Error> {
         let partitions = self.store.locks().await?.capacity * 2 / 3 / LOCKS_PER_DAY;
-        // The parent, the default partition and today count too.
+        // The parent table, the default partition and today's partition are locked too.
         let days_max = partitions - i64::from(PARTITION_DAYS_AHEAD) - 3;
         Ok(rules.iter().find(|rule| rule.retention_ms / DAY_MS > days_max).map(|rule| {
             format!(

@@ -62,6 +62,7 @@ pub async fn database_role(
 ) -> Result<Vec<String>, Error> {
     let client = database.connect_when_free().await?;
     let store = Store::new(database, schema)?.unnamed_statements();
+
     if kind != DatabaseRole::Owner {
         migrate::require_current(&client, schema).await?;
     } else if let Some(owner) = store.schema_owner().await?.filter(|owner| owner != name) {
@@ -70,6 +71,7 @@ pub async fn database_role(
             .with_field("name")
             .with_hint("run `postrider migrate` as that role, or choose another schema"));
     }
+
     let mut statements = store.role_statements(kind.as_str(), name).await?;
     if make && statements.iter().any(|statement| statement.starts_with("set citus.")) {
         // Any node of Citus creates a role on all of them, so two at once would deadlock.

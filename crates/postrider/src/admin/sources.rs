@@ -82,9 +82,11 @@ impl Sources {
         if self.acting("source.create", name).create_source(&values, plan_file, keys).await? {
             return self.get(name).await;
         }
-        let message = match self.admin.store.sources(Some(name)).await?.is_empty() {
-            true => format!("the limit of {SOURCES_MAX} sources has been reached"),
-            false => format!("name: `{name}` is already in use"),
+
+        let message = if self.admin.store.sources(Some(name)).await?.is_empty() {
+            format!("the limit of {SOURCES_MAX} sources has been reached")
+        } else {
+            format!("name: `{name}` is already in use")
         };
         Err(Error::new(ErrorKind::Conflict, message).with_field("name"))
     }
@@ -97,6 +99,7 @@ impl Sources {
         if !given.has("secret") {
             values.set("secret", before.secrets(keys)?.into_iter().next());
         }
+
         let values = Self::checked(values)?;
         if !self.acting("source.update", name).change_source(&before, &values, keys).await? {
             let message = format!("the source `{name}` was changed by someone else just now");
@@ -105,7 +108,7 @@ impl Sources {
         self.get(name).await
     }
 
-    /// Returns a source's settings, with its secret unless the master key of that is lost.
+    /// Returns a source's settings. They include its secret, unless the master key for it is lost.
     pub async fn values(&self, name: &str) -> Result<Values, Error> {
         let mut stored = self.stored(name).await?;
         let secret = stored.secrets(self.webhooks.keys()?).into_iter().flatten().next();

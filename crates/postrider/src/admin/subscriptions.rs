@@ -20,7 +20,8 @@ use crate::{Error, ErrorKind, Invalid, Source, Subscription};
 const CA_FILE: &str = "ca_file";
 /// The timeout for a sink's health check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
-/// How far commands and metrics count however many backlogs there are. Alert rules rely on it.
+/// Commands and metrics count each backlog at least this far, however many backlogs there are.
+/// Users' alert rules rely on it.
 const LAG_COUNT_MIN: i64 = 1_000;
 
 /// Returns whether `ca_file` is a path that cannot be opened here. That is no fault: the machine
@@ -61,6 +62,7 @@ impl Admin {
         reserved::reject("name", &new.name)?;
         reject_encrypted(new)?;
         self.check_settings(new).await?;
+
         self.store.check_master_key_for(&new.settings).await?;
         let store = self.acting_on("subscription.create", &new.name);
         store.create_subscription(&self.canonical_subscription(new), from).await?;
@@ -80,6 +82,7 @@ impl Admin {
                 format!("`{name}` uses a handler or pull clients: there is no sink to check");
             return Err(Error::new(ErrorKind::Invalid, message).with_field("sink"));
         };
+
         if let Some(function) = sink.function() {
             return match self.store.find_function(&function.name).await {
                 Ok(found) => Ok(format!("{}(jsonb) can accept events", found.name)),
@@ -89,6 +92,7 @@ impl Admin {
                 Err(error) => Err(error),
             };
         }
+
         let settings = &info.declared.settings;
         match tokio::time::timeout(CHECK_TIMEOUT, sink.check()).await {
             Ok(Ok(found)) => Ok(settings.scrub(&found)),
@@ -133,6 +137,7 @@ impl Admin {
             }
             opened => opened?,
         };
+
         if let Some(function) = sink.as_ref().and_then(|sink| sink.function()) {
             self.store.find_function(&function.name).await?;
         }
@@ -162,6 +167,7 @@ impl Admin {
             self.check_settings(subscription).await?;
             self.store.check_master_key_for(&subscription.settings).await?;
         }
+
         let declared: Vec<_> =
             declared.iter().map(|new| self.canonical_subscription(new)).collect();
         self.store.declare(&[], &declared, None).await.map(|_| ())
@@ -194,6 +200,7 @@ impl Admin {
         let types = self.store.types().await?;
         let ids: Vec<i32> = stored.iter().map(|stored| stored.id).collect();
         let lags = self.store.lags(ids, count_min).await?;
+
         let no_lag = Lag { waiting: Count::of(0), waiting_about: None, oldest_age_ms: None };
         let info = stored.into_iter().map(|stored| {
             let lag = lags.get(&stored.id).copied().unwrap_or(no_lag);
@@ -217,6 +224,7 @@ impl Admin {
         stored.retain(|stored| after.is_none_or(|after| stored.declared.name.as_str() > after));
         // Count waiting jobs only for this page, plus one row that detects a next page.
         stored.truncate(usize::try_from(limit).unwrap_or(usize::MAX).saturating_add(1));
+
         let items = self.describe_subscriptions(stored, 0).await?;
         Ok(PageAfter::new(items, limit, |info: &SubscriptionInfo| info.declared.name.clone()))
     }
@@ -275,6 +283,7 @@ impl Admin {
                 .with_field("name")
                 .with_hint("pause it to hold its jobs, or disable or delete single endpoints"));
         }
+
         let store = self.acting_on("subscription.delete", name);
         self.require_found(store.delete_subscription(name).await?, name)
     }

@@ -26,7 +26,7 @@ use super::Admin;
 use crate::store::tenant_move::MoveLock;
 use crate::{Error, ErrorKind, Fleet, FleetDatabase};
 
-/// The target's pass once it has all rows.
+/// The target's [`Progress::pass`] once all rows are copied.
 const COPIED: &str = "copied";
 /// How many databases are searched for the tenant at once.
 const SEARCHES_MAX: usize = 8;
@@ -72,12 +72,12 @@ struct Plan {
     #[serde(default)]
     is_releasing: bool,
     #[serde(flatten)]
-    place: Place,
+    progress: Progress,
 }
 
 /// How far a database has come in its current step.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Place {
+struct Progress {
     pass: Option<String>,
     after_key: Option<String>,
 }
@@ -86,7 +86,7 @@ struct Place {
 #[derive(Deserialize)]
 struct Page {
     rows: Vec<IgnoredAny>,
-    next: Place,
+    next: Progress,
 }
 
 /// What a database knows of a tenant.
@@ -128,15 +128,18 @@ impl<'a> TenantMove<'a> {
         let MoveRequest { tenant, from, to, .. } = request;
         let side = |name: &str| Side::new(main, fleet, name, request);
         let target = side(to)?;
+
         let lock = main.store.move_lock().await?;
         let other = || "another command that moves a tenant there".to_owned();
         target.wait(async || Ok((!lock.try_take(&main.store, to).await?).then(other))).await?;
+
         let placement: Option<(i64, String)> =
             side(Fleet::MAIN)?.ask("placement", &json!({"tenant": tenant})).await?;
         let (shard, node) = placement.unzip();
         if shard.is_some() && !to.starts_with("node-") {
             return Err(conflict("on Citus, tenants live on the workers", "name one: --to node-2"));
         }
+
         let has_switched = node.as_deref() == Some(to);
         let there = target.standing().await?;
         let has_arrived = shard.is_none() && there.finished.is_some_and(|last| last.is_target);
@@ -152,30 +155,15 @@ impl<'a> TenantMove<'a> {
                 Plan::new(request, source, shard)
             }
         };
+
         if from.is_some_and(|from| from != plan.source) {
             return Err(conflict(format!("the tenant is in {}", plan.source), "leave out --from"));
         } else if plan.source == to {
             return Ok(None);
         }
+
         let source = side(&plan.source)?;
-        let Standing { unfinished, finished, .. } = source.standing().await?;
-        let stage = match (unfinished, finished) {
-            (_, Some(last)) if last.id == plan.id => MoveStage::Switched,
-            (Some(other), _) if other.id != plan.id => return Err(other.in_the_way()),
-            (Some(own), _) if own.switched_at.is_some() => MoveStage::Switched,
-            (Some(_), _) if has_switched => MoveStage::Switched,
-            (Some(_), _) => MoveStage::Holding,
-            (None, Some(last)) if !last.is_target && shard.is_none() => {
-                let message = format!("the tenant has left {} for {}", last.source, last.target);
-                return Err(conflict(message, "name its present database with --from"));
-            }
-            (None, _) if plan.place.pass.is_some() && !plan.is_releasing => {
-                let message = format!("{to} has copies from a move that was cancelled in SQL");
-                let hint = "remove them first; see \"If the new database is lost\" in the manual";
-                return Err(conflict(message, hint));
-            }
-            (None, _) => MoveStage::New,
-        };
+        let stage = plan.stage(source.standing().await?, has_switched)?;
         Ok(Some(Self { plan, stage, source, target, lock, allows_differences: false }))
     }
 
@@ -244,6 +232,7 @@ impl<'a> TenantMove<'a> {
     pub async fn finish(&self) -> Result<(), Error> {
         let plan = self.request();
         let unfinished = self.source.standing().await?.unfinished;
+
         if let Some(own) = unfinished.filter(|own| own.id == self.plan.id) {
             // Citus may have moved the shard although the hold was interrupted.
             if own.switched_at.is_none() {
@@ -255,6 +244,7 @@ impl<'a> TenantMove<'a> {
             self.end_jobs().await?;
             self.source.step("leave", &plan).await?;
         }
+
         self.target.step("release", &plan).await
     }
 
@@ -268,11 +258,12 @@ impl<'a> TenantMove<'a> {
             let message = format!("the tenant has already switched to {}", self.target.name);
             return Err(conflict(message, "finish this move, then move it back"));
         }
+
         self.source.step("cancel", &self.request()).await?;
         self.target.step("cancel", &self.request()).await
     }
 
-    /// Returns the argument of a step, which asks it to return after each part.
+    /// Returns the argument of a step in SQL. `in_steps` asks the step to return after each chunk.
     fn request(&self) -> Value {
         let mut plan = json!(self.plan);
         plan["in_steps"] = json!(true);
@@ -285,27 +276,28 @@ impl<'a> TenantMove<'a> {
         self.source.step("begin", &plan).await
     }
 
-    /// Copies the tenant's rows, from the place that the target has reached.
+    /// Copies the tenant's rows, from where the target has got to.
     async fn copy(&self) -> Result<(), Error> {
         let reached = self.target.standing().await?.unfinished;
-        let mut place = reached.map(|plan| plan.place).unwrap_or_default();
+        let mut progress = reached.map(|plan| plan.progress).unwrap_or_default();
         let mut told = Instant::now();
         let mut rows = 0;
 
-        while place.pass.as_deref() != Some(COPIED) {
-            let export: Box<RawValue> = self.source.ask("export_next", &json!(place)).await?;
+        while progress.pass.as_deref() != Some(COPIED) {
+            let export: Box<RawValue> = self.source.ask("export_next", &json!(progress)).await?;
             self.target.import(&export).await?;
 
             let page: Page = serde_json::from_str(export.get()).map_err(|error| {
                 Error::new(ErrorKind::Bug, "an export of a move is malformed").with_source(error)
             })?;
-            place = page.next;
+            progress = page.next;
             rows += page.rows.len();
             if told.elapsed() >= TELL_EVERY {
                 self.target.tell(&format!("copying: {rows} rows so far"));
                 told = Instant::now();
             }
         }
+
         self.target.tell(&format!("copied {rows} rows"));
         Ok(())
     }
@@ -335,6 +327,7 @@ async fn find_source(
         let is_there = known.finished.map_or(known.has_trace, |last| last.is_target);
         Ok::<_, Error>(is_there.then_some(name))
     });
+
     let hint = "name its database with --from";
     let found = searches.buffered(SEARCHES_MAX).try_collect::<Vec<_>>().await;
     match Vec::from_iter(found.map_err(|error| error.with_hint(hint))?.into_iter().flatten())[..] {
@@ -355,7 +348,29 @@ impl Plan {
             is_target: true,
             switched_at: None,
             is_releasing: false,
-            place: Place::default(),
+            progress: Progress::default(),
+        }
+    }
+
+    /// Returns how far this move has come, by what its source knows. `has_switched` is whether
+    /// Citus already sends the tenant's writes to the target.
+    fn stage(&self, in_source: Standing, has_switched: bool) -> Result<MoveStage, Error> {
+        match (in_source.unfinished, in_source.finished) {
+            (_, Some(last)) if last.id == self.id => Ok(MoveStage::Switched),
+            (Some(other), _) if other.id != self.id => Err(other.in_the_way()),
+            (Some(own), _) if own.switched_at.is_some() || has_switched => Ok(MoveStage::Switched),
+            (Some(_), _) => Ok(MoveStage::Holding),
+            (None, Some(last)) if !last.is_target && self.shard.is_none() => {
+                let message = format!("the tenant has left {} for {}", last.source, last.target);
+                Err(conflict(message, "name its present database with --from"))
+            }
+            (None, _) if self.progress.pass.is_some() && !self.is_releasing => {
+                let message =
+                    format!("{} has copies from a move that was cancelled in SQL", self.target);
+                let hint = "remove them first; see \"If the new database is lost\" in the manual";
+                Err(conflict(message, hint))
+            }
+            (None, _) => Ok(MoveStage::New),
         }
     }
 

@@ -25,20 +25,24 @@ impl Admin {
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn event_trail(&self, event: EventRef) -> Result<Option<EventTrail>, Error> {
         let Some(detail) = self.event(event).await? else { return Ok(None) };
+
         let mut subscriptions = Vec::new();
         let mut endpoints = Vec::new();
         let mut notes = Vec::new();
         let mut has_relay = true;
         let mut endpoints_found = 0;
+
         if let Some(event) = &detail.event {
             let fanout = self.fanout_of(event, &detail).await?;
             let found = self.store.trail_subscriptions(event, detail.routing_version).await?;
             subscriptions = self.recipients(&fanout, found).await?;
+
             let at = fanout.endpoints_chosen_at();
             let limit = i64::from(LISTED_MAX) + 1;
             let found = self.store.trail_endpoints(event, at, None, limit).await?;
             endpoints_found = found.len();
             endpoints = self.recipients(&fanout, found).await?;
+
             has_relay = fanout.routing.has_relay;
             if endpoints.is_empty()
                 && fanout.routing.had_webhooks.is_some()
@@ -47,8 +51,10 @@ impl Admin {
                 notes.push(no_endpoints(&event.tenant));
             }
         }
+
         let all: Vec<&Recipient> = subscriptions.iter().chain(&endpoints).collect();
         let (mut outcome, summary) = summarize(&detail, &all, has_relay);
+
         let max = usize::from(LISTED_MAX);
         let is_complete = subscriptions.len() <= max && endpoints_found <= max;
         if subscriptions.len() > max {
@@ -61,6 +67,7 @@ impl Admin {
                  endpoint's deliveries for this event"
             ));
         }
+
         subscriptions.truncate(max);
         endpoints.truncate(max);
         self.add_waiting(&mut subscriptions).await?;
@@ -86,6 +93,7 @@ impl Admin {
         let Some(job) = detail.jobs.iter().find(|job| job.subscription == "webhook.fanout") else {
             return Ok(Fanout { event, detail, routing, stage: WebhookStage::None });
         };
+
         let id = job.job_id;
         let stage = match self.store.trail_jobs(&[id]).await?.remove(&id) {
             Some(mut job) => {
@@ -108,6 +116,7 @@ impl Admin {
         let ids: Vec<i64> = candidates.iter().filter_map(|candidate| candidate.job_id).collect();
         let mut jobs = self.store.trail_jobs(&ids).await?;
         let mut recipients = Vec::with_capacity(candidates.len());
+
         for candidate in candidates {
             let job = candidate.job_id.and_then(|id| jobs.remove(&id));
             let why = job.is_none().then(|| fanout.explain(&candidate));
@@ -123,6 +132,7 @@ impl Admin {
                 why,
             });
         }
+
         recipients.retain(|one| !one.is_deleted || one.outcome() != EventOutcome::NotSent);
         recipients.sort_by_key(|one| (one.outcome(), one.is_unrelated()));
         Ok(recipients)
@@ -135,6 +145,7 @@ impl Admin {
             .filter_map(|one| one.job.as_ref().filter(|job| job.finished_at.is_none()))
             .map(|job| job.id)
             .collect();
+
         let mut waiting = self.waiting(&ids).await?;
         for job in recipients.iter_mut().filter_map(|one| one.job.as_mut()) {
             job.waiting = waiting.remove(&job.id);
@@ -193,10 +204,12 @@ fn count_states(recipients: &[&Recipient]) -> (EventOutcome, String) {
         "unknown",
         "not sent",
     ];
+
     let outcome = recipients.iter().map(|one| one.outcome()).min().unwrap_or(EventOutcome::NotSent);
     if outcome == EventOutcome::NotSent {
         return (outcome, "no subscription or endpoint received this event".to_owned());
     }
+
     let counts = STATES.into_iter().filter_map(|state| {
         let count =
             recipients.iter().filter(|one| one.state() == state && !one.is_unrelated()).count();

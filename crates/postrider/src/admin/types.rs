@@ -73,13 +73,16 @@ impl Admin {
         if types.iter().any(|declared| declared.version < 1) {
             return Err(Invalid::new("version", "must be at least 1").into());
         }
+
         self.check_descriptions(types).await?;
         let names: Vec<&str> = types.iter().map(|declared| declared.name.as_str()).collect();
         let store = self.store.acting("type.declare", format_args!("type/{}", names.join(",")));
         let declared = store.declare(types, &[], None).await?;
+
         let changed: HashSet<&String> = declared.changed_types.iter().collect();
         let stored: HashMap<String, TypeInfo> =
             self.types().await?.into_iter().map(|info| (info.name.clone(), info)).collect();
+
         let results = types.iter().filter_map(|requested| {
             let info = stored.get(requested.name.as_str())?.clone();
             let result = if changed.contains(&info.name) {
@@ -96,20 +99,22 @@ impl Admin {
 
     /// Rejects descriptions that are too long, unless they are already stored.
     async fn check_descriptions(&self, types: &[EventType]) -> Result<(), Error> {
-        let mut long = types.iter().filter(|t| t.description.len() > DESCRIPTION_BYTES_MAX);
-        let Some(first) = long.next() else { return Ok(()) };
+        let is_long = |declared: &&EventType| declared.description.len() > DESCRIPTION_BYTES_MAX;
+        let long = Vec::from_iter(types.iter().filter(is_long));
+        if long.is_empty() {
+            return Ok(());
+        }
+
         let known = self.types().await?;
         let is_stored = |declared: &EventType| {
-            let same = |info: &TypeInfo| {
+            known.iter().any(|info| {
                 info.name == declared.name.as_str() && info.description == declared.description
-            };
-            known.iter().any(same)
+            })
         };
-        let Some(rejected) =
-            std::iter::once(first).chain(long).find(|declared| !is_stored(declared))
-        else {
+        let Some(rejected) = long.into_iter().find(|declared| !is_stored(declared)) else {
             return Ok(());
         };
+
         let name = &rejected.name;
         let bytes = rejected.description.len();
         let problem =

@@ -7,7 +7,7 @@ use crate::Error;
 use crate::model::waiting::Waiting;
 
 /// The maximum number of jobs per statement.
-const BATCH: usize = 1_000;
+const CHUNK_JOBS: usize = 1_000;
 
 impl Admin {
     /// Returns what each of these jobs is waiting for and until when, by job id. Running, finished
@@ -17,8 +17,8 @@ impl Admin {
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
         let mut waiting = HashMap::new();
-        for batch in jobs.chunks(BATCH) {
-            waiting.extend(self.store.waiting(batch).await?);
+        for chunk in jobs.chunks(CHUNK_JOBS) {
+            waiting.extend(self.store.waiting(chunk).await?);
         }
         Ok(waiting)
     }

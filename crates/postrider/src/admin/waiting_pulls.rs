@@ -29,21 +29,21 @@ pub(crate) struct WaitingPulls {
 #[derive(Debug, Default)]
 struct State {
     /// By name. Only subscriptions that exist get an entry.
-    known: HashMap<String, Known>,
-    /// The end of the pauses that vain checks have earned.
+    known: HashMap<String, KnownSubscription>,
+    /// The end of the pause that follows the checks that found nothing.
     paused_until: Option<Instant>,
 }
 
 #[derive(Debug, Default)]
-struct Known {
+struct KnownSubscription {
     /// The subscription's id, and whether it has lanes.
     seen: (i32, bool),
-    /// Held by the pull that looks for jobs.
+    /// Locked by the one pull that looks for this subscription's jobs.
     turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl WaitingPulls {
-    /// Pulls that `wakes` wakes.
+    /// Returns the state for pulls that are woken by each change of `wakes`.
     pub(crate) fn woken_by(wakes: watch::Sender<()>) -> Self {
         Self { wakes, ..Self::default() }
     }
@@ -68,7 +68,7 @@ impl WaitingPulls {
         Waiter { pulls: self, name, deadline, wakes, turn: None, woken_at: None }
     }
 
-    /// Books the pause for a check that took `took` and found nothing. Returns when it ends.
+    /// Extends the shared pause for a check that took `took` and found nothing. Returns its end.
     fn pause(&self, took: Duration) -> Instant {
         let now = Instant::now();
         let paused_until = &mut self.state().paused_until;
@@ -82,19 +82,19 @@ impl WaitingPulls {
     }
 }
 
-/// One pull.
+/// The wait of one pull.
 pub(crate) struct Waiter<'a> {
     pulls: &'a WaitingPulls,
     name: &'a str,
     pub(crate) deadline: Instant,
     wakes: watch::Receiver<()>,
     turn: Option<OwnedMutexGuard<()>>,
-    /// When the last check began, if that was before its poll.
+    /// When the last check began, if a wake-up started it before its poll was due.
     woken_at: Option<Instant>,
 }
 
 impl Waiter<'_> {
-    /// Lets the next pull look, because jobs are due.
+    /// Lets the next pull of the subscription look for jobs, because some are due.
     pub(crate) fn step_aside(&mut self) {
         self.turn = None;
     }
@@ -106,6 +106,7 @@ impl Waiter<'_> {
         if now >= self.deadline {
             return false;
         }
+
         let poll_at = self.deadline.min(now + POLL_INTERVAL);
         let paused_until = self.woken_at.map(|at| self.pulls.pause(now - at));
         let early = async {
@@ -115,11 +116,13 @@ impl Waiter<'_> {
             let _ = timeout_at(now + again_in.min(POLL_INTERVAL), self.wakes.changed()).await;
         };
         let _ = timeout_at(poll_at, early).await;
+
         if self.turn.is_none() {
             let turn = self.pulls.state().known.get(self.name).map(|known| known.turn.clone());
             let turn = timeout_at(self.deadline, turn.unwrap_or_default().lock_owned()).await;
             self.turn = turn.ok();
         }
+
         self.wakes.mark_unchanged();
         self.woken_at = Some(Instant::now()).filter(|now| *now < poll_at);
         self.turn.is_some()

@@ -8,7 +8,7 @@ use super::Admin;
 use crate::model::watch::{Watch, WatchInfo, WatchReport, WatchSnapshot};
 use crate::{Error, ErrorKind};
 
-/// The pause of a snapshot that is held up.
+/// The pause of a snapshot that has to wait for something.
 const PAUSE: Duration = Duration::from_millis(200);
 
 impl Admin {

@@ -69,31 +69,36 @@ impl Admin {
     }
 }
 
-fn describe(of: SessionWork, session: SessionInfo) -> WorkerInfo {
-    let transport = match (session.is_engine, of.is_piped) {
-        (false, _) => WorkerTransport::Pull,
-        (true, true) => WorkerTransport::Pipe,
-        (true, false) => WorkerTransport::Engine,
+fn describe(work: SessionWork, session: SessionInfo) -> WorkerInfo {
+    let transport = if !session.is_engine {
+        WorkerTransport::Pull
+    } else if work.is_piped {
+        WorkerTransport::Pipe
+    } else {
+        WorkerTransport::Engine
     };
+
     let Process { name, version, runs_relay, state, .. } = session.into();
     // A pull without a worker has no package, and is named after its subscription.
     let version = Some(version).filter(|version| version != "pull");
     let own_name = if version.is_some() { name.as_str() } else { "" };
+
     let language = match own_name.rsplit_once(' ') {
         Some((_, "python")) => Some("Python".to_owned()),
         Some((_, "node")) => Some("Node".to_owned()),
         _ => None,
     };
+
     WorkerInfo {
-        host: of.host.or_else(|| Some(own_name.split_once(':')?.0.to_owned())),
+        host: work.host.or_else(|| Some(own_name.split_once(':')?.0.to_owned())),
         name,
         version,
         transport,
         language,
         runs_relay,
         state,
-        started_at: of.started_at,
-        ended_at: (state != ProcessState::Alive).then_some(of.over_at),
-        work: of.work,
+        started_at: work.started_at,
+        ended_at: (state != ProcessState::Alive).then_some(work.over_at),
+        work: work.work,
     }
 }

@@ -1,7 +1,7 @@
 //! The list of a fleet's databases, from a file or a query.
 //!
-//! An invalid entry is reported and skipped, so that it holds up no other. Errors never repeat a
-//! connection string, or a name that could be one.
+//! An invalid entry is reported and skipped, so that the other databases are still served. Errors
+//! never repeat a connection string, or a name that could be one.
 
 mod duplicates;
 
@@ -162,6 +162,7 @@ impl Fleet {
             }
             Origin::Query(query) => Box::pin(main.in_time(read_query(query, main))).await,
         };
+
         let entries = entries.map_err(|error| self.locate("", &error))?;
         if entries.len() > DATABASES_MAX {
             return Err(self.locate("", &invalid(format!("more than {DATABASES_MAX} databases"))));
@@ -195,17 +196,19 @@ impl Fleet {
         }
 
         for listed in by_name.values_mut() {
-            listed.is_chosen_by_user = duplicates.shares_its_place(&listed.database);
+            listed.is_chosen_by_user = duplicates.shares_its_address(&listed.database);
         }
         FleetList { databases: by_name.into_values().collect(), problems }
     }
 
+    /// Returns `error` with the list and the `position` in it that it is about.
     fn locate(&self, position: &str, error: &Error) -> Error {
         let kind = match error.kind() {
             ErrorKind::Unreachable => ErrorKind::Unreachable,
             _ => ErrorKind::Configuration,
         };
-        // The server quotes the text that it cannot read.
+
+        // The server's error quotes the text that it cannot read, which may be a connection string.
         let mut text = error.chain();
         let secrets = ["://", "password=", "password ="];
         if let Some(code) = error.sqlstate()
@@ -213,6 +216,7 @@ impl Fleet {
         {
             text = format!("error {code}, whose text may hold a password; run it with psql");
         }
+
         let located = Error::new(kind, format!("{:?}{position}: {text}", self.origin));
         error.hint().into_iter().fold(located, Error::with_hint)
     }
@@ -224,12 +228,14 @@ type Entries = Vec<(String, Result<FleetDatabase, Error>)>;
 fn read_file(path: &Path, main: &Database) -> Result<Entries, Error> {
     let text = std::fs::File::open(path).and_then(input::read);
     let text = text.map_err(|error| invalid(error.to_string()))?.replace("\r\n", "\n");
+
     let entry = |line: &str| {
         let (name, url) = line.split_once(char::is_whitespace).ok_or_else(|| {
             invalid("expected a name and a URL").with_hint("write: acme postgres://host/acme")
         })?;
         FleetDatabase::new(name, Some(url.trim()), Server::new(url.trim())?, main)
     };
+
     let lines = (1..).zip(text.split(['\n', '\r']).map(str::trim));
     let lines = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     let lines = lines.take(DATABASES_MAX + 1);
@@ -240,6 +246,7 @@ async fn read_query(query: &str, main: &Database) -> Result<Entries, Error> {
     let text = include_str!("../../sql/session/fleet_list.sql")
         .replace("{limit}", &(DATABASES_MAX + 1).to_string())
         .replace("{query}", query.trim_end().trim_end_matches(';'));
+
     let mut entries = Entries::new();
     for message in main.connect().await?.simple_query(&text).await? {
         match message {
@@ -263,6 +270,7 @@ async fn read_query(query: &str, main: &Database) -> Result<Entries, Error> {
 fn of_row(row: &SimpleQueryRow, main: &Database) -> Result<FleetDatabase, Error> {
     let [name, url, host, port, dbname] = COLUMNS
         .map(|column| row.try_get(column).ok().flatten().filter(|text| !text.trim().is_empty()));
+
     let server = match (url, host.or(port).or(dbname)) {
         (Some(url), None) => Server::new(url)?,
         (None, Some(_)) => main.server.at(host, port, dbname)?,
@@ -286,6 +294,7 @@ impl FleetDatabase {
                  `main` to the main database",
             ));
         }
+
         let entry = Arc::new(Entry { name: name.to_owned(), url: url.map(str::to_owned) });
         let database = Database {
             listed: Some(Arc::clone(&entry)),
@@ -311,8 +320,8 @@ impl FleetDatabase {
         format!("{user}@{}:{}", server.host(), server.port())
     }
 
-    /// Returns whether a later list has it as the same database on the same server. Equality leaves
-    /// out the server, which a handler's copy of the entry does not know.
+    /// Returns whether a later list has it as the same database on the same server. Equality does
+    /// not compare the server's key, because a handler's copy of the entry does not know it.
     #[doc(hidden)]
     #[must_use]
     pub fn is_unchanged_in(&self, later: &Self) -> bool {

@@ -18,15 +18,16 @@ impl managed::Manager for Manager {
     type Error = Error;
 
     async fn create(&self) -> Result<ClientWrapper, Error> {
-        // Boxed, or the future of every statement would have room for a whole login.
+        // Boxed, because the future of every statement would otherwise have room for a whole login.
         let (client, driver) = Box::pin(self.0.connect_with(|_| ())).await?;
         Ok(ClientWrapper::new(client, tokio::spawn(driver)))
     }
 
     async fn recycle(&self, client: &mut ClientWrapper, _: &Metrics) -> RecycleResult<Error> {
-        match client.is_closed() {
-            true => Err(RecycleError::message("the connection is closed")),
-            false => Ok(()),
+        if client.is_closed() {
+            Err(RecycleError::message("the connection is closed"))
+        } else {
+            Ok(())
         }
     }
 }

@@ -40,6 +40,7 @@ impl Database {
         });
         let (client, driver) = connect.await?;
         let mut listener = Listener { client, driver: tokio::spawn(driver), notifications };
+
         let pooling = self.detect(&mut listener, other).await;
         listener.driver.abort();
         pooling
@@ -52,6 +53,7 @@ impl Database {
             {
                 return Ok(self.kind_of_pooler(listener).await);
             }
+
             match self.in_time(listener.probe(other)).await {
                 Ok(()) => {}
                 // On a standby, or with a full notification queue, only backend ids can be
@@ -59,6 +61,7 @@ impl Database {
                 Err(error) if error.sqlstate().is_some() => return Ok(Pooling::Session),
                 Err(error) => return Err(error),
             }
+
             // The connection is idle, so a pooler has no client to forward the notification to.
             let wait = Duration::from_millis(wait_ms);
             if let Ok(Some(())) = tokio::time::timeout(wait, listener.notifications.recv()).await {
@@ -73,8 +76,8 @@ impl Database {
         self.in_time(only_text(client, include_str!("../../sql/session/process.sql"))).await
     }
 
-    /// A pooler in statement mode rejects a transaction and disconnects; either may be noticed
-    /// first.
+    /// Tells a pooler's statement mode from its transaction mode. In statement mode it rejects a
+    /// transaction and disconnects; either may be noticed first.
     async fn kind_of_pooler(&self, listener: &mut Listener) -> Pooling {
         let client = &listener.client;
         let begun = async {

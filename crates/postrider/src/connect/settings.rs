@@ -44,6 +44,7 @@ impl Settings {
             _ => None,
         });
         let text = |column: &str| row.and_then(|row| row.get(column)).unwrap_or_default();
+
         let each = text("each").to_owned();
         Ok(Self {
             own: text("own").to_owned(),
@@ -103,6 +104,7 @@ impl Settings {
             builder = builder.read_only(false);
         }
         let transaction = builder.start().await?;
+
         transaction.batch_execute(&self.each).await?;
         Ok(transaction)
     }
@@ -118,12 +120,14 @@ impl Settings {
     }
 }
 
-/// Runs `settings` as a batch. If the server rejects one, runs them singly and skips the failures.
+/// Runs `settings` in one message. If the server rejects one, runs them singly and skips the
+/// failures.
 async fn set<C: GenericClient + Sync>(client: &C, settings: &str) -> Result<(), Error> {
     match client.batch_execute(settings).await {
         Err(error) if is_refusal(&error) => {}
         done => return done,
     }
+
     for setting in settings.split("; ") {
         match client.batch_execute(setting).await {
             Err(error) if is_refusal(&error) => {

@@ -61,15 +61,18 @@ impl<'de> DeserializeSeed<'de> for Entry<'_> {
             if self.values.has(field.key) {
                 return Err(Error::duplicate_field(field.name()));
             }
+
             let value = from.deserialize_option(Typed(field))?;
             if !value.is_null() || field.is_nullable() {
                 self.values.set(field.key, value);
             }
             return Ok(());
         }
+
         if !self.names(&format!("{key}.")).is_empty() {
             return from.deserialize_any(self);
         }
+
         let (prefix, name) = key.split_at(key.rfind('.').map_or(0, |dot| dot + 1));
         let known = self.names(prefix).join("`, `");
         Err(Error::custom(format!("unknown field `{name}`, expected one of `{known}`")))
@@ -139,10 +142,9 @@ impl<'de> Visitor<'de> for Typed {
             FieldKind::Statuses => json!(Vec::<i16>::deserialize(from)?),
             FieldKind::Headers => {
                 let headers = BTreeMap::<String, String>::deserialize(from)?.into_iter();
-                let stored = |name: String| match self.0.keeps_case {
-                    true => name,
-                    false => name.to_ascii_lowercase(),
-                };
+                let keeps_case = self.0.keeps_case;
+                let stored =
+                    |name: String| if keeps_case { name } else { name.to_ascii_lowercase() };
                 headers.map(|(name, value)| (stored(name), value)).collect()
             }
             FieldKind::Json => json!(Box::<RawValue>::deserialize(from)?.get()),

@@ -39,6 +39,7 @@ impl FieldKind {
         let number = |text: &str| {
             text.parse::<i32>().map_err(|_| format!("`{text}` is not a whole number in range"))
         };
+
         Ok(match self {
             Self::Text(_) | Self::Secret | Self::Pem => json!(text),
             Self::Number(..) => json!(number(text)?),
@@ -125,6 +126,7 @@ pub fn parse_time(text: &str) -> Result<OffsetDateTime, String> {
         let since = since.map(|since| since.max(OffsetDateTime::UNIX_EPOCH));
         return since.ok_or_else(|| "the duration is too long".to_owned());
     }
+
     input::timestamp::parse(text)
         .map_err(|error| format!("{error}; or pass a duration such as 30m or 2h"))
 }

@@ -111,8 +111,8 @@ impl Values {
     pub fn to_json(&self) -> Value {
         let mut object = json!({});
         for field in self.description.fields().filter(|field| !self.get(field.key).is_null()) {
-            let place = field.key.split('.').fold(&mut object, |object, name| &mut object[name]);
-            *place = match field.kind {
+            let entry = field.key.split('.').fold(&mut object, |object, name| &mut object[name]);
+            *entry = match field.kind {
                 FieldKind::Json => serde_json::from_str(self.text(field.key)).unwrap_or_default(),
                 _ => self.get(field.key).clone(),
             };
@@ -138,6 +138,7 @@ impl Values {
         if let Some(field) = self.missing() {
             return Err(Invalid::new(field.name(), "is required"));
         }
+
         let mut given = self.description.fields().filter(|field| !self.get(field.key).is_null());
         given.try_for_each(|field| {
             check(field.kind, self.get(field.key)).map_err(|why| Invalid::new(field.name(), why))
@@ -162,10 +163,12 @@ impl Values {
         let kind = Kind::named(self.text("name"))?;
         let kind = if self.text("sink") == "pull" { kind.for_pull() } else { kind };
         self.check()?;
+
         let policy: Option<Policy> =
             typed("policy", &self.clone().with_lanes()?.to_json()["policy"])?;
         let policy = policy.unwrap_or_default();
         policy.check()?;
+
         let kind = self.get("discard_event").as_str().into_iter().fold(kind, Kind::discard_event);
         kind.clone().into_subscription().check()?;
         Ok(kind.policy(policy).version(self.with_defaults().typed("version")?))
@@ -179,6 +182,7 @@ impl Values {
         self.check()?;
         let all = self.with_defaults();
         let arguments = RawValue::from_string(all.typed("arguments")?);
+
         let periodic = Periodic {
             time_zone: all.typed("time_zone")?,
             arguments: arguments.map_err(|error| Invalid::new("arguments", error.to_string()))?,
@@ -199,17 +203,18 @@ impl Values {
     /// Fills in the lanes that an order or a rate limit implies.
     fn with_lanes(mut self) -> Result<Self, Invalid> {
         let is_set = |name| !self.get(&format!("policy.lanes.{name}")).is_null();
-        match ["by", "in_order", "running_max", "rate"].map(is_set) {
-            [false, true, ..] => self.set("policy.lanes.by", "key"),
-            [false, false, true, _] => {
-                let problem = "needs lanes: by key, tenant or subscription";
-                return Err(Invalid::new("running_max", problem));
-            }
-            [false, false, false, true] => {
-                self.set("policy.lanes.by", "subscription");
-                self.set("policy.lanes.running_max", LANE_RUNNING_MAX);
-            }
-            _ => {}
+        if is_set("by") {
+            return Ok(self);
+        }
+
+        if is_set("in_order") {
+            self.set("policy.lanes.by", "key");
+        } else if is_set("running_max") {
+            let problem = "needs lanes: by key, tenant or subscription";
+            return Err(Invalid::new("running_max", problem));
+        } else if is_set("rate") {
+            self.set("policy.lanes.by", "subscription");
+            self.set("policy.lanes.running_max", LANE_RUNNING_MAX);
         }
         Ok(self)
     }
@@ -230,6 +235,7 @@ fn check(kind: FieldKind, value: &Value) -> Result<(), String> {
     let all = |max: usize, is_valid: &dyn Fn(&Value) -> bool| {
         value.as_array().is_some_and(|items| items.len() <= max && items.iter().all(is_valid))
     };
+
     match kind {
         FieldKind::Text(max) if !fits(value, max) => {
             Err(format!("must be at most {max} bytes, without NUL"))

@@ -15,7 +15,7 @@ use super::count::Count;
 use super::duration::duration;
 use super::subscription::SubscriptionInfo;
 
-/// What is wrong. Released variants keep their places, so the order is not quite that of urgency.
+/// What is wrong. Released variants keep their order, so it is not quite the order of urgency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -78,17 +78,15 @@ impl ConcernKind {
         self.rank() < Self::UnreachableSink.rank()
     }
 
-    /// Returns a key that sorts the most urgent first. Nothing recovers what a watch has missed.
+    /// Returns a key that sorts the most urgent first.
     pub(crate) fn rank(self) -> (bool, Self) {
-        (
-            self != Self::BrokenWatch,
-            match self {
-                Self::StalledWaits | Self::UnservedDatabase | Self::UnfinishedMove => {
-                    Self::OldBacklog
-                }
-                kind => kind,
-            },
-        )
+        // A broken watch comes before all others, because nothing recovers the changes it misses.
+        let is_recoverable = self != Self::BrokenWatch;
+        let ranks_as = match self {
+            Self::StalledWaits | Self::UnservedDatabase | Self::UnfinishedMove => Self::OldBacklog,
+            kind => kind,
+        };
+        (is_recoverable, ranks_as)
     }
 
     /// Returns the kind of concern behind a stored alert.
@@ -179,16 +177,19 @@ impl ConcernKind {
             (false, count) => format!("{count} {many}"),
             (true, count) => format!("over {count} {many}"),
         };
+
         let events = |name: &str| count(name, "event is", "events are");
         let lasted = |name: &str| {
             let ms = details.get(name).and_then(Value::as_i64);
             ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default()
         };
+
         let age = duration(number("owed_age_ms"));
         let lasts = lasted("lasts_ms");
         let endpoint = endpoint_name(about, text("label"), text("url"), text("tenant"));
         let reason = text("reason");
         let watch = text("watch");
+
         match self {
             Self::RefusedEvents => {
                 let waiting = events("owed");
@@ -383,6 +384,7 @@ impl Attention {
         if info.paused_at.is_some() {
             return "paused";
         }
+
         let name = &info.declared.name;
         let is_recent = self.discards.get(name).is_some_and(|discards| discards.is_recent);
         let state = self.of_subscription(name).find_map(|concern| match concern.kind {

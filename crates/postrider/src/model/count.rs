@@ -10,8 +10,8 @@ use serde::Serialize;
 /// The limit at which counting stops.
 pub const COUNT_MAX: i64 = 10_000;
 
-/// The limit of each of several backlogs that are counted together. Up to 2,000 of them stay
-/// within 200,000 index entries.
+/// Returns where each count stops when this many backlogs are counted together. For up to 2,000
+/// backlogs, that reads at most 200,000 index entries.
 pub(crate) fn shared_max(backlogs: usize) -> i64 {
     match backlogs {
         0..=10 => COUNT_MAX,

@@ -55,7 +55,7 @@ impl fmt::Display for DeclarationName {
     }
 }
 
-/// Stands for the settings of one declaration.
+/// A digest of the settings of one declaration.
 #[derive(Debug, Clone)]
 pub(crate) struct Fingerprint {
     /// The hash of all settings but the secrets.
@@ -65,7 +65,8 @@ pub(crate) struct Fingerprint {
 }
 
 impl Fingerprint {
-    /// Secrets under different master keys cannot be compared, and count as equal.
+    /// Whether the settings are the same. Secrets under different master keys cannot be compared,
+    /// and count as equal.
     fn matches(&self, other: &Self) -> bool {
         let may_be_equal = |(own, other): (&String, &String)| {
             own == other || own.split(':').next() != other.split(':').next()

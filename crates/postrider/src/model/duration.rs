@@ -19,8 +19,9 @@ pub(crate) fn duration(ms: i64) -> String {
     }
 }
 
-/// The pause that keeps a repeated query to a share of the time. It is ten seconds at most, because
-/// the query may only have waited for a lock or a connection.
+/// Returns the pause after a repeated query that `took` this long, which keeps the query to a share
+/// of the time. It is ten seconds at most, because the query may only have waited for a lock or a
+/// connection.
 pub(crate) fn pause_after(took: Duration, factor: u32) -> Duration {
     took.saturating_mul(factor).min(Duration::from_secs(10))
 }

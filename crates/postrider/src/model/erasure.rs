@@ -117,16 +117,16 @@ impl Erased {
     }
 }
 
-/// The state that one batch passes to the next.
+/// The state that one chunk of an erasure passes to the next.
 #[derive(Debug, Default)]
 pub(crate) struct Cursor {
-    /// As `sql/functions/erase.sql` describes it.
+    /// How far the erasure has come, as `sql/functions/erase.sql` describes it.
     pub(crate) place: [i64; 4],
     pub(crate) counts: ErasureCounts,
 }
 
 impl Cursor {
-    /// Returns the place of the search for mentions: a table's number, and the last id read.
+    /// Returns a cursor in the search for mentions, from a table's number and the last id read.
     pub(crate) fn at_mentions(table: i64, after: i64) -> Self {
         Self { place: [-1, table, after, 0], counts: ErasureCounts::default() }
     }
@@ -141,6 +141,7 @@ impl Cursor {
         let [place @ .., events, skipped_events, jobs, cancelled_jobs, endpoints, other_rows] =
             numbers
                 .ok_or_else(|| Invalid::new("after", "is not the `next` value of an erasure"))?;
+
         let counts =
             ErasureCounts { events, skipped_events, jobs, cancelled_jobs, endpoints, other_rows };
         Ok(Self { place, counts })

@@ -128,7 +128,8 @@ impl DatabaseState {
         self <= Self::Awake
     }
 
-    fn is_held(self) -> bool {
+    /// Whether the reporting process owns the database, and can reach it.
+    fn is_owned(self) -> bool {
         self.is_served() || self == Self::Waiting
     }
 }
@@ -136,50 +137,60 @@ impl DatabaseState {
 impl FleetOverview {
     pub(crate) fn of(reporters: &[Reporter]) -> Self {
         let mut by_name = BTreeMap::<&str, Vec<_>>::new();
-        for by in reporters {
-            for report in &by.reports {
-                by_name.entry(&report.name).or_default().push((by, report));
+        for process in reporters {
+            for report in &process.reports {
+                by_name.entry(&report.name).or_default().push((process, report));
             }
         }
+
         let mut databases = Vec::from_iter(by_name.into_values().filter_map(DatabaseStatus::of));
         databases.sort_by_key(|one| {
             let is_broken = one.state >= DatabaseState::Unserved;
             Reverse((is_broken, one.alerts, one.lag_ms, one.state))
         });
-        let live = reporters.iter().filter(|by| by.gone_ms.is_none());
-        let processes = live.map(|by| FleetProcess {
-            name: by.name.clone(),
-            service: by.service.clone(),
-            databases: by.reports.iter().filter(|report| report.state.is_held()).count(),
-            list_problem: by.list_problem.clone(),
+
+        let live = reporters.iter().filter(|process| process.gone_ms.is_none());
+        let processes = live.map(|process| FleetProcess {
+            name: process.name.clone(),
+            service: process.service.clone(),
+            databases: process.reports.iter().filter(|report| report.state.is_owned()).count(),
+            list_problem: process.list_problem.clone(),
         });
         Self { databases, processes: processes.collect() }
     }
 }
 
 impl DatabaseStatus {
-    /// One process is enough for a service, but every live service must have one.
+    /// Merges the reports on one database. Its state is the worst among the services, and for each
+    /// service the best among its processes, because one process that serves it is enough.
     fn of(mut reports: Vec<(&Reporter, &Report)>) -> Option<Self> {
-        let gone_ms = reports.iter().map(|(by, _)| by.gone_ms).min()?;
-        reports.retain(|(by, _)| by.gone_ms == gone_ms);
-        reports.sort_by_key(|&(by, one)| (&by.service, one.state, Reverse(one.unserved_ms)));
-        reports.dedup_by_key(|&mut (by, _)| &by.service);
+        // Keeps the reports of live processes or, without any, of the process that was last to go.
+        let gone_ms = reports.iter().map(|(process, _)| process.gone_ms).min()?;
+        reports.retain(|(process, _)| process.gone_ms == gone_ms);
+
+        // Keeps the best report of each service.
+        reports
+            .sort_by_key(|&(process, one)| (&process.service, one.state, Reverse(one.unserved_ms)));
+        reports.dedup_by_key(|&mut (process, _)| &process.service);
+
         let (_, worst) = reports.iter().max_by_key(|(_, report)| report.state)?;
         let state = gone_ms.map_or(worst.state, |_| DatabaseState::Unserved);
-        let holders = reports.iter().filter(|(_, one)| gone_ms.is_none() && one.state.is_held());
+        let owners = reports.iter().filter(|(_, one)| gone_ms.is_none() && one.state.is_owned());
+
         let problem = match state {
             DatabaseState::Unserved => Some("no process of the fleet runs for it"),
             DatabaseState::Waiting => Some("the connection budget of its server is used up"),
             DatabaseState::Starting => Some("its process has not taken it yet"),
             _ => worst.problem.as_deref(),
         };
+
         Some(Self {
             name: worst.name.clone(),
             place: worst.place.clone(),
             state,
             problem: problem.map(str::to_owned),
             unserved_ms: gone_ms.unwrap_or(worst.unserved_ms),
-            processes: holders.map(|(by, _)| by.name.clone()).collect(),
+            processes: owners.map(|(process, _)| process.name.clone()).collect(),
             owed: Count::of(worst.load.owed),
             due: Count::of(worst.load.due),
             lag_ms: worst.load.lag_ms,

@@ -26,7 +26,7 @@ pub struct JobContext {
 ///
 /// The key comes from the event and not from the job, so a fan-out that is repeated after a
 /// failover gives the same one. The time tells apart events to which callers gave the same id.
-/// Other systems hold these keys: the computation must never change.
+/// Other systems store these keys, so the computation must never change.
 pub(crate) fn delivery_key(event: &Event, subscription: &str, own: Option<Uuid>) -> Uuid {
     let micros = event.occurred_at.unix_timestamp_nanos() / 1000;
     let own = own.unwrap_or_default();

@@ -63,7 +63,7 @@ pub struct StateCount {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct JobTotals {
-    /// Jobs that a worker holds.
+    /// Jobs that a worker has claimed.
     pub running: Count,
     /// Jobs that failed and wait for their next attempt.
     pub retryable: Count,

@@ -61,6 +61,7 @@ impl PeriodicInfo {
         let rest = Self { arguments: Box::default(), ..self.clone() };
         let mut values = Values::of(&PERIODIC, &serde_json::json!(rest));
         values.set("arguments", self.arguments.get());
+
         let all = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
         let priority = all.into_iter().find(|one| Some(one.number()) == self.priority);
         values.set("priority", priority.map(Priority::as_str));

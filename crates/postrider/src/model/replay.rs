@@ -103,6 +103,7 @@ impl NewReplay {
         };
         let key = self.key.as_deref();
         let tenant = self.tenant.as_deref();
+
         let rules = [
             (!is_reversed, "until", "must be later than `since`"),
             (self.types.len() <= GLOBS_MAX, "types", "must have at most 100 globs"),
@@ -111,6 +112,7 @@ impl NewReplay {
             ((1..=1_000_000).contains(&self.rate.unwrap_or(1)), "rate", "must be 1 to 1000000"),
             ((1..=100_000).contains(&self.backlog_max), "backlog_max", "must be 1 to 100000"),
         ];
+
         match rules.into_iter().find(|(holds, ..)| !holds) {
             Some((_, field, problem)) => Err(Invalid::new(field, problem)),
             None => Ok(()),

@@ -5,9 +5,10 @@
 //! claim reports the longest-due job at its priority, so no earlier job is waiting. Later claims
 //! start there, minus [`SLACK`] for fan-outs that commit out of order.
 //!
-//! Lanes use two such bounds: the turn of the last lane served, and the due time of the last call
-//! drained. Turns only move forward, because a lane that was full goes behind the waiting lanes and
-//! a lane that is called late gets its turn at the bound.
+//! Lanes use two such bounds: the *turn* of the last lane served, which is when it became the next
+//! in line, and the due time of the last *call* drained, which is a row that announces a lane's
+//! job. Turns only move forward, because a lane that was full goes behind the waiting lanes and a
+//! lane that is called late gets its turn at the bound.
 //!
 //! A bound can hide a job that committed late or was resumed, so a full scan follows within ten
 //! times the duration of the last full scan (50 ms to 10 s). After an empty bounded claim, the
@@ -87,6 +88,7 @@ impl Bounds {
         if was_full {
             self.full_scan = Some(FullScan { at: Instant::now(), took });
         }
+
         let Some((priority, reached)) = reached else { return };
         let index = usize::try_from(priority).unwrap_or(0).wrapping_sub(1);
         let Some(bound) = self.from.get_mut(index) else { return };
@@ -96,9 +98,10 @@ impl Bounds {
 
     /// How long the caller may sleep after an empty scan that started at `from`.
     pub(crate) fn rest_after(&self, from: &Since) -> Duration {
-        match *from == FROM_THE_BEGINNING {
-            true => Duration::MAX,
-            false => self.until_full_scan().max(SCAN_AGAIN),
+        if *from == FROM_THE_BEGINNING {
+            Duration::MAX
+        } else {
+            self.until_full_scan().max(SCAN_AGAIN)
         }
     }
 }
@@ -110,7 +113,7 @@ pub(crate) struct Scope<'a> {
     pub(crate) in_lanes: bool,
 }
 
-/// Bounds per subscription, because a claim covers only the subscriptions that have room.
+/// Bounds per subscription, because a claim covers only the subscriptions that have free slots.
 #[derive(Debug, Default)]
 pub(crate) struct ScanBounds(Mutex<HashMap<(i32, bool), Bounds>>);
 
@@ -119,6 +122,7 @@ impl ScanBounds {
     pub(crate) fn of(&self, scope: Scope<'_>) -> Bounds {
         let all = self.lock();
         let known = |id: &i32| all.get(&(*id, scope.in_lanes)).copied().unwrap_or_default();
+
         let earlier = |one: Bounds, other: Bounds| Bounds {
             from: std::array::from_fn(|priority| one.from[priority].min(other.from[priority])),
             full_scan: match (one.full_scan, other.full_scan) {
@@ -126,6 +130,7 @@ impl ScanBounds {
                 _ => None,
             },
         };
+
         scope.subscriptions.iter().map(known).reduce(earlier).unwrap_or_default()
     }
 

@@ -62,13 +62,13 @@ pub struct Workload {
     pub kinds: Vec<String>,
     /// The queues of those subscriptions and kinds.
     pub queues: Vec<String>,
-    /// The number of jobs that it holds.
+    /// The number of jobs that it has claimed.
     pub running: Count,
     /// Up to twenty of its jobs, longest-running first. One job stands for a whole batch.
     pub jobs: Vec<RunningJob>,
 }
 
-/// A job that a worker holds.
+/// A job that a worker has claimed.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]

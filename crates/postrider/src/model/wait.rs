@@ -65,6 +65,7 @@ impl From<CopiedEvent> for Event {
             }
             None => Payload::Json(copy.data.unwrap_or_default()),
         };
+
         let CopiedEvent { id, seq, tenant, subject, key, occurred_at, headers, .. } = copy;
         let event_type = copy.r#type;
         Self { id, seq, tenant, event_type, subject, key, occurred_at, payload, headers }

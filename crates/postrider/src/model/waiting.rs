@@ -184,16 +184,18 @@ impl PendingJob<'_> {
     /// Finds the sleep or wait in which the job is suspended.
     fn suspension(&self) -> Option<Waiting> {
         let (step, deadline) = self.step.zip(self.deadline).filter(|_| self.due_at > self.now)?;
-        match (self.awaited_type, deadline > self.now) {
-            (None, true) => {
+        let is_before_deadline = deadline > self.now;
+
+        match self.awaited_type {
+            None if is_before_deadline => {
                 let text = format!("step {step} sleeps, and ends");
                 Some(self.until(WaitReason::Sleep, &text, self.due_at))
             }
-            (Some(awaited), true) => {
+            Some(awaited) if is_before_deadline => {
                 let text = format!("step {step} waits for {awaited}, and times out");
                 Some(self.until(WaitReason::Event, &text, self.due_at))
             }
-            (Some(_), false) if !self.was_tried => {
+            Some(_) if !self.was_tried => {
                 let sentence = format!("step {step} times out once all earlier events are checked");
                 Some(Waiting::new(WaitReason::Event, sentence))
             }
@@ -207,13 +209,15 @@ impl PendingJob<'_> {
             let text = "the endpoint is failing; one delivery will be tried";
             return Some(self.until(WaitReason::FailingEndpoint, text, probe));
         }
-        let (reason, text) = match (self.is_unreached, self.was_tried) {
-            (true, _) if self.is_webhook() => {
-                (WaitReason::Unreachable, "the receiver was unavailable; next retry")
-            }
-            (true, _) => (WaitReason::Unreachable, "the sink was unreachable; next retry"),
-            (false, true) => (WaitReason::Backoff, "next retry"),
-            (false, false) => (WaitReason::Scheduled, "scheduled to run"),
+
+        let (reason, text) = if self.is_unreached && self.is_webhook() {
+            (WaitReason::Unreachable, "the receiver was unavailable; next retry")
+        } else if self.is_unreached {
+            (WaitReason::Unreachable, "the sink was unreachable; next retry")
+        } else if self.was_tried {
+            (WaitReason::Backoff, "next retry")
+        } else {
+            (WaitReason::Scheduled, "scheduled to run")
         };
         (self.due_at > self.now).then(|| self.until(reason, text, self.due_at))
     }
@@ -228,15 +232,18 @@ impl PendingJob<'_> {
             let sentence = format!("no running process handles {what}");
             return Waiting::new(WaitReason::NoHandler, sentence);
         }
+
         if let Some(job) = self.head {
             let sentence = format!("waiting for job {job}, which is first in line for its key");
             return Waiting::new(WaitReason::Order, sentence).behind(job);
         }
+
         if let Some(at) = self.token_at.filter(|at| *at > self.now) {
             let job = if self.is_webhook() { "delivery" } else { "job" };
             let text = format!("{lane} is at its rate limit; the next {job} may start");
             return self.until(WaitReason::RateLimit, &text, at);
         }
+
         let (reason, sentence) = match (self.full_lane, self.full_queue) {
             (Some(max), _) => {
                 (WaitReason::LaneLimit, format!("{lane} is at its limit of {max} at a time"))

@@ -212,6 +212,7 @@ impl WatchReport {
             }
             _ => rewatch,
         });
+
         let problem = fault.map(|fault| fault.reason(detail));
         Self { problem, info, all_columns, advice, snapshot: None, fault }
     }

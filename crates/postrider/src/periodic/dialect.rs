@@ -30,6 +30,7 @@ pub(super) fn warnings(cron: &str) -> Vec<String> {
     let ([_, _, day, _, weekday] | [_, _, _, day, _, weekday, ..]) = fields[..] else {
         return Vec::new();
     };
+
     let mut warnings = large_steps(&fields);
     // A number after `#` or `/` is a count, not a weekday.
     let mut weekdays = weekday.split(',').filter_map(|item| item.split(['#', '/']).next());
@@ -40,6 +41,7 @@ pub(super) fn warnings(cron: &str) -> Vec<String> {
              Sunday; in Quartz 1 is Sunday and 7 is Saturday. Write names such as MON or SAT"
         ));
     }
+
     let is_restricted = |field| !matches!(field, "*" | "?");
     if is_restricted(day) && is_restricted(weekday) && !weekday.starts_with('+') {
         warnings.push(format!(
@@ -47,6 +49,7 @@ pub(super) fn warnings(cron: &str) -> Vec<String> {
              `{weekday}` matches. To require both, write `+{weekday}`"
         ));
     }
+
     warnings
 }
 
@@ -55,6 +58,7 @@ fn large_steps(fields: &[&str]) -> Vec<String> {
     const RANGES: [(u32, &str); 6] =
         [(60, "minute"), (60, "hour"), (24, "day"), (31, "month"), (12, "year"), (7, "week")];
     let ranges = &RANGES[usize::from(fields.len() == 5)..];
+
     let items = fields
         .iter()
         .zip(ranges)

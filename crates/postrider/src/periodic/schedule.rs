@@ -43,6 +43,7 @@ impl Schedule {
         if cron.len() > 255 {
             return Err(Invalid::new("cron", "is over 255 bytes long"));
         }
+
         let parsed = CronParser::new().parse(dialect::canonical(cron)).map_err(|error| {
             let error = dialect::advice(cron).map_or_else(|| error.to_string(), str::to_owned);
             Invalid::new(
@@ -50,6 +51,7 @@ impl Schedule {
                 format!("`{cron}` is not a cron expression such as `30 2 * * *`: {error}"),
             )
         })?;
+
         let zone = TimeZone::get(zone).map_err(|_| {
             let problem = format!("`{zone}` is not a time zone such as Europe/Berlin or UTC");
             Invalid::new("time_zone", problem)
@@ -86,6 +88,7 @@ impl Schedule {
         if catch_up == CatchUp::Skip {
             ticks.retain(|tick| now - *tick <= LATE);
         }
+
         Plan { ticks, next: self.next_after(now) }
     }
 

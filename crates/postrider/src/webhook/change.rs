@@ -1,7 +1,7 @@
 //! An endpoint's settings as [`Values`], and the rule for updating its secrets.
 //!
 //! Only a caller who knows the header values and the login's secrets can direct them to a new URL.
-//! On a shared host, another path may be somebody else's.
+//! A new path counts as a new URL too, because on a shared host it may be somebody else's.
 
 use std::collections::BTreeMap;
 
@@ -67,14 +67,19 @@ impl SecretAccess {
         changes: &Values,
         guard: &Guard,
     ) -> Result<(), Error> {
+        if self == Self::Known {
+            return Ok(());
+        }
+
         let url = |url| Target::parse(url, guard).ok();
         let moves = |key| {
             let from = before.text(key);
             let to = changes.text(key);
             !to.is_empty() && from != to && url(from) != url(to)
         };
+
         let is_unknown = |field: &&Field| field.kind.is_sealed() && !changes.has(field.key);
-        for field in ENDPOINT_UPDATE.fields().filter(|_| self == Self::Sealed).filter(is_unknown) {
+        for field in ENDPOINT_UPDATE.fields().filter(is_unknown) {
             let names = field.kind.format(before.get(field.key)).join(", ");
             let problem = match field.kind {
                 _ if names.is_empty() => continue,
@@ -132,6 +137,7 @@ impl Endpoint {
         let mut values = self.values();
         values.set("headers", json!(sealed.headers));
         sealed.login.write_to(&mut values);
+
         // An endpoint that predates a limit is clamped to it by its next update.
         for field in ENDPOINT.fields() {
             if let FieldKind::Number(_, max) = field.kind {

@@ -5,7 +5,7 @@
 use postrider_core::Rate;
 use postrider_http_client::{Bytes, HeaderMap, HeaderName, HeaderValue, Method, Target};
 
-use super::login::LoginSettings;
+use super::login::{HttpRequest, LoginSettings};
 use super::{Webhooks, for_tenant, refused};
 use crate::Error;
 use crate::fields::Values;
@@ -38,21 +38,27 @@ impl Webhooks {
             .map_err(|problem| denied(&problem.to_string()))?;
         let value = HeaderValue::from_str(origin)
             .map_err(|_| denied("the origin is not a valid header value"))?;
-        let headers = HeaderMap::from_iter([(HeaderName::from_static(REQUEST_ORIGIN), value)]);
+
         let login = self.logins.get(&LoginSettings::of(values), &self.client)?;
-        let message = (headers, Bytes::new());
+        let request = HttpRequest {
+            target: &target,
+            method: Method::OPTIONS,
+            headers: HeaderMap::from_iter([(HeaderName::from_static(REQUEST_ORIGIN), value)]),
+            body: Bytes::new(),
+        };
         let hidden = &mut HeaderMap::new();
-        let request = self.call(login.as_deref(), (&target, Method::OPTIONS), message, hidden);
-        let response = request.await.map_err(|failure| {
+        let response = self.call(login.as_deref(), request, hidden).await.map_err(|failure| {
             let text = failure.to_string();
             denied(if is_for_tenant { for_tenant::public_part(&text) } else { &text })
         })?;
+
         let header = |name| response.headers.get(name).and_then(|value| value.to_str().ok());
         match header("webhook-allowed-origin").map(str::trim) {
             Some(allowed) if allowed == "*" || allowed.eq_ignore_ascii_case(origin) => {}
             _ => return Err(denied("WebHook-Allowed-Origin must be this origin or *")),
         }
-        // Requests per minute; `*` means no limit.
+
+        // The allowed rate is in requests per minute; `*` means no limit.
         let allowed =
             header("webhook-allowed-rate").and_then(|rate| rate.trim().parse::<i32>().ok());
         let per_minute = allowed.filter(|allowed| *allowed > 0);

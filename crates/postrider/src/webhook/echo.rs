@@ -21,10 +21,11 @@ impl Secrets {
         let mut texts = Vec::new();
         for value in headers.values() {
             let value = String::from_utf8_lossy(value.as_bytes());
-            // What follows a scheme such as `Bearer`.
+            // The credential is what follows a scheme such as `Bearer`, or else the whole value.
             let is_scheme = |word: &str| word.bytes().all(|byte| byte.is_ascii_alphabetic());
             let after_scheme = value.split_once(' ').filter(|(word, _)| is_scheme(word));
             let credential = after_scheme.map_or(&*value, |(_, rest)| rest);
+
             let whole =
                 [&*value, credential].into_iter().filter(|text| text.len() >= VALUE_BYTES_MIN);
             let runs = credential.split(|c: char| !c.is_ascii_alphanumeric());
@@ -32,6 +33,7 @@ impl Secrets {
                 whole.chain(runs.filter(|run| run.len() >= RUN_BYTES_MIN)).map(str::to_owned),
             );
         }
+
         texts.sort_by_key(|text| Reverse(text.len()));
         Self(texts)
     }
@@ -43,6 +45,7 @@ impl Secrets {
                 text = text.replace(secret, MASK);
             }
         }
+
         let beginnings = self
             .0
             .iter()

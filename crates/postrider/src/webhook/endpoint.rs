@@ -160,16 +160,19 @@ fn check_headers(headers: &BTreeMap<String, String>) -> Result<(), Error> {
     if bytes > HEADERS_BYTES_MAX {
         return Err(refused("headers", "must be at most 8,192 bytes in total"));
     }
+
     for (name, value) in headers {
         let lower = name.to_ascii_lowercase();
         if HeaderName::from_bytes(lower.as_bytes()).is_err() {
             return Err(refused("headers", "a header name is invalid"));
         }
+
         let is_reserved = RESERVED.contains(&lower.as_str())
             || RESERVED_PREFIXES.iter().any(|prefix| lower.starts_with(prefix));
         if is_reserved {
             return Err(refused("headers", &format!("`{lower}` is set by Postrider")));
         }
+
         // The value may be a credential, so the error omits it.
         if HeaderValue::from_str(value).is_err() {
             return Err(refused(

@@ -42,7 +42,7 @@ pub(super) fn public_part(text: &str) -> &str {
     if text.starts_with("the endpoint is disabled") {
         "the endpoint is disabled"
     } else if is_unresolved || PUBLIC.iter().any(|start| text.starts_with(start)) {
-        // The rest of this advice names a flag of the server.
+        // The rest of this advice names a flag of the server, which a tenant cannot set.
         text.split(", and a private authority").next().unwrap_or(text)
     } else if text.contains(" for five days: ") {
         "the receiver was unreachable for five days"

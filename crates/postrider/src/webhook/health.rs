@@ -62,6 +62,7 @@ impl Failing {
         if self.last_at - self.first_at < FAILURE_SPAN_MIN {
             return Step::Wait;
         }
+
         let failing = now - self.first_at;
         let past = |percent: u32| failing >= DISABLE_AFTER * percent / 100;
         match self.warned {

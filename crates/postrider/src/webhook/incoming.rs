@@ -179,6 +179,7 @@ impl Reader {
             let expected = "expected `header:NAME`, `hash` or a path such as `$.data.id`";
             Selector::parse(text).ok_or_else(|| refused(key, expected))
         };
+
         Ok(Self {
             preset,
             scheme,
@@ -201,7 +202,7 @@ impl Reader {
         header(headers, name).or_else(|| header(headers, short?))
     }
 
-    /// Returns the refusal of a request that does not even claim to be from the sender.
+    /// Returns the refusal of a request that has no signature at all.
     pub(crate) fn unsigned(&self, headers: &HeaderMap) -> Option<Reply> {
         let verified =
             self.scheme.verify(&[], &|name| self.header(headers, name), b"", Now::AnyTime, 0);
@@ -251,11 +252,13 @@ impl Reader {
         let sender_id = self.id.find(&request).ok_or_else(no_id)?;
         let kept = self.preset.headers.iter().filter_map(|name| Some((*name, find(name)?)));
         let kept = kept.chain([("postrider-sender-id", sender_id.as_str())]);
+
         let is_media_type = |text: &&str| {
             text.len() <= 255
                 && !text.contains('\t')
                 && text.split('/').map(str::is_empty).eq([false; 2])
         };
+
         let resource = self.resource.and_then(|resource| resource(&request));
         let subject = resource.or_else(|| self.subject.find(&request));
 

@@ -108,33 +108,43 @@ impl LoginSettings {
 pub(crate) fn check(values: &mut Values, guard: &Guard) -> Result<(), Error> {
     let login = LoginSettings::of(values);
     login.write_to(values);
-    let has = |key| login.get(key).is_some();
+
     if let Some(url) = login.get(TOKEN_URL) {
         let target =
             Target::parse(url, guard).map_err(|why| refused(TOKEN_URL, &why.to_string()))?;
         values.set(TOKEN_URL, target.as_str());
     }
-    let mut headers = values.get("headers").as_object().into_iter().flatten();
+
+    match problem(&login, values) {
+        Some((key, problem)) => Err(refused(key, problem)),
+        None => login.identity().map(drop),
+    }
+}
+
+/// Returns the first setting of a login that does not fit the others, and what is wrong with it.
+fn problem(login: &LoginSettings, values: &Values) -> Option<(&'static str, &'static str)> {
+    let has = |key| login.get(key).is_some();
+    let has_token_url = has(TOKEN_URL);
     let has_tls = ["url", TOKEN_URL].iter().any(|key| values.text(key).starts_with("https:"));
-    let (key, problem) = match has(TOKEN_URL) {
-        true if values.text(TOKEN_URL).contains("client_secret=") => {
-            (TOKEN_URL, "is shown to others, and must not contain the client secret")
-        }
-        true if !has(CLIENT_ID) => (CLIENT_ID, "is required with a token URL"),
-        true if !has(CLIENT_SECRET) && !has(CERTIFICATE) => {
-            (CLIENT_SECRET, "is required with a token URL, unless there is a client certificate")
-        }
-        true if headers.any(|(name, _)| name.eq_ignore_ascii_case(AUTHORIZATION)) => {
-            ("headers", "`authorization` is set by the OAuth login; remove one of the two")
-        }
-        false if login.0.keys().any(|key| key.starts_with("oauth_")) => {
-            (TOKEN_URL, "is required with the other OAuth settings")
-        }
-        _ if has(KEY) && !has(CERTIFICATE) => (CERTIFICATE, "is required with a private key"),
-        _ if has(CERTIFICATE) && !has_tls => (CERTIFICATE, "needs a URL that begins with https://"),
-        _ => return login.identity().map(drop),
-    };
-    Err(refused(key, problem))
+    let mut headers = values.get("headers").as_object().into_iter().flatten();
+
+    if has_token_url && values.text(TOKEN_URL).contains("client_secret=") {
+        Some((TOKEN_URL, "is shown to others, and must not contain the client secret"))
+    } else if has_token_url && !has(CLIENT_ID) {
+        Some((CLIENT_ID, "is required with a token URL"))
+    } else if has_token_url && !has(CLIENT_SECRET) && !has(CERTIFICATE) {
+        Some((CLIENT_SECRET, "is required with a token URL, unless there is a client certificate"))
+    } else if has_token_url && headers.any(|(name, _)| name.eq_ignore_ascii_case(AUTHORIZATION)) {
+        Some(("headers", "`authorization` is set by the OAuth login; remove one of the two"))
+    } else if !has_token_url && login.0.keys().any(|key| key.starts_with("oauth_")) {
+        Some((TOKEN_URL, "is required with the other OAuth settings"))
+    } else if has(KEY) && !has(CERTIFICATE) {
+        Some((CERTIFICATE, "is required with a private key"))
+    } else if has(CERTIFICATE) && !has_tls {
+        Some((CERTIFICATE, "needs a URL that begins with https://"))
+    } else {
+        None
+    }
 }
 
 /// Rejects a certificate that has expired, unless the endpoint had it `before`.
@@ -161,6 +171,14 @@ pub(crate) fn with_removals(mut given: Values) -> Values {
     given
 }
 
+/// A request to a receiver, before any login is added to it.
+pub(super) struct HttpRequest<'a> {
+    pub(super) target: &'a Target,
+    pub(super) method: Method,
+    pub(super) headers: HeaderMap,
+    pub(super) body: Bytes,
+}
+
 /// A login that is ready for requests.
 #[derive(Debug)]
 pub(crate) struct Login {
@@ -169,26 +187,29 @@ pub(crate) struct Login {
 }
 
 impl Login {
-    /// Sends a request, and once more if a 401 has ended the use of its token. `deadline` covers
-    /// all of that. The tokens that the receiver has seen are appended to `secrets`.
+    /// Sends a request, and repeats it once with a new token if the receiver rejects the token with
+    /// a 401. `deadline` covers all of that. The tokens that the receiver has seen are appended to
+    /// `secrets`.
     pub(super) async fn send(
         &self,
-        (target, method): (&Target, Method),
-        (mut headers, body): (HeaderMap, Bytes),
+        request: HttpRequest<'_>,
         deadline: Duration,
         secrets: &mut HeaderMap,
     ) -> Result<Answer, Failure> {
+        let HttpRequest { target, method, mut headers, body } = request;
         let Some(tokens) = &self.tokens else {
             return self.client.send(target, method, headers, body, deadline).await;
         };
+
         let started = Instant::now();
         let mut is_repeat = false;
         let left = || deadline.saturating_sub(started.elapsed());
         loop {
-            // A slow provider must leave the receiver some time.
+            // The token's provider gets half of the time left, so that the receiver has some too.
             let token = tokens.get(left() / 2).await?;
             headers.insert(AUTHORIZATION, token.header().clone());
             secrets.append(AUTHORIZATION, token.header().clone());
+
             let sent =
                 self.client.send(target, method.clone(), headers.clone(), body.clone(), left());
             let answer = sent.await?;
@@ -223,6 +244,7 @@ impl Logins {
         if settings.is_empty() {
             return Ok(None);
         }
+
         let hash = Sha256::digest(serde_json::to_vec(settings).unwrap_or_default()).into();
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();
@@ -230,8 +252,11 @@ impl Logins {
             *used_at = now;
             return Ok(Some(Arc::clone(login)));
         }
+
+        // Forgets the logins that are unused for long, and the oldest one if too many are kept.
         let oldest = kept.values().map(|(_, at)| *at).min().filter(|_| kept.len() >= KEPT_MAX);
         kept.retain(|_, (_, used_at)| Some(*used_at) != oldest && now - *used_at < UNUSED_MAX);
+
         let client = match settings.identity()? {
             Some(identity) => client.with_identity(&identity),
             None => client.clone(),

@@ -53,9 +53,11 @@ impl Content {
             (_, BodyFormat::Standard | BodyFormat::Binary) => cloud_event(event, &source.binary),
             (_, BodyFormat::Structured) => cloud_event(event, &source.structured),
         };
+
         if !headers.contains_key("content-type") {
             headers.insert("content-type", HeaderValue::from_static("application/json"));
         }
+
         for name in ["traceparent", "tracestate"] {
             let header = event.headers.iter().find(|(header, _)| header.eq_ignore_ascii_case(name));
             let value = header.map(|(_, value)| TraceContext::state(value));
@@ -63,6 +65,7 @@ impl Content {
                 headers.insert(name, value);
             }
         }
+
         if is_replay {
             headers.insert("postrider-replay", HeaderValue::from_static("true"));
         }
@@ -89,11 +92,13 @@ impl Content {
             headers.insert(name, value.clone());
         }
         headers.entry("user-agent").or_insert(HeaderValue::from_static(USER_AGENT));
+
         // A clock before 1970 yields timestamp 0, which every receiver rightly rejects.
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
         let message = Message::new(&self.id, now, &self.body);
         let message = message.expect("generated ids contain no dot");
         let signatures: Vec<String> = secrets.iter().map(|secret| secret.sign(&message)).collect();
+
         for (name, value) in [
             ("webhook-id", self.id.clone()),
             ("webhook-timestamp", now.to_string()),
@@ -136,6 +141,7 @@ fn cloud_event(event: &Event, envelope: &Envelope) -> (HeaderMap, Bytes) {
             headers.insert(name, value);
         }
     };
+
     for (name, value) in &message.attributes {
         put(&format!("ce-{name}"), &header_value(value));
     }

@@ -7,8 +7,7 @@ use super::DELIVERY;
 /// Returns the job kind of webhook deliveries.
 pub(crate) fn kind() -> Kind<()> {
     let hours = |hours: u64| hours * 60 * 60 * 1000;
-    let mut delays_ms = vec![5_000, 5 * 60_000, 30 * 60_000, hours(2), hours(5)];
-    delays_ms.push(hours(10));
+    let delays_ms = vec![5_000, 5 * 60_000, 30 * 60_000, hours(2), hours(5), hours(10)];
     let policy = Policy {
         queue: super::QUEUE.to_owned(),
         max_attempts: 18,

@@ -7,9 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use postrider_core::text::storable_bytes;
-use postrider_http_client::{
-    Answer, Bytes, Failure, HeaderMap, HeaderValue, Method, Refused, Target,
-};
+use postrider_http_client::{Answer, Failure, HeaderMap, HeaderValue, Method, Refused, Target};
 use postrider_webhook::SigningSecret;
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -17,7 +15,7 @@ use serde_json::value::RawValue;
 use super::consent::REQUEST_ORIGIN;
 use super::echo::Secrets;
 use super::endpoint::BodyFormat;
-use super::login::Login;
+use super::login::{HttpRequest, Login};
 use super::{Content, Webhooks};
 
 /// An endpoint, ready to be called.
@@ -71,14 +69,14 @@ impl Webhooks {
     pub(super) async fn call(
         &self,
         login: Option<&Login>,
-        (target, method): (&Target, Method),
-        (headers, body): (HeaderMap, Bytes),
+        request: HttpRequest<'_>,
         hidden: &mut HeaderMap,
     ) -> Result<Answer, Failure> {
         let Some(login) = login else {
+            let HttpRequest { target, method, headers, body } = request;
             return self.client.send(target, method, headers, body, self.deadline).await;
         };
-        Box::pin(login.send((target, method), (headers, body), self.deadline, hidden)).await
+        Box::pin(login.send(request, self.deadline, hidden)).await
     }
 
     /// Sends a message to an endpoint, once.
@@ -87,19 +85,23 @@ impl Webhooks {
             Ok(target) => target,
             Err(refused) => return Sent { called: Err(refused.clone().into()), report: None },
         };
+
         let mut headers = content.signed(&endpoint.secrets, &endpoint.headers);
         // A receiver that gave its consent may check the origin.
         if let Some(Ok(origin)) = self.consent_origin.as_deref().map(HeaderValue::from_str) {
             headers.insert(REQUEST_ORIGIN, origin);
         }
+
         let text = |name| Some((name, storable_bytes(headers.get(name)?.as_bytes())));
         let shown = REPORTED_HEADERS.into_iter().filter_map(text).collect();
+
         let started = Instant::now();
-        let login = endpoint.login.as_deref();
         let mut hidden = endpoint.headers.clone();
-        let message = (headers, content.body.clone());
-        let called = self.call(login, (target, Method::POST), message, &mut hidden).await;
+        let request =
+            HttpRequest { target, method: Method::POST, headers, body: content.body.clone() };
+        let called = self.call(endpoint.login.as_deref(), request, &mut hidden).await;
         let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+
         let response = called.as_ref().ok();
         let secrets = Secrets::of(&hidden);
         let report = Report {
@@ -116,6 +118,7 @@ impl Webhooks {
             body_is_cut: response.is_some_and(|response| response.is_cut),
             failure: called.as_ref().err().map(ToString::to_string),
         };
+
         let report = serde_json::value::to_raw_value(&report).ok();
         Sent { called, report }
     }

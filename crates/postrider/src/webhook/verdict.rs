@@ -54,6 +54,7 @@ pub(crate) fn judge(
             };
         }
     };
+
     let error = || format!("the receiver returned {}", response.status);
     match response.status {
         200..=299 => Verdict::Delivered,
@@ -91,6 +92,7 @@ fn retry_after(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
     if values.any(|other| other.as_bytes().trim_ascii() != text.as_bytes()) {
         return None;
     }
+
     let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let wait = if is_number {
         // Treat overflow as a very long delay.

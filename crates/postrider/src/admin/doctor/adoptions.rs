@@ -21,6 +21,7 @@ pub(super) fn adoptions(
             .number("delivered", adoption.delivered)
             .number("late", adoption.late)
     };
+
     match result {
         Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {
             let stalled = concerns.iter().filter(|one| one.kind == ConcernKind::StalledAdoption);
@@ -35,6 +36,7 @@ fn finding(adoption: &Adoption) -> Finding {
     let table = &adoption.table;
     let command = |verb: &str| format!("postrider adopt {verb} '{table}'");
     let Some(obstacle) = adoption.obstacle() else { return replaced(adoption) };
+
     let found = format!("{table}: {obstacle}");
     let resume = command("resume");
     let undo = command("undo");
@@ -80,12 +82,15 @@ fn replaced(adoption: &Adoption) -> Finding {
     } else if !["wolverine", "modulith"].contains(&adoption.layout.as_str()) {
         found = format!("{found}: postrider adopt finish '{table}'");
     }
+
     if adoption.layout == "masstransit" {
         found = found.replace("can stop", "is needed only for responses and commands");
     }
+
     if !adoption.slots.is_empty() {
         let slots = short_list(&adoption.slots, ", ");
         found = format!("{found}; drop Debezium's replication slot if it is among: {slots}");
     }
+
     Finding::ok(CHECK, found)
 }

@@ -46,6 +46,7 @@ pub(super) fn findings(concerns: &[Concern]) -> Vec<Finding> {
             findings.push(Finding::warning(check, more, "see: postrider alerts list"));
         }
     }
+
     let raised = concerns.iter().filter(|concern| concern.raised_at.is_some()).count();
     let alerts = match raised {
         0 => Finding::ok("alerts", "no unresolved alerts"),
@@ -53,6 +54,7 @@ pub(super) fn findings(concerns: &[Concern]) -> Vec<Finding> {
             Finding::warning("alerts", format!("{raised} unresolved"), "see: postrider alerts list")
         }
     };
+
     findings.push(alerts.number("alerts", raised));
     findings
 }
@@ -74,11 +76,13 @@ fn finding(check: &'static str, concern: &Concern) -> Finding {
         ConcernKind::FailingEndpoint => format!("endpoints test {about}"),
         _ => format!("jobs list --state pending --subscription {about}"),
     };
+
     let mut found = concern.found.clone();
     let advice = format!("{}: postrider {command}", concern.advice);
     let Some(line) = concern.error.as_deref().and_then(|error| error.lines().next()) else {
         return Finding::warning(check, found, advice).number("about", about);
     };
+
     let error: String = line.chars().take(ERROR_SHOWN).collect();
     found.push_str(&format!(": {error}"));
     Finding::warning(check, found, advice).number("about", about).number("error", error)

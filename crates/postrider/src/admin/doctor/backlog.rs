@@ -29,12 +29,14 @@ pub(super) fn processes(sessions: &[SessionInfo]) -> Finding {
             format!("{} (version {}{relay})", session.name, session.version)
         })
         .collect();
-    let finding = if !has_engine(sessions) {
+
+    let finding = if has_engine(sessions) {
+        Finding::ok("processes", format!("{}: {}", live.len(), short_list(&live, ", ")))
+    } else {
         let advice = "events are not fanned out until an engine runs: postrider serve";
         Finding::warning("processes", "no engine is running", advice)
-    } else {
-        Finding::ok("processes", format!("{}: {}", live.len(), short_list(&live, ", ")))
     };
+
     finding.number("live", live.len())
 }
 
@@ -43,6 +45,7 @@ pub(super) fn dead_processes(sessions: &[SessionInfo]) -> Finding {
     let dead = in_state(sessions, &[SessionState::Late, SessionState::Holds]);
     let names: Vec<String> = dead.iter().map(|session| session.name.clone()).collect();
     let oldest = dead.iter().map(|session| session.over_ms).max().unwrap_or(0);
+
     let finding = if dead.is_empty() {
         Finding::ok("dead processes", "none with jobs to rescue")
     } else {
@@ -60,6 +63,7 @@ pub(super) fn dead_processes(sessions: &[SessionInfo]) -> Finding {
             Finding::warning("dead processes", found, advice)
         }
     };
+
     finding.number("dead", dead.len()).number("oldest_ms", oldest)
 }
 
@@ -69,6 +73,7 @@ pub(super) fn lost_processes(sessions: &[SessionInfo]) -> Finding {
     let Some(last) = lost.iter().min_by_key(|session| session.over_ms) else {
         return Finding::ok("lost processes", "none within the last hour").number("lost", 0);
     };
+
     let found = format!(
         "{} within the last hour, most recently {}, {} ago",
         lost.len(),
@@ -77,6 +82,7 @@ pub(super) fn lost_processes(sessions: &[SessionInfo]) -> Finding {
     );
     let advice = "check for kills, lack of memory, or an outage longer than the lease; `postrider \
                   jobs list --state discarded` shows whether a job was the cause";
+
     Finding::warning("lost processes", found, advice)
         .number("lost", lost.len())
         .number("last_ms_ago", last.over_ms)
@@ -86,9 +92,11 @@ pub(super) fn owed(backlog: &Backlog, sessions: &[SessionInfo]) -> Finding {
     let Some(oldest) = backlog.oldest_age_ms else {
         return Finding::ok("backlog", "nothing is owed (waiting for fan-out)").number("owed", 0);
     };
+
     let found = format!("owed: {}, the oldest for {}", backlog.owed, duration(oldest));
     let is_large = !backlog.owed.exact || backlog.owed.at_least > LARGE_BACKLOG;
     let live = in_state(sessions, &[SessionState::Lives]);
+
     let finding = if oldest <= OLD_BACKLOG_MS && !is_large {
         Finding::ok("backlog", found)
     } else if live.iter().any(|session| session.runs_relay) {
@@ -97,6 +105,7 @@ pub(super) fn owed(backlog: &Backlog, sessions: &[SessionInfo]) -> Finding {
     } else {
         Finding::problem("backlog", found, "no relay is running: postrider serve")
     };
+
     finding.number("owed", backlog.owed.at_least).number("oldest_ms", oldest)
 }
 
@@ -132,6 +141,7 @@ pub(super) fn inbox(memory: Memory) -> Finding {
     let Some(age) = memory.oldest_age_ms else {
         return Finding::ok("inbox", format!("retention is {retention}; no events are waiting"));
     };
+
     let found =
         format!("retention is {retention}; the oldest waiting event is {} old", duration(age));
     // Warn at 90 %, to leave the operator time to act.
@@ -142,6 +152,7 @@ pub(super) fn inbox(memory: Memory) -> Finding {
                       the settings, or deliver or discard the waiting events";
         Finding::warning("inbox", found, advice)
     };
+
     finding.number("oldest_ms", age)
 }
 
@@ -164,6 +175,7 @@ pub(super) fn globs(subscriptions: &[SubscriptionInfo]) -> Finding {
         let globs = globs.filter(|glob| !types.iter().any(|name| glob.matches(name)));
         globs.map(|glob| glob.as_str().to_owned()).collect()
     });
+
     let count = Count::of(i64::try_from(subscriptions.len()).unwrap_or(i64::MAX));
     let finding = if unmatched.is_empty() {
         let found = format!("{count}, and every glob matches a declared type");
@@ -173,6 +185,7 @@ pub(super) fn globs(subscriptions: &[SubscriptionInfo]) -> Finding {
         let advice = "declare the type, or correct the glob: postrider types list";
         Finding::warning("subscriptions", found, advice)
     };
+
     finding.number("subscriptions", count.at_least)
 }
 
@@ -188,6 +201,7 @@ pub(super) fn left_out(subscriptions: &[SubscriptionInfo]) -> Finding {
     if left_out.is_empty() {
         return Finding::ok("exposure", "no matching type is withheld from a subscription");
     }
+
     let found =
         format!("internal types withheld from a subscription: {}", short_list(&left_out, "; "));
     let advice = "declare the type with --external if it may leave the instance; your own worker \
@@ -211,12 +225,14 @@ pub(super) fn sinks(outages: &[Outage]) -> Finding {
     if outages.is_empty() {
         return Finding::ok("sinks", "no sink is known to be unreachable");
     }
+
     let describe = |outage: &Outage| {
         let name = &outage.subscription;
         let error = outage.error.as_deref().unwrap_or_default();
         format!("{name} has been unreachable for {}: {error}", duration(outage.lasts_ms))
     };
     let names: Vec<String> = outages.iter().map(describe).collect();
+
     let advice =
         "its events wait for up to five days; find the cause: postrider subscriptions check NAME";
     Finding::warning("sinks", short_list(&names, "; "), advice).number("away", outages.len())

@@ -50,6 +50,7 @@ pub(super) async fn wake_up(database: &Database, store: &Store, pooling: Pooling
         let advice = "run them with --poll-only, or connect them directly to the server";
         return Finding::warning("wake-up", found, advice);
     }
+
     match measure_latency(database, store).await {
         Ok(Some(took)) => {
             let ms = i64::try_from(took.as_millis()).unwrap_or(i64::MAX);
@@ -84,14 +85,17 @@ async fn measure_latency(database: &Database, store: &Store) -> Result<Option<Du
     });
     let (client, driver) = connect.await?;
     let driver = tokio::spawn(driver);
+
     let listen = include_str!("../../../sql/session/listen.sql")
         .replace("{channel_name}", &store.schema.channel());
     client.batch_execute(&listen).await?;
+
     let notified = Instant::now();
     store.notify(&probe).await?;
     let arrival = async { while receiver.recv().await.is_some_and(|payload| payload != probe) {} };
     let took =
         tokio::time::timeout(WAKE_UP_TIMEOUT, arrival).await.ok().map(|()| notified.elapsed());
+
     drop(client);
     driver.abort();
     Ok(took)

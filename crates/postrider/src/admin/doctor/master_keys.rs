@@ -71,6 +71,7 @@ fn describe(key: &NeededKey, instead: &str) -> String {
         (key.sources, "source", "sources"),
         (key.sinks, "sink", "sinks"),
     ];
+
     let counted = owners.into_iter().filter_map(|(count, singular, plural)| match count {
         0 => None,
         1 => Some(format!("1 {singular}")),

@@ -21,10 +21,12 @@ fn warning(replay: &Replay) -> Finding {
     let id = replay.id;
     let name = &replay.subscription;
     let why = replay.waiting.clone().unwrap_or_else(|| format!("it is {}", replay.state));
-    let effect = match replay.is_backfill {
-        true => format!("`{name}` delivers nothing"),
-        false => "retention keeps its events".to_owned(),
+    let effect = if replay.is_backfill {
+        format!("`{name}` delivers nothing")
+    } else {
+        "retention keeps its events".to_owned()
     };
+
     let found = format!("replay {id} to `{name}` is making no progress: {why}");
     let advice =
         format!("{effect} until it ends; let it continue, or run: postrider replays cancel {id}");

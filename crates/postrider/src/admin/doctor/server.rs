@@ -44,8 +44,10 @@ pub(super) fn clock(info: &ServerInfo, before: OffsetDateTime, after: OffsetDate
     } else {
         time::Duration::ZERO
     };
+
     let ms = i64::try_from(skew.whole_milliseconds()).unwrap_or(i64::MAX);
     let side = if info.now < before { "ahead of" } else { "behind" };
+
     let finding = if skew > CLOCK_DIFFERENCE {
         let found = format!("this machine is {} {side} the server", duration(ms));
         let advice = "synchronize both clocks with NTP; Postrider always uses the server's time";
@@ -88,6 +90,7 @@ pub(super) fn connections(info: &Connections) -> Finding {
     let Connections { most, used, working, listening, locking, .. } = *info;
     let own = format!("{working} working, {listening} listening, {locking} holding locks");
     let found = format!("{used} of {most} are in use; Postrider has {own}");
+
     let finding = if used >= most {
         let advice = "raise max_connections, lower pool sizes, or add a connection pooler";
         Finding::problem("connections", found, advice)
@@ -97,9 +100,11 @@ pub(super) fn connections(info: &Connections) -> Finding {
     } else {
         Finding::ok("connections", found)
     };
-    let own = [("working", working), ("listening", listening), ("locking", locking)];
-    own.into_iter()
-        .fold(finding, |finding, (name, count)| finding.number(name, count))
+
+    finding
+        .number("working", working)
+        .number("listening", listening)
+        .number("locking", locking)
         .number("used", used)
         .number("most", most)
 }
@@ -111,7 +116,9 @@ pub(super) fn locks(info: &Locks) -> Finding {
         "a statement over all event partitions may take {of_statement} locks, and the server has \
          room for {capacity}"
     );
-    // Such statements take turns, but one must fit, along with the partitions of `fanout`.
+
+    // Statements over all partitions run one at a time. But the lock table must fit one of them,
+    // and also the locks on the partitions of `fanout`, so 40 % of it is the limit.
     let finding = if of_statement.saturating_mul(5) > capacity.saturating_mul(2) {
         let advice = "raise max_locks_per_transaction and restart the server, or keep events for \
                       fewer days: a search of all events may run out of locks";
@@ -119,6 +126,7 @@ pub(super) fn locks(info: &Locks) -> Finding {
     } else {
         Finding::ok("locks", found)
     };
+
     finding.number("of_statement", of_statement).number("room", capacity)
 }
 
@@ -126,6 +134,7 @@ pub(super) fn notifications(usage: f64) -> Finding {
     let found = format!("the notification queue is {:.0} % full", usage * 100.0);
     let advice = "a listening session is stuck in a long transaction: find it in pg_stat_activity \
                   and end it";
+
     let finding = if usage < 0.25 {
         Finding::ok("notifications", found)
     } else if usage < 0.5 {
@@ -135,22 +144,40 @@ pub(super) fn notifications(usage: f64) -> Finding {
         let found = format!("{found}; events are found only by polling");
         Finding::problem("notifications", found, advice)
     };
+
     finding.number("used_percent", (usage * 1000.0).round() / 10.0)
 }
 
 /// Returns one finding for each long-lived holder of the vacuum horizon.
 pub(super) fn horizon(holders: &[Holder], limit: Duration) -> Vec<Finding> {
-    let held: Vec<Finding> =
-        holders.iter().filter(|holder| holder.holds_for(limit)).map(held).collect();
-    if held.is_empty() {
+    let old = holders.iter().filter(|holder| holder.holds_for(limit));
+    let findings: Vec<Finding> = old.map(old_snapshot).collect();
+    if findings.is_empty() {
         return vec![Finding::ok("vacuum horizon", "nothing has held it back for long")];
     }
-    held
+    findings
 }
 
-fn held(holder: &Holder) -> Finding {
-    let Holder { name, application, detail, transactions, .. } = holder;
-    let (who, advice) = match holder.kind.as_str() {
+fn old_snapshot(holder: &Holder) -> Finding {
+    let (who, advice) = describe_holder(holder);
+    let transactions = holder.transactions;
+    let since = holder.held_ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
+    let found = format!("held{since} by {who}, {transactions} transactions behind");
+
+    let finding = Finding::warning("vacuum horizon", found, advice)
+        .number("transactions", transactions)
+        .number("holder", holder.name.as_str())
+        .number("kind", holder.kind.as_str());
+    match holder.held_ms {
+        Some(ms) => finding.number("held_ms", ms),
+        None => finding,
+    }
+}
+
+/// Returns who keeps an old snapshot open, and how to end it.
+fn describe_holder(holder: &Holder) -> (String, String) {
+    let Holder { name, application, detail, .. } = holder;
+    match holder.kind.as_str() {
         "session" => {
             let application = if application.is_empty() { "no name" } else { application };
             let query = holder.query_ms.map(|ms| format!(", query started {} ago", duration(ms)));
@@ -183,15 +210,6 @@ fn held(holder: &Holder) -> Finding {
                 "end the long query on that standby, or turn hot_standby_feedback off there";
             (format!("feedback of standby {application} ({detail})"), advice.to_owned())
         }
-    };
-    let since = holder.held_ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
-    let found = format!("held{since} by {who}, {transactions} transactions behind");
-    let finding = Finding::warning("vacuum horizon", found, advice);
-    let finding = finding.number("transactions", *transactions).number("holder", name.as_str());
-    let finding = finding.number("kind", holder.kind.as_str());
-    match holder.held_ms {
-        Some(ms) => finding.number("held_ms", ms),
-        None => finding,
     }
 }
 

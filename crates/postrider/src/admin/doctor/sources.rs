@@ -25,7 +25,8 @@ pub(super) fn limits(sources: &[WebhookSource]) -> Vec<Finding> {
     findings
 }
 
-/// Other senders retry, so for them the alert that follows a refusal comes in time.
+/// Warns of a GitHub source with the former default limit. GitHub does not retry a refused request.
+/// Other senders do, so for them the alert that follows a refusal comes in time.
 fn loses_pushes(source: &WebhookSource) -> Option<Finding> {
     if source.values().text("preset") != "github" || limit_of(source) != FORMER_DEFAULT {
         return None;

@@ -11,8 +11,10 @@ pub(super) fn retention(retention: &Retention) -> Finding {
         let name = if rule.is_default() { "default" } else { rule.glob.as_str() };
         format!("{name} {time}: {size}")
     };
+
     let rules: Vec<String> = retention.rules.iter().map(describe).collect();
     let stored = format_bytes(retention.stored_bytes);
+
     let found = match retention.projected_bytes {
         0 => format!("events take {stored}; there are no recent events to estimate from"),
         bytes => format!(
@@ -21,6 +23,7 @@ pub(super) fn retention(retention: &Retention) -> Finding {
             short_list(&rules, ", ")
         ),
     };
+
     let finding = if retention.warnings.is_empty() {
         Finding::ok("retention", found)
     } else {
@@ -28,6 +31,7 @@ pub(super) fn retention(retention: &Retention) -> Finding {
         let advice = "correct the rule or the setting that is named: postrider retention list";
         Finding::warning("retention", found, advice)
     };
+
     finding
         .number("stored_bytes", retention.stored_bytes)
         .number("projected_bytes", retention.projected_bytes)

@@ -26,6 +26,7 @@ pub(super) fn privileges(lacking: &[Lacking], to_serve: &[Lacking], role: &str) 
         }
         return Finding::ok("privileges", found);
     };
+
     let listed: Vec<String> =
         lacking.iter().map(|lack| format!("{} on {}", lack.privileges, lack.object)).collect();
     let grants: Vec<String> = lacking.iter().map(Lacking::grant).collect();
@@ -42,11 +43,13 @@ pub(super) fn autovacuum(tables: &[Vacuumed], schema: &Schema) -> Vec<Finding> {
                       finished work pile up without it";
         return vec![Finding::problem("autovacuum", "disabled for the whole server", advice)];
     }
+
     let findings: Vec<Finding> =
         tables.iter().filter_map(|table| neglected(table, schema)).collect();
     if !findings.is_empty() {
         return findings;
     }
+
     let most = tables.iter().max_by_key(|table| table.dead);
     let found = match most.filter(|table| table.dead > 0) {
         Some(table) => format!(
@@ -57,6 +60,7 @@ pub(super) fn autovacuum(tables: &[Vacuumed], schema: &Schema) -> Vec<Finding> {
         ),
         None => "keeping up; there are no dead rows".to_owned(),
     };
+
     let finding = Finding::ok("autovacuum", found);
     vec![finding.number("dead_rows_max", most.map_or(0, |table| table.dead))]
 }
@@ -68,6 +72,7 @@ fn neglected(table: &Vacuumed, schema: &Schema) -> Option<Finding> {
     let threshold = table.threshold.max(DEAD_ROWS_HARMLESS / LATE_FACTOR);
     let is_recent = table.vacuumed_ms.is_some_and(|ms| ms < RECENT_MS);
     let last = ago(table.vacuumed_ms);
+
     let finding = if !table.enabled {
         let found = format!("disabled for {name}: {dead} dead rows, last vacuum: {last}");
         let advice = format!("run: alter table {qualified} reset (autovacuum_enabled)");
@@ -87,6 +92,7 @@ fn neglected(table: &Vacuumed, schema: &Schema) -> Option<Finding> {
     } else {
         return None;
     };
+
     let finding = finding.number("table", name.as_str()).number("dead_rows", dead);
     Some(match table.vacuumed_ms {
         Some(ms) => finding.number("vacuumed_ms_ago", ms),
@@ -102,17 +108,20 @@ pub(super) fn partitions(tables: &[PartitionInfo], schema: &Schema) -> Finding {
     let Some(least) = tables.iter().min_by_key(|table| table.days_ahead) else {
         return Finding::problem("partitions", "there are none", migrate_advice(schema));
     };
+
     let days = least.days_ahead;
     let found = match days {
         i32::MIN..0 => format!("today's is missing for {}", least.table),
         days => format!("created {days} days ahead"),
     };
+
     let advice = "a running engine creates them: postrider serve";
     let finding = match days {
         i32::MIN..1 => Finding::problem("partitions", found, advice),
         1..3 => Finding::warning("partitions", found, advice),
         _ => Finding::ok("partitions", found),
     };
+
     finding.number("days_ahead", days)
 }
 
@@ -122,6 +131,7 @@ pub(super) fn default_partitions(tables: &[PartitionInfo]) -> Finding {
     let rows: i64 = non_empty.iter().map(|table| table.in_default.at_least).sum();
     let listed: Vec<String> =
         non_empty.iter().map(|table| format!("{}: {}", table.table, table.in_default)).collect();
+
     let finding = if non_empty.is_empty() {
         Finding::ok("default partitions", "empty")
     } else {
@@ -130,6 +140,7 @@ pub(super) fn default_partitions(tables: &[PartitionInfo]) -> Finding {
                       other row means that partitions were created too late";
         Finding::warning("default partitions", found, advice)
     };
+
     finding.number("rows", rows)
 }
 

@@ -16,6 +16,7 @@ pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
             Finding::warning("waits", found, run_engine).number("oldest_ms", ms)
         }
     }];
+
     let close = "close it: postrider groups list --unfinished, then: postrider groups close";
     for (ids, what, advice) in [
         (&stalls.closed, "closed and idle, but not finished", run_engine),
@@ -27,10 +28,12 @@ pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
             findings.push(Finding::warning("groups", found, advice).number("groups", ids.len()));
         }
     }
+
     if stalls.closed.is_empty() && stalls.open.is_empty() {
-        let found = match stalls.is_partial {
-            true => "none of those checked is stalled; others are too large or too many to check",
-            false => "no group is stalled or left open",
+        let found = if stalls.is_partial {
+            "none of those checked is stalled; others are too large or too many to check"
+        } else {
+            "no group is stalled or left open"
         };
         findings.push(Finding::ok("groups", found));
     }

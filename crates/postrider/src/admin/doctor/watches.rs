@@ -11,6 +11,7 @@ pub(super) fn watches(watches: &[WatchReport]) -> Vec<Finding> {
     if !findings.is_empty() {
         return findings;
     }
+
     let found = match watches.len() {
         0 => "no table is watched".to_owned(),
         1 => "1 watch records every change of its table".to_owned(),
@@ -23,9 +24,11 @@ fn finding(report: &WatchReport) -> Option<Finding> {
     let Watch { table, event_type, .. } = &report.info.declared;
     let problem = report.problem.as_ref()?;
     let advice = report.advice.as_ref()?;
+
     let watch = format!("watch on {table} for {event_type}");
-    Some(match report.loses_changes() {
-        true => Finding::problem(CHECK, format!("{watch} misses changes: {problem}"), advice),
-        false => Finding::warning(CHECK, format!("{watch}: {problem}"), advice),
+    Some(if report.loses_changes() {
+        Finding::problem(CHECK, format!("{watch} misses changes: {problem}"), advice)
+    } else {
+        Finding::warning(CHECK, format!("{watch}: {problem}"), advice)
     })
 }

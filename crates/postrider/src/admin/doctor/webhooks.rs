@@ -6,7 +6,8 @@ use crate::webhook::{DELIVERY, FANOUT};
 
 const CHECK: &str = "webhooks";
 
-/// Returns a finding for each of the two that is missing or paused. Call it if there are endpoints.
+/// Returns a finding for each of the two subscriptions that is missing or paused. Only a database
+/// with endpoints needs them.
 pub(super) fn stages(subscriptions: &[SubscriptionInfo]) -> impl Iterator<Item = Finding> {
     [FANOUT, DELIVERY].into_iter().filter_map(|name| {
         let Some(stage) = subscriptions.iter().find(|info| info.declared.name == name) else {
@@ -15,6 +16,7 @@ pub(super) fn stages(subscriptions: &[SubscriptionInfo]) -> impl Iterator<Item =
                           then see: postrider deliveries redeliver --help";
             return Some(Finding::problem(CHECK, found, advice));
         };
+
         let found = format!("all webhooks wait, because `{name}` is paused");
         let advice = format!("run: postrider subscriptions resume {name}");
         stage.paused_at.map(|_| Finding::warning(CHECK, found, advice))

@@ -47,19 +47,23 @@ impl Endpoints {
         if !self.may_see(tenant) {
             return Err(refused("tenant", "must be your own tenant"));
         }
+
         self.master_keys().await?;
         let values = &self.checked(None, values.clone())?;
         let new_secret = NewSecret::new(values.typed("signing")?, values.get("secret").as_str())?;
         let consent = self.webhooks.consent(values, self.is_portal()).await?;
+
         let (id, secret_id) = self.admin.store.endpoint_numbers().await?;
         let store = self.acting("endpoint.create", id);
         store.set_up_endpoints().await?;
+
         let of_portal_max = self.of_portal_max;
         let put = EndpointPut { id, tenant, values, consent, file, request, of_portal_max };
         let secret = new_secret.put(secret_id, Duration::ZERO);
         if let Some(before) = store.put_endpoint(&put, &secret, &self.webhooks).await? {
             return Ok(EndpointMade::Before(self.get(before).await?));
         }
+
         let endpoint = self.get(id).await?;
         Ok(EndpointMade::Now(EndpointCreated { endpoint, secret: new_secret.shown }))
     }
@@ -86,17 +90,23 @@ impl Endpoints {
         if !SealedSettings::of(&after)?.is_empty() {
             self.master_keys().await?;
         }
+
         let mut changes = after.clone().changed_from(&before);
-        // Even unchanged, given secrets must replace those that someone else sets meanwhile.
+        // A secret that is given counts as a change even if it equals the stored one, so that it
+        // replaces a secret that someone else sets meanwhile.
         for field in ENDPOINT_UPDATE.fields().filter(|f| f.kind.is_sealed() && given.has(f.key)) {
             changes.set(field.key, after.get(field.key).clone());
         }
-        // Check before asking the new server for consent. The store checks again when it writes.
+
+        // Access is checked before the new URL is asked for consent, which sends it a request. The
+        // store checks again when it writes.
         access.check(&before, &changes, self.webhooks.client.guard())?;
-        let consent = match changes.has("url") {
-            true => self.webhooks.consent(&after, self.is_portal()).await?,
-            false => None,
+        let consent = if changes.has("url") {
+            self.webhooks.consent(&after, self.is_portal()).await?
+        } else {
+            None
         };
+
         let change = EndpointChange { id, changes: &changes, access, consent };
         if !self.acting("endpoint.update", id).change_endpoint(&change, &self.webhooks).await? {
             return Err(not_found(id));
@@ -117,6 +127,7 @@ impl Endpoints {
         let target = Target::parse(values.text("url"), self.webhooks.client.guard())
             .map_err(|problem| refused("url", &problem.to_string()))?;
         values.set("url", target.as_str());
+
         values.check()?;
         EndpointSettings::of(&values)?.check()?;
         login::check(&mut values, self.webhooks.client.guard())?;

@@ -15,37 +15,52 @@ use crate::webhook::incoming::{Arrival, Reader};
 use crate::webhook::{Reply, RequestBody, RequestOutcome, Webhooks};
 use crate::{Error, Rate};
 
-/// The pause after each read of the sources.
+/// The pause after each read of the sources, which limits the reads that refused requests cause.
 const PAUSE: Duration = Duration::from_millis(25);
 /// How much is read of a request without a signature, which can only be a check of the URL.
 const UNSIGNED_BYTES_MAX: usize = 64 << 10;
 
 /// One revision of a source.
-pub(super) struct Cached {
+pub(super) struct CachedSource {
     pub(super) stored: StoredSource,
     body_bytes_max: usize,
     read_at: Instant,
-    /// The secrets and the rate too, or why this process cannot use the source.
-    opened: Result<(Reader, Vec<String>, Rate), Error>,
-    /// When the token bucket will be full again.
+    /// What requests are checked with, or why this process cannot use the source.
+    verifier: Result<Verifier, Error>,
+    /// When the token bucket of the rate limit will be full again.
     full_at: Mutex<Instant>,
 }
 
-impl Cached {
+/// The settings of a source that are parsed or decrypted once, and not for each request.
+struct Verifier {
+    reader: Reader,
+    /// The current secret, and then the previous one, if any.
+    secrets: Vec<String>,
+    rate: Rate,
+}
+
+impl Verifier {
+    fn new(stored: &StoredSource, webhooks: &Webhooks) -> Result<Self, Error> {
+        Ok(Self {
+            reader: Reader::new(&stored.values)?,
+            secrets: stored.secrets(webhooks.keys()?)?,
+            rate: stored.values.typed("rate")?,
+        })
+    }
+}
+
+impl CachedSource {
     fn new(mut stored: StoredSource, webhooks: &Webhooks) -> Self {
         stored.values = stored.values.with_defaults();
-        let values = &stored.values;
         let now = Instant::now();
-        let open =
-            || Ok((Reader::new(values)?, stored.secrets(webhooks.keys()?)?, values.typed("rate")?));
-        let opened = open();
-        let body_bytes_max = values.typed("body_bytes_max").unwrap_or(0);
-        Self { stored, body_bytes_max, read_at: now, opened, full_at: Mutex::new(now) }
+        let verifier = Verifier::new(&stored, webhooks);
+        let body_bytes_max = stored.values.typed("body_bytes_max").unwrap_or(0);
+        Self { stored, body_bytes_max, read_at: now, verifier, full_at: Mutex::new(now) }
     }
 
-    /// Returns the refusal of a request that does not even claim to be from the sender.
+    /// Returns the refusal of a request that has no signature at all.
     pub(super) fn unsigned(&self, headers: &HeaderMap) -> Option<Reply> {
-        self.opened.as_ref().ok().and_then(|(reader, ..)| reader.unsigned(headers))
+        self.verifier.as_ref().ok().and_then(|verifier| verifier.reader.unsigned(headers))
     }
 
     /// Returns the limit for a request's body, or the refusal if `length` is over it.
@@ -63,26 +78,32 @@ impl Cached {
         Err(unsigned.unwrap_or_else(|| RequestOutcome::TooLarge.with(reason)))
     }
 
-    /// Verifies a request, and then counts it against the rate, which strangers thus cannot use up.
+    /// Verifies a request, and only then counts it against the rate limit, so that strangers cannot
+    /// use up the limit.
     pub(super) fn read(&self, headers: &HeaderMap, body: &RequestBody) -> Result<Arrival, Reply> {
         if body.size() > self.body_bytes_max {
             self.body_limit(headers, body.size())?;
         }
 
-        let (reader, secrets, rate) = self.opened.as_ref().map_err(|error| {
+        let Verifier { reader, secrets, rate } = self.verifier.as_ref().map_err(|error| {
             RequestOutcome::Unavailable.with(format!("the server cannot use the source: {error}"))
         })?;
+
+        // The previous secret is valid only until the overlap of its rotation ends.
         let valid = if self.read_at.elapsed() < self.stored.overlap_left { 2 } else { 1 };
         let secrets = Vec::from_iter(secrets.iter().take(valid).map(String::as_str));
         let arrival = reader.read(&secrets, headers, body)?;
+
         if take_token(&mut lock(&self.full_at), *rate, Instant::now()) {
             return Ok(arrival);
         }
+
         let rate = FieldKind::Rate.format(self.stored.values.get("rate")).concat();
         Err(RequestOutcome::OverRate.with(format!("the requests are over the rate of {rate}")))
     }
 }
 
+/// Takes a token from a bucket that refills evenly, and is stored as the time when it will be full.
 fn take_token(full_at: &mut Instant, rate: Rate, now: Instant) -> bool {
     let period = Duration::from_millis(rate.per_ms.unsigned_abs());
     let later = now.max(*full_at) + period / rate.jobs.unsigned_abs().max(1);
@@ -101,22 +122,23 @@ pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 struct Reloads {
     /// Tells those who wait for the next read whether it has succeeded.
     next: Option<watch::Sender<bool>>,
-    is_at_work: bool,
+    /// Whether a task runs [`SourceCache::read_while_awaited`].
+    is_reading: bool,
 }
 
-pub(super) struct Cache {
+pub(super) struct SourceCache {
     store: Store,
     webhooks: Webhooks,
-    sources: Mutex<HashMap<String, Arc<Cached>>>,
+    sources: Mutex<HashMap<String, Arc<CachedSource>>>,
     reloads: Mutex<Reloads>,
 }
 
-impl Cache {
+impl SourceCache {
     pub(super) fn new(store: Store, webhooks: Webhooks) -> Arc<Self> {
         Arc::new(Self { store, webhooks, sources: Mutex::default(), reloads: Mutex::default() })
     }
 
-    pub(super) fn get(&self, name: &str) -> Option<Arc<Cached>> {
+    pub(super) fn get(&self, name: &str) -> Option<Arc<CachedSource>> {
         lock(&self.sources).get(name).cloned()
     }
 
@@ -124,7 +146,7 @@ impl Cache {
     pub(super) async fn reload(self: &Arc<Self>) -> bool {
         let mut next = {
             let mut reloads = lock(&self.reloads);
-            if !std::mem::replace(&mut reloads.is_at_work, true) {
+            if !std::mem::replace(&mut reloads.is_reading, true) {
                 tokio::spawn(Arc::clone(self).read_while_awaited());
             }
             reloads.next.get_or_insert_default().subscribe()
@@ -132,12 +154,14 @@ impl Cache {
         next.changed().await.is_ok() && *next.borrow()
     }
 
+    /// Reads the sources again and again, for as long as somebody waits for the next read.
     async fn read_while_awaited(self: Arc<Self>) {
         let awaited = || {
             let mut reloads = lock(&self.reloads);
-            reloads.is_at_work = reloads.next.is_some();
+            reloads.is_reading = reloads.next.is_some();
             reloads.next.take()
         };
+
         while let Some(waiting) = awaited() {
             let read = self.store.stored_sources(None).await.map(|all| self.replace(all));
             if let Err(error) = &read {
@@ -148,13 +172,12 @@ impl Cache {
         }
     }
 
+    /// Replaces the copy. An unchanged source keeps its entry, and so the state of its rate limit.
     fn replace(&self, all: Vec<StoredSource>) {
         let entry = |stored: StoredSource| {
-            let same = self.get(&stored.name).filter(|old| old.stored.revision == stored.revision);
-            (
-                stored.name.clone(),
-                same.unwrap_or_else(|| Cached::new(stored, &self.webhooks).into()),
-            )
+            let name = stored.name.clone();
+            let unchanged = self.get(&name).filter(|old| old.stored.revision == stored.revision);
+            (name, unchanged.unwrap_or_else(|| CachedSource::new(stored, &self.webhooks).into()))
         };
         let sources = all.into_iter().map(entry).collect();
         *lock(&self.sources) = sources;

@@ -1,7 +1,7 @@
 //! Counts the outcomes of requests in memory, and writes them at most once a second.
 //!
-//! The counts are for people. Those of the last second are lost when the process ends, and so are
-//! those whose write fails.
+//! The counts are only for display. Those of the last second are lost when the process ends, and so
+//! are those whose write fails.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -13,21 +13,22 @@ use super::cache::lock;
 use crate::store::Store;
 use crate::webhook::{Reply, RequestOutcome};
 
+/// The pause after each write of the counts.
 const PAUSE: Duration = Duration::from_secs(1);
 
-struct Count {
+struct OutcomeCount {
     requests: u64,
     last_at: Instant,
     reason: Option<String>,
 }
 
-pub(super) struct Counts {
+pub(super) struct RequestCounts {
     store: Store,
     /// The counts by source and outcome; `None` while no task writes them.
-    unwritten: Mutex<Option<HashMap<(String, RequestOutcome), Count>>>,
+    unwritten: Mutex<Option<HashMap<(String, RequestOutcome), OutcomeCount>>>,
 }
 
-impl Counts {
+impl RequestCounts {
     pub(super) fn new(store: Store) -> Arc<Self> {
         Arc::new(Self { store, unwritten: Mutex::default() })
     }
@@ -36,13 +37,14 @@ impl Counts {
     pub(super) fn add(self: &Arc<Self>, source: &str, reply: &Reply) {
         let key = (source.to_owned(), reply.outcome);
         let reason = (reply.outcome.status() != 200).then(|| reply.text.clone());
+
         let mut unwritten = lock(&self.unwritten);
         let counts = unwritten.get_or_insert_with(|| {
             tokio::spawn(Arc::clone(self).write());
             HashMap::new()
         });
         let requests = counts.get(&key).map_or(0, |count| count.requests) + 1;
-        counts.insert(key, Count { requests, last_at: Instant::now(), reason });
+        counts.insert(key, OutcomeCount { requests, last_at: Instant::now(), reason });
     }
 
     async fn write(self: Arc<Self>) {
@@ -54,11 +56,13 @@ impl Counts {
         }
     }
 
+    /// Takes the unwritten counts as JSON rows. Without any, it notes that the writing task ends.
     fn take(&self) -> Option<Value> {
         let mut unwritten = lock(&self.unwritten);
         let counts = unwritten.take().filter(|counts| !counts.is_empty())?;
         let now = Instant::now();
         *unwritten = Some(HashMap::new());
+
         let rows = counts.into_iter().map(|((source, outcome), count)| {
             json!({
                 "source": source, "outcome": outcome.as_str(), "requests": count.requests,

@@ -11,9 +11,9 @@ use crate::admin::Admin;
 use crate::store::Store;
 use crate::{Error, ErrorKind, Fleet, FleetDatabase};
 
-/// How long a step rests before it looks again at what it waits for.
+/// How long a step pauses before it looks again at what it waits for.
 const PAUSE: Duration = Duration::from_millis(200);
-/// The answer of a step that has done a part, and can continue at once.
+/// The answer of a step that has done a chunk, and can continue at once.
 const MORE: &str = "more rows";
 
 /// The source or the target.
@@ -74,7 +74,7 @@ impl<'a> Side<'a> {
         .await
     }
 
-    /// Runs a step to its end. Each part of it has the whole patience.
+    /// Runs a step to its end. The request's patience applies to each chunk of it separately.
     pub(super) async fn step(&self, step: &str, plan: &Value) -> Result<(), Error> {
         let mut has_more = true;
         while has_more {
@@ -88,13 +88,14 @@ impl<'a> Side<'a> {
         Ok(())
     }
 
-    /// Repeats `obstacle` until it names nothing that is in the way.
+    /// Calls `obstacle` until it returns `None`, or the request's patience runs out.
     pub(super) async fn wait(
         &self,
         mut obstacle: impl AsyncFnMut() -> Result<Option<String>, Error>,
     ) -> Result<(), Error> {
         let started = Instant::now();
         let mut told = String::new();
+
         while let Some(what) = obstacle().await? {
             if started.elapsed() >= self.request.patience {
                 let message = format!("{}: gave up waiting for {what}", self.name);

@@ -24,8 +24,8 @@ struct Survey {
     other_sources: Vec<String>,
 }
 
-/// Refuses a move that would change what becomes of the tenant's work. Otherwise gives the target
-/// what it would come by itself, and returns the names of the tenant's sources.
+/// Refuses a move that would change what becomes of the tenant's work. Otherwise declares the types
+/// that the target's relay would declare by itself, and returns the names of the tenant's sources.
 pub(super) async fn prepare(moving: &TenantMove<'_>) -> Result<Vec<String>, Error> {
     let TenantMove { plan, source, target, .. } = moving;
     let request = moving.request();
@@ -35,7 +35,7 @@ pub(super) async fn prepare(moving: &TenantMove<'_>) -> Result<Vec<String>, Erro
     }
     let there: Survey = target.ask("survey", &request).await?;
 
-    // Once the work is held, the move waits for an obstacle instead.
+    // An obstacle refuses only a new move. Once the work is held, the move waits for it instead.
     if let Some(obstacle) = here.obstacle.as_ref().filter(|_| moving.stage == MoveStage::New) {
         let message = format!("the tenant cannot move before {obstacle}");
         return Err(conflict(message, "nothing is held; repeat the command after that"));
@@ -50,7 +50,7 @@ pub(super) async fn prepare(moving: &TenantMove<'_>) -> Result<Vec<String>, Erro
     }
     source.store.check_moving_secrets(&target.store, &plan.tenant, plan.shard).await?;
 
-    // Without them, replays in the target would pass over the copied events.
+    // Without these types, replays in the target would pass over the copied events.
     if !plain_types.is_empty() {
         target.store.declare(&plain_types, &[], None).await?;
     }
@@ -61,7 +61,8 @@ async fn declarations(side: &Side<'_>) -> Result<Declarations, Error> {
     side.store.declarations().await.map_err(|error| side.explain(&error))
 }
 
-/// Checks that the target has a place for each job and each source.
+/// Checks that the target has the subscription or kind of each job, and that no other tenant there
+/// uses the name of one of the sources.
 fn check_names(here: &Survey, there: &Survey, target: &str) -> Result<(), Error> {
     let lacking = here.subscriptions.iter().filter(|name| !there.subscriptions.contains(name));
     if let Some(names) = list(lacking) {
@@ -91,7 +92,7 @@ fn check_declarations(
     here: &Survey,
     target: &str,
 ) -> Result<(), Error> {
-    // Of what only the target has, nothing but a retention rule can take anything away.
+    // Of the declarations that only the target has, just a retention rule can cost the tenant data.
     differences.extra.retain(|extra| extra.sort == DeclarationSort::RetentionRule);
     differences.retain(|DeclarationName { sort, name }| match sort {
         DeclarationSort::Subscription | DeclarationSort::JobKind => {

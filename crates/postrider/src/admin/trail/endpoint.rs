@@ -54,10 +54,12 @@ impl Endpoints {
             Error::new(ErrorKind::NotFound, format!("event {event} does not exist"))
                 .with_hint("it may have been deleted after its retention period")
         };
+
         let admin = &self.admin;
         let detail = admin.event(event).await?.ok_or_else(missing)?;
         let found = detail.event.as_ref().ok_or_else(missing)?;
         let fanout = admin.fanout_of(found, &detail).await?;
+
         let at = fanout.endpoints_chosen_at();
         let candidates = admin.store.trail_endpoints(found, at, Some(endpoint), 1).await?;
         let disabled_reason = candidates.first().and_then(|one| one.disabled_reason.clone());
@@ -66,6 +68,7 @@ impl Endpoints {
         let recipient = recipients.pop().ok_or_else(|| {
             Error::new(ErrorKind::NotFound, format!("endpoint {endpoint} was just deleted"))
         })?;
+
         let answer = match (&recipient.job, recipient.reason()) {
             (Some(job), _) => {
                 WhyNot::ThereIsOne { job_id: job.id, state: job.state.stored().as_str().to_owned() }
@@ -79,6 +82,7 @@ impl Endpoints {
             (_, Some(NoJobReason::CreatedLater)) => WhyNot::BeforeTheEndpoint,
             _ => disabled_reason.map_or(WhyNot::WouldGetItNow, WhyNot::Disabled),
         };
+
         Ok(EndpointTrail { answer, recipient })
     }
 
@@ -90,6 +94,7 @@ impl Endpoints {
     pub async fn waiting(&self, deliveries: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
         use WaitReason::{Backoff, FailingEndpoint, LaneLimit, RateLimit, Scheduled, Unreachable};
         let all = self.admin.waiting(deliveries).await?;
+
         let Some(tenant) = &self.tenant else { return Ok(all) };
         let shown = [Backoff, FailingEndpoint, LaneLimit, RateLimit, Scheduled, Unreachable];
         let mut own = HashMap::new();
@@ -113,27 +118,28 @@ impl Endpoints {
         let types = self.admin.store.types().await?;
         let (external, internal): (Vec<_>, Vec<_>) =
             types.iter().partition(|declared| declared.exposure == Exposure::External);
+
         let unmatched: Vec<_> = endpoint
             .types
             .iter()
             .filter(|glob| !external.iter().any(|declared| glob.matches(&declared.name)))
             .collect();
+
         let globs = match unmatched.as_slice() {
             [] => return Ok(None),
             [glob] => format!("`{glob}`"),
             [first, second] => format!("`{first}` or `{second}`"),
             [first, rest @ ..] => format!("`{first}` or {} others", rest.len()),
         };
-        let effect = match unmatched.len() == endpoint.types.len() {
-            true => ", so this endpoint receives nothing",
-            false => "",
-        };
+        let matches_nothing = unmatched.len() == endpoint.types.len();
+        let effect = if matches_nothing { ", so this endpoint receives nothing" } else { "" };
         if self.tenant.is_some() {
             return Ok(Some(format!("no available event type matches {globs}{effect}")));
         }
+
         let names = internal.iter().map(|declared| &declared.name);
         let hidden = names
-            // What others have sent to us is seldom meant for customers.
+            // Incoming webhooks are seldom meant for customers, so the hint does not suggest them.
             .filter(|name| !name.as_str().starts_with("incoming."))
             .find(|name| !name.is_reserved() && unmatched.iter().any(|glob| glob.matches(name)));
         let hint = match hidden {

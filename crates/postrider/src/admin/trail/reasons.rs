@@ -82,6 +82,7 @@ impl Fanout<'_> {
             candidate.tenant.as_ref().is_some_and(|own| *own != self.event.tenant);
         let is_cancelled =
             matches!(&self.stage, WebhookStage::Job(job) if job.state != JobView::Completed);
+
         let checks = [
             (candidate.job_id.is_some(), Reason::Expired),
             (is_other_tenant, Reason::OtherTenant),
@@ -98,6 +99,7 @@ impl Fanout<'_> {
             // Nothing else keeps a matching subscription from getting a job.
             (candidate.filter.is_some(), Reason::Filtered),
         ];
+
         checks
             .into_iter()
             .find_map(|(applies, reason)| applies.then_some(reason))
@@ -117,6 +119,7 @@ impl Fanout<'_> {
         let is_endpoint = candidate.endpoint_id.is_some();
         let knows_routing = self.routing.has_history || self.routing.is_unchanged;
         let has_no_time = is_endpoint && matches!(self.stage, WebhookStage::Expired);
+
         let (knows_settings, depends_on_time) = match reason {
             Reason::Internal => (knows_routing || self.proven_internal().is_some(), false),
             Reason::CreatedLater => (true, true),
@@ -128,6 +131,7 @@ impl Fanout<'_> {
             }
             _ => return None,
         };
+
         if !knows_settings {
             return Some("the settings of that time are not on record");
         }
@@ -136,10 +140,9 @@ impl Fanout<'_> {
     }
 
     fn sentence(&self, reason: Reason, candidate: &Candidate) -> String {
-        let (subscribes, then) = match candidate.has_changed {
-            true => ("subscribed", " at the time"),
-            false => ("subscribes", ""),
-        };
+        let subscribes = if candidate.has_changed { "subscribed" } else { "subscribes" };
+        let then = if candidate.has_changed { " at the time" } else { "" };
+
         let quoted = |setting: &Option<String>| shorten(setting.as_deref().unwrap_or_default());
         match reason {
             Reason::NotFannedOut => self.pending(candidate),
@@ -191,6 +194,7 @@ impl Fanout<'_> {
                 text = format!("{text}: {waiting}");
             }
         }
+
         if candidate.disabled_reason.is_some() {
             text.push_str("; the endpoint will miss the event unless it is enabled first");
         } else if candidate.endpoint_id.is_none() && candidate.filter.is_some() {

@@ -1,8 +1,9 @@
 //! Finds the databases that a fleet's list has twice.
 //!
 //! The same address and user mean the same database. But a pooler may choose the server by the
-//! user, as Supabase's does, so entries that differ only in the user are asked who they are. One
-//! that has never answered counts as a database of its own, and fails by itself.
+//! user, as Supabase's does, so the databases of entries that differ only in the user are asked for
+//! their identity. One that has never answered counts as a database of its own, and its keeper
+//! reports it as failing.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,13 +15,15 @@ use tokio_postgres::SimpleQueryMessage;
 
 use crate::Database;
 
-/// How long the answers hold. They change when a server restarts, so all are renewed together.
+/// How long the answers stay valid. They change when a server restarts, so all are renewed
+/// together.
 const ASK_EVERY: Duration = Duration::from_mins(1);
 /// How long the list waits for all answers.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+/// How many databases are asked at once.
 const CONNECTIONS_MAX: usize = 8;
 
-/// A place, and a user at that place.
+/// A database's address, and a user at that address.
 type Login = (String, String);
 
 fn login(database: &Database) -> Login {
@@ -43,7 +46,7 @@ struct Answers {
 impl Identities {
     /// Prepares to find the duplicates among `databases`.
     pub(super) async fn duplicates(&self, databases: Vec<Database>) -> Duplicates {
-        let doubtful = sharing_a_place(databases);
+        let doubtful = sharing_an_address(databases);
         if self.are_due(&doubtful) {
             self.renew(doubtful).await;
         }
@@ -77,8 +80,9 @@ impl Identities {
     }
 }
 
-/// Returns the answers that come in time, and where to begin next time. That is after the last
-/// question that was begun, so that some that hang cannot keep the rest from ever being asked.
+/// Asks `questions`, beginning at the index `first`. Returns the answers that come in time, and
+/// where to begin next time. That is after the last question that was begun, so that questions that
+/// hang cannot keep the rest from ever being asked.
 async fn ask_from<F: Future>(first: usize, mut questions: Vec<F>) -> (Vec<F::Output>, usize) {
     let count = questions.len().max(1);
     questions.rotate_left(first % count);
@@ -89,13 +93,13 @@ async fn ask_from<F: Future>(first: usize, mut questions: Vec<F>) -> (Vec<F::Out
     (answered, (first + begun) % count)
 }
 
-/// Returns the databases whose place is listed under several users.
-fn sharing_a_place(databases: Vec<Database>) -> BTreeMap<Login, Database> {
-    let mut by_place = BTreeMap::<String, BTreeMap<Login, Database>>::new();
+/// Returns the databases whose address is listed under several users.
+fn sharing_an_address(databases: Vec<Database>) -> BTreeMap<Login, Database> {
+    let mut by_address = BTreeMap::<String, BTreeMap<Login, Database>>::new();
     for database in databases {
-        by_place.entry(database.place()).or_default().entry(login(&database)).or_insert(database);
+        by_address.entry(database.place()).or_default().entry(login(&database)).or_insert(database);
     }
-    by_place.into_values().filter(|logins| logins.len() > 1).flatten().collect()
+    by_address.into_values().filter(|logins| logins.len() > 1).flatten().collect()
 }
 
 async fn ask(database: Database) -> Option<(Login, String)> {
@@ -115,7 +119,7 @@ pub(super) struct Duplicates {
     identities: BTreeMap<Login, Option<String>>,
     name_by_login: BTreeMap<Login, String>,
     name_by_identity: BTreeMap<String, String>,
-    admitted_by_place: BTreeMap<String, usize>,
+    admitted_by_address: BTreeMap<String, usize>,
 }
 
 impl Duplicates {
@@ -130,13 +134,13 @@ impl Duplicates {
 
         self.name_by_login.insert(login, name.to_owned());
         self.name_by_identity.extend(identity.map(|identity| (identity, name.to_owned())));
-        *self.admitted_by_place.entry(database.place()).or_default() += 1;
+        *self.admitted_by_address.entry(database.place()).or_default() += 1;
         None
     }
 
     /// Returns whether another admitted database has the same host, port and name.
-    pub(super) fn shares_its_place(&self, database: &Database) -> bool {
-        self.admitted_by_place.get(&database.place()).is_some_and(|admitted| *admitted > 1)
+    pub(super) fn shares_its_address(&self, database: &Database) -> bool {
+        self.admitted_by_address.get(&database.place()).is_some_and(|admitted| *admitted > 1)
     }
 }
 

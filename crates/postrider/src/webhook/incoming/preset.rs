@@ -12,7 +12,7 @@ use crate::webhook::refused;
 const OF_HMAC: [&str; 5] =
     ["signature_header", "signature_prefix", "algorithm", "timestamp_header", "signed_content"];
 
-/// Finds a subject whose place no selector can name.
+/// Finds a subject at a location that no selector can name.
 pub(super) type Resource = fn(&Request<'_>) -> Option<String>;
 
 /// A sender's conventions. The texts are selectors.
@@ -20,7 +20,7 @@ pub(super) struct Preset {
     pub(super) id: &'static str,
     pub(super) event_type: &'static str,
     pub(super) subject: &'static str,
-    /// Is tried before `subject`.
+    /// Looks for the subject before the selector `subject` does.
     pub(super) resource: Option<Resource>,
     /// The headers that the event keeps, because the body lacks what they say.
     pub(super) headers: &'static [&'static str],
@@ -56,7 +56,8 @@ const GITHUB: Preset = Preset {
 };
 
 const SHOPIFY: Preset = Preset {
-    // All webhooks for one action of a merchant share their event id.
+    // All webhooks for one action of a merchant share their event id, so the topic and the hash of
+    // the body tell them apart.
     id: "header:x-shopify-event-id + header:x-shopify-topic + hash, header:x-shopify-webhook-id, \
          header:shopify-webhook-id",
     event_type: "header:x-shopify-topic, header:shopify-topic + header:shopify-action",
@@ -102,6 +103,7 @@ pub(super) fn of(values: &Values) -> Result<(&'static Preset, Scheme), Error> {
             content: content.to_owned(),
         })
     };
+
     let slack_time = Some("x-slack-request-timestamp");
     let found = match values.text("preset") {
         "standard" | "svix" => (&STANDARD, Scheme::Standard),
@@ -114,6 +116,7 @@ pub(super) fn of(values: &Values) -> Result<(&'static Preset, Scheme), Error> {
         "hmac" => return Ok((&HMAC, Scheme::Hmac(hmac(values)?))),
         _ => return Err(refused("preset", "is unknown to this version")),
     };
+
     match OF_HMAC.into_iter().find(|key| !values.get(key).is_null()) {
         Some(key) => Err(refused(key, "is only for the preset hmac")),
         None => Ok(found),
@@ -128,18 +131,20 @@ fn hmac(values: &Values) -> Result<HmacScheme, Error> {
     let missing = || refused("signature_header", "is required with the preset hmac");
     let header = name("signature_header")?.ok_or_else(missing)?;
     let timestamp_header = name("timestamp_header")?;
+
     let content = values.get("signed_content").as_str().unwrap_or("{body}").to_owned();
     let rest = content.replacen("{body}", "", 1).replace("{timestamp}", "");
     if !content.contains("{body}") || rest.contains(['{', '}']) {
         return Err(refused("signed_content", "must have {body} once, and may have {timestamp}"));
     }
-    // Anybody could change a time that is not signed.
+    // A timestamp header must be signed, because anybody could change it otherwise.
     if content.contains("{timestamp}") != timestamp_header.is_some() {
         return Err(refused(
             "signed_content",
             "{timestamp} and a timestamp header need each other",
         ));
     }
+
     let algorithm = match values.text("algorithm") {
         "sha1" => Algorithm::Sha1,
         "sha512" => Algorithm::Sha512,

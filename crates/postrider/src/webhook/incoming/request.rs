@@ -46,12 +46,14 @@ impl<'a> Request<'a> {
     }
 }
 
-/// A user's text with a NUL or half an emoji must not cost the event its data.
+/// Parses a body as JSON. A NUL or a lone surrogate, which `jsonb` rejects, is replaced, so that
+/// one such character in a user's text does not leave the event without its data.
 fn json(text: &str) -> Option<Cow<'_, RawValue>> {
     let text = text.trim_start_matches('\u{feff}');
-    match is_storable_json(text) {
-        true => serde_json::from_str(text).ok().map(Cow::Borrowed),
-        false => RawValue::from_string(storable_json(text)).ok().map(Cow::Owned),
+    if is_storable_json(text) {
+        serde_json::from_str(text).ok().map(Cow::Borrowed)
+    } else {
+        RawValue::from_string(storable_json(text)).ok().map(Cow::Owned)
     }
 }
 
@@ -71,7 +73,7 @@ impl<'de> Visitor<'de> for Child<'_> {
         f.write_str("an object or an array")
     }
 
-    /// Of a repeated name the last counts, as in `jsonb`.
+    /// If a name is repeated, its last value counts, as in `jsonb`.
     fn visit_map<M: MapAccess<'de>>(self, mut members: M) -> Result<Self::Value, M::Error> {
         let mut found = None;
         while let Some((name, value)) = members.next_entry::<String, &RawValue>()? {
@@ -107,11 +109,13 @@ fn form(body: &[u8]) -> Option<Box<RawValue>> {
     for (name, value) in form_urlencoded::parse(body) {
         fields.entry(name).or_default().push(value);
     }
+
     if let (1, Some([payload])) = (fields.len(), fields.get("payload").map(Vec::as_slice))
         && let Some(json) = json(payload)
     {
         return Some(json.into_owned());
     }
+
     let fields = fields.into_iter().map(|(name, mut values)| match values.len() {
         1 => (name, Value::from(values.remove(0))),
         _ => (name, Value::from(values)),
@@ -119,37 +123,41 @@ fn form(body: &[u8]) -> Option<Box<RawValue>> {
     json(&Value::from_iter(fields).to_string()).map(Cow::into_owned)
 }
 
-enum Place {
+/// Where in a request a selector looks for a value.
+enum Location {
     Header(HeaderName),
     Body(String),
     Hash,
 }
 
-/// Alternatives separated by commas, each of places joined by `+`. The first alternative whose
-/// first place has a value applies.
-pub(super) struct Selector(Vec<Vec<Place>>);
+/// Alternatives separated by commas, each of locations joined by `+`. The first alternative whose
+/// first location has a value applies.
+pub(super) struct Selector(Vec<Vec<Location>>);
 
 impl Selector {
     pub(super) fn parse(text: &str) -> Option<Self> {
         let is_path = |path: &&str| {
             path.split('.').all(|name| !name.is_empty() && !name.contains(['[', '*', '"', ' ']))
         };
-        let place = |text: &str| match text.trim().strip_prefix("header:") {
-            Some(name) => name.trim().parse().ok().map(Place::Header),
-            None if text.trim() == "hash" => Some(Place::Hash),
-            None => Some(Place::Body(text.trim().strip_prefix("$.").filter(is_path)?.to_owned())),
+        let location = |text: &str| match text.trim().strip_prefix("header:") {
+            Some(name) => name.trim().parse().ok().map(Location::Header),
+            None if text.trim() == "hash" => Some(Location::Hash),
+            None => {
+                Some(Location::Body(text.trim().strip_prefix("$.").filter(is_path)?.to_owned()))
+            }
         };
+
         let alternatives =
-            text.split_terminator(',').map(|one| one.split('+').map(place).collect());
+            text.split_terminator(',').map(|one| one.split('+').map(location).collect());
         alternatives.collect::<Option<_>>().map(Self)
     }
 
     pub(super) fn find(&self, request: &Request<'_>) -> Option<String> {
-        self.0.iter().find_map(|places| {
-            let mut values = places.iter().map(|place| match place {
-                Place::Header(name) => header(request.headers, name.as_str()).map(str::to_owned),
-                Place::Body(path) => request.at(path),
-                Place::Hash => {
+        self.0.iter().find_map(|locations| {
+            let mut values = locations.iter().map(|location| match location {
+                Location::Header(name) => header(request.headers, name.as_str()).map(str::to_owned),
+                Location::Body(path) => request.at(path),
+                Location::Hash => {
                     Some(Sha256::digest(request.body).iter().map(|b| format!("{b:02x}")).collect())
                 }
             });
