@@ -8,12 +8,19 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 18] = [
+const ALLOWED: [(&str, &[&str]); 19] = [
     ("postrider-core", &[]),
     (
         "postrider",
-        &["postrider-connect", "postrider-core", "postrider-http-client", "postrider-webhook"],
+        &[
+            "postrider-connect",
+            "postrider-core",
+            "postrider-http-client",
+            "postrider-sql",
+            "postrider-webhook",
+        ],
     ),
+    ("postrider-sql", &[]),
     ("postrider-connect", &["postrider-core", "postrider-tls"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
     ("postrider-tls", &["postrider-core"]),
@@ -57,7 +64,7 @@ const ALLOWED: [(&str, &[&str]); 18] = [
         "postrider-testkit",
         &["postrider", "postrider-core", "postrider-embedded", "postrider-harness"],
     ),
-    ("xtask", &["postrider-embedded"]),
+    ("xtask", &["postrider-embedded", "postrider-sql"]),
 ];
 
 /// Extra dev-dependencies allowed for every listed crate except the core: the test kit and the
