@@ -8,19 +8,36 @@ use tokio_postgres::{Client, GenericClient as _};
 use crate::connect::Settings;
 use crate::engine::loops::{Loop, WhileAsleep};
 use crate::migrate::{self, Index, Migration};
-use crate::sql::Statements;
+use crate::sql;
 use crate::store::Connection as _;
 use crate::{Database, EngineBuilder, Error, Handle, Schema};
 
-/// Returns the name, text and parameter types of every engine statement for `schema`.
-#[must_use]
-pub fn statements(schema: &Schema) -> Vec<(&'static str, String, &'static [Type])> {
-    let statements = Statements::new(schema);
-    statements.all().into_iter().map(|s| (s.name, s.text.clone(), s.types)).collect()
+/// A statement of the store, as PostgreSQL gets it.
+#[derive(Debug, Clone)]
+pub struct Statement {
+    /// The name of its file.
+    pub name: &'static str,
+    /// Its text, with numbered parameters.
+    pub text: String,
+    /// The names of the parameters, in the order of their numbers.
+    pub parameters: &'static [&'static str],
+    /// Their types, in the same order.
+    pub types: &'static [Type],
 }
 
-/// The files in `sql/queries` that each statement is made of, without their extension.
-pub const STATEMENT_FILES: &[(&str, &[&str])] = crate::sql::FILES;
+/// Returns every statement of the store for `schema`.
+#[must_use]
+pub fn statements(schema: &Schema) -> Vec<Statement> {
+    let texts = sql::QueryTexts::shared(schema);
+    let for_tests = |statement: &sql::Statement| Statement {
+        name: statement.name,
+        text: texts.of(statement).to_owned(),
+        parameters: statement.parameters,
+        types: statement.types,
+    };
+
+    sql::ALL.iter().map(for_tests).collect()
+}
 
 /// Returns the SQL that marks a connection as belonging to an engine or administrator.
 #[must_use]

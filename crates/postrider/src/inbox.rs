@@ -12,6 +12,7 @@ use postrider_core::{Event, Invalid, Uuid};
 
 pub use consume::{Connection, Consumed};
 
+use crate::sql::calls::{self, Call, CallTexts};
 use crate::{Error, ErrorKind, Schema, Transaction};
 
 /// The inbox of one consumer. Cheap to create and clone.
@@ -31,7 +32,7 @@ use crate::{Error, ErrorKind, Schema, Transaction};
 #[derive(Debug, Clone)]
 pub struct Inbox {
     consumer: String,
-    first_time: String,
+    texts: CallTexts,
 }
 
 impl Inbox {
@@ -43,14 +44,13 @@ impl Inbox {
     pub fn new(consumer: impl Into<String>) -> Result<Self, Error> {
         let consumer = consumer.into();
         postrider_core::check_name("consumer", &consumer)?;
-        Ok(Self { consumer, first_time: String::new() }.in_schema(&Schema::default()))
+        Ok(Self { consumer, texts: CallTexts::new(&Schema::default()) })
     }
 
     /// Uses `schema` instead of the default schema.
     #[must_use]
     pub fn in_schema(self, schema: &Schema) -> Self {
-        let first_time = schema.render(include_str!("../sql/calls/first_time.sql"));
-        Self { first_time, ..self }
+        Self { texts: CallTexts::new(schema), ..self }
     }
 
     /// Marks an event as applied and returns true, or returns false if it is already marked. The
@@ -69,13 +69,14 @@ impl Inbox {
     ) -> Result<bool, Error> {
         let event = event.into();
         event.check()?;
-        let params = [
-            Some(self.consumer.as_str()),
-            Some(event.id.as_str()),
-            event.occurred_at.as_deref(),
-            event.replay.as_deref(),
-        ];
-        let result = transaction.call(&self.first_time, &params).await?;
+        let call = Call::from(calls::FirstTime {
+            consumer: Some(&self.consumer),
+            event_id: Some(event.id.as_str()),
+            occurred_at: event.occurred_at.as_deref(),
+            replay: event.replay.as_deref(),
+        });
+
+        let result = transaction.call(self.texts.of(&call), &call.values).await?;
         match result.as_deref() {
             Some("true") => Ok(true),
             Some("false") => Ok(false),

@@ -5,6 +5,7 @@ mod error;
 mod inbox;
 mod record;
 mod schema;
+mod sql;
 
 #[cfg(feature = "engine")]
 pub mod admin;
@@ -29,8 +30,6 @@ pub mod migrate;
 mod model;
 #[cfg(feature = "engine")]
 mod periodic;
-#[cfg(feature = "engine")]
-mod sql;
 #[cfg(feature = "engine")]
 mod store;
 #[cfg(feature = "engine")]

@@ -199,81 +199,82 @@ const LAST_IN_SCHEMA_VERSION: i32 = 32;
 /// How long [`apply`] waits for locks held by other sessions.
 pub const PATIENCE: Duration = Duration::from_secs(300);
 
+/// The text of a file in `sql/functions`, with its parts expanded by the build script.
+macro_rules! function {
+    ($file:literal) => {
+        include_str!(concat!(env!("OUT_DIR"), "/functions/", $file, ".sql"))
+    };
+}
+
 /// The functions, replaced as a whole.
 const FUNCTIONS: &[&str] = &[
-    include_str!("../sql/functions/size.sql"),
-    include_str!("../sql/functions/event_lookup.sql"),
-    include_str!("../sql/functions/record.sql"),
-    include_str!("../sql/functions/record_many.sql"),
-    include_str!("../sql/functions/record_copies.sql"),
-    include_str!("../sql/functions/backpressure.sql"),
-    include_str!("../sql/functions/enqueue.sql"),
-    include_str!("../sql/functions/enqueue_many.sql"),
-    include_str!("../sql/functions/enqueue_upgrade.sql"),
-    include_str!("../sql/functions/job_context.sql"),
-    include_str!("../sql/functions/settle.sql"),
-    include_str!("../sql/functions/filter.sql"),
-    include_str!("../sql/functions/notice.sql"),
-    include_str!("../sql/functions/wake.sql"),
-    include_str!("../sql/functions/relay.sql"),
-    include_str!("../sql/functions/lanes.sql"),
-    include_str!("../sql/functions/batches.sql"),
-    include_str!("../sql/functions/batch_claims.sql"),
-    include_str!("../sql/functions/batch_triggers.sql"),
-    include_str!("../sql/functions/past.sql"),
-    include_str!("../sql/functions/replay.sql"),
-    include_str!("../sql/functions/maintenance.sql"),
-    include_str!("../sql/functions/retention_rules.sql"),
-    include_str!("../sql/functions/retention.sql"),
-    include_str!("../sql/functions/scan_position.sql"),
-    include_str!("../sql/functions/steps.sql"),
-    include_str!("../sql/functions/waits.sql"),
-    include_str!("../sql/functions/groups.sql"),
-    include_str!("../sql/functions/job_control.sql"),
-    include_str!("../sql/functions/erase_rows.sql"),
-    include_str!("../sql/functions/erase_steps.sql"),
-    include_str!("../sql/functions/erase_neighbours.sql"),
-    include_str!("../sql/functions/erase.sql"),
-    include_str!("../sql/functions/erase_mentions.sql"),
-    include_str!("../sql/functions/capture.sql"),
-    include_str!("../sql/functions/watch_expressions.sql"),
-    include_str!("../sql/functions/watch_body.sql"),
-    include_str!("../sql/functions/watch.sql"),
-    include_str!("../sql/functions/watch_state.sql"),
-    include_str!("../sql/functions/watch_snapshot.sql"),
-    include_str!("../sql/functions/adopt_mapping.sql"),
-    include_str!("../sql/functions/adopt_decode.sql"),
-    include_str!("../sql/functions/adopt_forward.sql"),
-    include_str!("../sql/functions/adopt.sql"),
-    include_str!("../sql/functions/adopt_parts.sql"),
-    include_str!("../sql/functions/inbox.sql"),
-    include_str!("../sql/functions/incoming.sql"),
-    include_str!("../sql/functions/citus.sql"),
-    include_str!("../sql/functions/tenant_hold.sql"),
-    include_str!("../sql/functions/tenant_guards.sql"),
-    include_str!("../sql/functions/tenant_survey.sql"),
-    include_str!("../sql/functions/tenant_passes.sql"),
-    include_str!("../sql/functions/tenant_unique.sql"),
-    include_str!("../sql/functions/tenant_export.sql"),
-    include_str!("../sql/functions/tenant_import.sql"),
-    include_str!("../sql/functions/tenant_leave.sql"),
-    include_str!("../sql/functions/tenant_release.sql"),
-    include_str!("../sql/functions/moved.sql"),
-    include_str!("../sql/functions/testing.sql"),
+    function!("size"),
+    function!("event_lookup"),
+    function!("record"),
+    function!("record_many"),
+    function!("record_copies"),
+    function!("backpressure"),
+    function!("enqueue"),
+    function!("enqueue_many"),
+    function!("enqueue_upgrade"),
+    function!("job_context"),
+    function!("settle"),
+    function!("filter"),
+    function!("notice"),
+    function!("wake"),
+    function!("relay"),
+    function!("lanes"),
+    function!("batches"),
+    function!("batch_claims"),
+    function!("batch_triggers"),
+    function!("past"),
+    function!("replay"),
+    function!("maintenance"),
+    function!("retention_rules"),
+    function!("retention"),
+    function!("scan_position"),
+    function!("steps"),
+    function!("waits"),
+    function!("groups"),
+    function!("job_control"),
+    function!("erase_rows"),
+    function!("erase_steps"),
+    function!("erase_neighbours"),
+    function!("erase"),
+    function!("erase_mentions"),
+    function!("capture"),
+    function!("watch_expressions"),
+    function!("watch_body"),
+    function!("watch"),
+    function!("watch_state"),
+    function!("watch_snapshot"),
+    function!("adopt_mapping"),
+    function!("adopt_decode"),
+    function!("adopt_forward"),
+    function!("adopt"),
+    function!("adopt_parts"),
+    function!("inbox"),
+    function!("incoming"),
+    function!("citus"),
+    function!("tenant_hold"),
+    function!("tenant_guards"),
+    function!("tenant_survey"),
+    function!("tenant_passes"),
+    function!("tenant_unique"),
+    function!("tenant_export"),
+    function!("tenant_import"),
+    function!("tenant_leave"),
+    function!("tenant_release"),
+    function!("moved"),
+    function!("testing"),
 ];
-
-/// A query that returns the statements granting roles the privileges new in this version.
-const GRANTS: &str = concat!(
-    include_str!("../sql/queries/privileges/privileges.sql"),
-    include_str!("../sql/migrate/grants.sql")
-);
 
 /// A query that repairs what a move to another server has left behind, and lists the repairs.
 const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 43;
+const FUNCTIONS_REVISION: i32 = 44;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
@@ -467,7 +468,7 @@ mod tests {
         let found = crate::schema::fnv1a(FUNCTIONS.concat().as_bytes());
         assert_eq!(
             found, FUNCTIONS_HASH,
-            "sql/functions has changed: raise FUNCTIONS_REVISION (now {FUNCTIONS_REVISION}) by \
+            "the functions have changed: raise FUNCTIONS_REVISION (now {FUNCTIONS_REVISION}) by \
              one, and set FUNCTIONS_HASH to {found:#018x}"
         );
     }
@@ -476,8 +477,9 @@ mod tests {
     fn sql_is_ascii_so_that_every_server_encoding_accepts_it() {
         let schema = Schema::default();
         assert!(print(&schema).is_ascii());
-        for statement in crate::sql::Statements::new(&schema).all() {
-            assert!(statement.text.is_ascii(), "{}", statement.name);
+        let texts = crate::sql::QueryTexts::shared(&schema);
+        for statement in &crate::sql::ALL {
+            assert!(texts.of(statement).is_ascii(), "{}", statement.name);
         }
     }
 

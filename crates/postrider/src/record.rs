@@ -43,6 +43,7 @@ pub use job_request::JobRequest;
 pub use transaction::{Transaction, TransactionError};
 
 use self::trace::with_active_trace;
+use crate::sql::calls::{self, Call, CallTexts};
 use crate::{Error, ErrorKind, Schema};
 
 /// A payload type that belongs to one event type.
@@ -103,21 +104,7 @@ pub struct JobLease {
 /// ```
 #[derive(Debug, Clone)]
 pub struct Recorder {
-    record: String,
-    record_many: String,
-    record_copies: String,
-    lock_key: String,
-    complete: String,
-    complete_many: String,
-    enqueue: String,
-    enqueue_with_headers: String,
-    enqueue_many: String,
-    #[cfg(feature = "engine")]
-    save_step: String,
-    job_status: String,
-    cancel_job: String,
-    close_group: String,
-    group_status: String,
+    texts: CallTexts,
 }
 
 impl Default for Recorder {
@@ -131,24 +118,16 @@ impl Recorder {
     /// Creates a recorder for `schema`.
     #[must_use]
     pub fn new(schema: &Schema) -> Self {
-        Self {
-            record: schema.render(include_str!("../sql/calls/record.sql")),
-            record_many: schema.render(include_str!("../sql/calls/record_many.sql")),
-            record_copies: schema.render(include_str!("../sql/calls/record_copies.sql")),
-            lock_key: schema.render(include_str!("../sql/calls/lock_key.sql")),
-            complete: schema.render(include_str!("../sql/calls/complete.sql")),
-            complete_many: schema.render(include_str!("../sql/calls/complete_many.sql")),
-            enqueue: schema.render(include_str!("../sql/calls/enqueue.sql")),
-            enqueue_with_headers: schema
-                .render(include_str!("../sql/calls/enqueue_with_headers.sql")),
-            enqueue_many: schema.render(include_str!("../sql/calls/enqueue_many.sql")),
-            #[cfg(feature = "engine")]
-            save_step: schema.render(include_str!("../sql/calls/save_step.sql")),
-            job_status: schema.render(include_str!("../sql/calls/job_status.sql")),
-            cancel_job: schema.render(include_str!("../sql/calls/cancel_job.sql")),
-            close_group: schema.render(include_str!("../sql/calls/close_group.sql")),
-            group_status: schema.render(include_str!("../sql/calls/group_status.sql")),
-        }
+        Self { texts: CallTexts::new(schema) }
+    }
+
+    /// Runs a statement in the caller's transaction, and returns its only value.
+    async fn call<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        call: Call<'_>,
+    ) -> Result<Option<String>, Error> {
+        Ok(transaction.call(self.texts.of(&call), &call.values).await?)
     }
 
     /// Records one event and returns its id.
@@ -166,18 +145,19 @@ impl Recorder {
         event: &NewEvent,
     ) -> Result<Uuid, Error> {
         let parts = Parts::of(event)?;
-        let params = [
-            Some(event.event_type.as_str()),
-            Some(event.subject.as_str()),
-            parts.data,
-            event.key.as_deref(),
-            Some(event.tenant.as_str()),
-            parts.headers.as_deref(),
-            parts.id.as_deref(),
-            parts.body.as_deref(),
-            parts.content_type,
-        ];
-        let id = transaction.call(&self.record, &params).await?;
+        let call = calls::Record {
+            event_type: Some(event.event_type.as_str()),
+            subject: Some(&event.subject),
+            data: parts.data,
+            key: event.key.as_deref(),
+            tenant: Some(&event.tenant),
+            headers: parts.headers.as_deref(),
+            id: parts.id.as_deref(),
+            body: parts.body.as_deref(),
+            content_type: parts.content_type,
+        };
+
+        let id = self.call(transaction, call.into()).await?;
         parse_id(id.as_deref())
     }
 
@@ -206,7 +186,8 @@ impl Recorder {
         key: &str,
         tenant: &str,
     ) -> Result<(), Error> {
-        transaction.call(&self.lock_key, &[Some(key), Some(tenant)]).await?;
+        let call = calls::LockKey { key: Some(key), tenant: Some(tenant) };
+        self.call(transaction, call.into()).await?;
         Ok(())
     }
 
@@ -234,7 +215,7 @@ impl Recorder {
         events: &[NewEvent],
     ) -> Result<Vec<Uuid>, Error> {
         let batch = batch_json(events.iter())?;
-        let ids = transaction.call(&self.record_many, &[Some(&batch)]).await?;
+        let ids = self.call(transaction, calls::RecordMany { events: Some(&batch) }.into()).await?;
         parse_ids(ids)
     }
 
@@ -252,8 +233,13 @@ impl Recorder {
     ) -> Result<(), Error> {
         let job_id = lease.job_id.to_string();
         let token = lease.token.to_string();
-        let params = [Some(job_id.as_str()), Some(token.as_str()), output.map(RawValue::get)];
-        transaction.call(&self.complete, &params).await?;
+        let call = calls::Complete {
+            job_id: Some(&job_id),
+            token: Some(&token),
+            output: output.map(RawValue::get),
+        };
+
+        self.call(transaction, call.into()).await?;
         Ok(())
     }
 
@@ -270,7 +256,9 @@ impl Recorder {
         let ids: Vec<String> = job_ids.iter().map(i64::to_string).collect();
         let ids = format!("{{{}}}", ids.join(","));
         let token = token.to_string();
-        transaction.call(&self.complete_many, &[Some(&ids), Some(&token)]).await?;
+        let call = calls::CompleteMany { job_ids: Some(&ids), token: Some(&token) };
+
+        self.call(transaction, call.into()).await?;
         Ok(())
     }
 
@@ -287,8 +275,15 @@ impl Recorder {
         let job_id = lease.job_id.to_string();
         let token = lease.token.to_string();
         let took = enqueue::interval(took);
-        let params = [&job_id, &token, name, result.get(), &took].map(Some);
-        transaction.call(&self.save_step, &params).await?;
+        let call = calls::SaveStep {
+            job_id: Some(&job_id),
+            token: Some(&token),
+            name: Some(name),
+            result: Some(result.get()),
+            duration: Some(&took),
+        };
+
+        self.call(transaction, call.into()).await?;
         Ok(())
     }
 }

@@ -93,7 +93,6 @@ use std::time::Duration;
 use deadpool_postgres::TimeoutType;
 use futures_util::future::{BoxFuture, OptionFuture};
 use time::{OffsetDateTime, UtcOffset};
-use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
 
 pub(crate) use alert_causes::{CONCERNS_MAX, Examined};
@@ -106,7 +105,7 @@ pub(crate) use doctor::{
     SessionState, Vacuumed,
 };
 #[cfg(feature = "webhook")]
-pub(crate) use endpoint_fanout::Expanded;
+pub(crate) use endpoint_fanout::{Expanded, Expansion};
 #[cfg(feature = "webhook")]
 pub(crate) use endpoint_settings::{EndpointChange, EndpointPut, SecretPut};
 pub(crate) use event_type::StoredType;
@@ -124,17 +123,16 @@ pub(crate) use lease_batches::RecentEvents;
 pub(crate) use master_key::NeededKey;
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
-pub(crate) use pipeline::Call;
 use pool_limit::PoolLimit;
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
-pub(crate) use pull::{Pullable, RetryState, WorkerLease};
+pub(crate) use pull::{PullOpening, Pullable, RetryState, WorkerLease};
 pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
 pub(crate) use tally::CountedAttempt;
 
 use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
-use crate::sql::{Statement, Statements};
+use crate::sql::{Query, QueryTexts};
 use crate::{Database, Error, ErrorKind, FleetDatabase, Invalid, MasterKeys, Schema};
 
 /// The offset of Postrider's clock from the database's; zero except in tests.
@@ -184,7 +182,7 @@ pub(crate) enum StatementMode {
 pub(crate) struct Store {
     source: Arc<ConnectionPool>,
     pub(crate) schema: Schema,
-    pub(crate) statements: Arc<Statements>,
+    pub(crate) texts: Arc<QueryTexts>,
     pub(crate) clock: Clock,
     mode: StatementMode,
     /// The response timeout of one statement.
@@ -199,15 +197,12 @@ const BEGIN: &str = include_str!("../sql/session/begin.sql");
 const BEGIN_TO_READ: &str = concat!(include_str!("../sql/session/begin.sql"), ", read only");
 const COMMIT: &str = "commit";
 
-/// One parameter of a statement.
-pub(crate) type Param<'a> = &'a (dyn ToSql + Sync);
-
 impl Store {
     pub(crate) fn new(database: &Database, schema: &Schema) -> Result<Self, Error> {
         Ok(Self {
             source: Arc::new(ConnectionPool::new(database)?),
             schema: schema.clone(),
-            statements: Statements::shared(schema),
+            texts: QueryTexts::shared(schema),
             clock: Clock::default(),
             mode: StatementMode::Prepared,
             limit: database.answer_limit_set(),
@@ -317,44 +312,43 @@ impl Store {
     /// Runs a statement in its own transaction on a pooled connection.
     pub(crate) fn query<'a>(
         &'a self,
-        statement: &'a Statement,
-        params: &'a [Param<'a>],
+        query: impl Into<Query<'a>>,
     ) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
+        self.query_with_retry(query.into())
+    }
+
+    /// The body of [`Store::query`], which is compiled once rather than for each statement.
+    fn query_with_retry<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
         Box::pin(async move {
-            let answer = self.query_once(statement, params).await;
-            if is_invalidated(&answer) { self.query_once(statement, params).await } else { answer }
+            let answer = self.query_once(&query).await;
+            if is_invalidated(&answer) { self.query_once(&query).await } else { answer }
         })
     }
 
-    async fn query_once(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<Vec<Row>, Error> {
+    async fn query_once(&self, query: &Query<'_>) -> Result<Vec<Row>, Error> {
         if self.guard.is_audited() {
-            return Box::pin(self.query_audited(statement, params)).await;
+            return Box::pin(self.query_audited(query)).await;
         }
+
         let needs_transaction = match self.mode {
-            StatementMode::Prepared => !statement.partitioned_tables().is_empty(),
+            StatementMode::Prepared => !query.statement.partitioned_tables().is_empty(),
             StatementMode::Unnamed => true,
             StatementMode::Bare => false,
         };
         if needs_transaction || !self.guard.may_write() {
-            return Box::pin(self.query_admitted(statement, params)).await;
+            return Box::pin(self.query_admitted(query)).await;
         }
-        self.query_on(&self.connection().await?, statement, params).await
+
+        self.query_on(&self.connection().await?, query.clone()).await
     }
 
     /// Runs a statement in a transaction that also writes its audit entry.
-    async fn query_audited(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<Vec<Row>, Error> {
+    async fn query_audited(&self, query: &Query<'_>) -> Result<Vec<Row>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        self.admit(&transaction, statement).await?;
-        let rows = self.query_on(&transaction, statement, params).await?;
+
+        self.admit(&transaction, query.statement).await?;
+        let rows = self.query_on(&transaction, query.clone()).await?;
         transaction.commit().await?;
         Ok(rows)
     }
@@ -363,28 +357,37 @@ impl Store {
     pub(crate) fn query_on<'a, C: Connection>(
         &'a self,
         client: &'a C,
-        statement: &'a Statement,
-        params: &'a [Param<'a>],
+        query: impl Into<Query<'a>>,
+    ) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
+        self.prepare_and_run(client, query.into())
+    }
+
+    /// The body of [`Store::query_on`], which is compiled once rather than for each statement.
+    fn prepare_and_run<'a, C: Connection>(
+        &'a self,
+        client: &'a C,
+        query: Query<'a>,
     ) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
         Box::pin(async move {
-            let ready = self.ready(client, statement).await?;
-            self.run_ready(client, &ready, params).await
+            let ready = self.ready(client, &query).await?;
+            self.run_ready(client, &ready).await
         })
     }
 
     /// Prepares a statement if necessary, so that running it on `client` takes one round trip.
-    pub(crate) async fn ready<'a, C: Connection>(
+    async fn ready<'a, C: Connection>(
         &self,
         client: &C,
-        statement: &'a Statement,
+        query: &'a Query<'a>,
     ) -> Result<Ready<'a>, Error> {
-        Ok(match self.mode {
+        let prepared = match self.mode {
             StatementMode::Prepared => {
-                let request = client.prepare(&statement.text, statement.types);
-                Ready::Prepared(client.answer(request).await?)
+                let request = client.prepare(self.texts.of(query.statement), query.statement.types);
+                Some(client.answer(request).await?)
             }
-            StatementMode::Unnamed | StatementMode::Bare => Ready::Unnamed(statement),
-        })
+            StatementMode::Unnamed | StatementMode::Bare => None,
+        };
+        Ok(Ready { query, prepared })
     }
 
     /// The command that begins a transaction with the settings that our statements rely on.
@@ -400,20 +403,21 @@ impl Store {
 
     /// Runs a statement that is ready. It is sent when the future is first polled, so futures
     /// polled in order reach the server in order.
-    pub(crate) async fn run_ready<C: Connection>(
+    async fn run_ready<C: Connection>(
         &self,
         client: &C,
         ready: &Ready<'_>,
-        params: &[Param<'_>],
     ) -> Result<Vec<Row>, Error> {
+        let clock_shift = self.clock.shift();
+
         let request = async {
-            match ready {
-                Ready::Prepared(prepared) => client.plain().query(prepared, params).await,
-                Ready::Unnamed(statement) => {
-                    debug_assert_eq!(params.len(), statement.types.len(), "of {}", statement.name);
-                    let typed: Vec<(Param<'_>, Type)> =
-                        params.iter().copied().zip(statement.types.iter().cloned()).collect();
-                    client.plain().query_typed(&statement.text, &typed).await
+            match &ready.prepared {
+                Some(prepared) => {
+                    client.plain().query(prepared, &ready.query.params(&clock_shift)).await
+                }
+                None => {
+                    let text = self.texts.of(ready.query.statement);
+                    client.plain().query_typed(text, &ready.query.typed(&clock_shift)).await
                 }
             }
         };
@@ -443,11 +447,10 @@ fn is_invalidated<T>(answer: &Result<T, Error>) -> bool {
 }
 
 /// A statement that is ready to send on a connection.
-pub(crate) enum Ready<'a> {
-    /// Prepared on that connection.
-    Prepared(tokio_postgres::Statement),
-    /// Sent with its text.
-    Unnamed(&'a Statement),
+struct Ready<'a> {
+    query: &'a Query<'a>,
+    /// The statement as that connection has prepared it. Without one, the text is sent.
+    prepared: Option<tokio_postgres::Statement>,
 }
 
 impl From<tokio_postgres::Error> for Error {

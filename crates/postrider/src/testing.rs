@@ -35,6 +35,7 @@ use serde_json::Value;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use crate::sql::calls::{self, Call};
 use crate::{Database, Error, ErrorKind, Headers, JobState, Schema, Transaction};
 
 /// An event that the application recorded.
@@ -107,7 +108,7 @@ impl Testing {
         &self,
         transaction: &mut T,
     ) -> Result<Vec<RecordedEvent>, Error> {
-        self.list(transaction, include_str!("../sql/calls/recorded.sql")).await
+        self.list(transaction, calls::Recorded.into()).await
     }
 
     /// Returns all enqueued jobs that the transaction sees, finished or not, oldest first.
@@ -118,7 +119,7 @@ impl Testing {
         &self,
         transaction: &mut T,
     ) -> Result<Vec<EnqueuedJob>, Error> {
-        self.list(transaction, include_str!("../sql/calls/enqueued.sql")).await
+        self.list(transaction, calls::Enqueued.into()).await
     }
 
     /// Lets time pass for delays, backoffs, rates, unique keys and periodic jobs. Call it while no
@@ -129,7 +130,7 @@ impl Testing {
     /// name or the test kit made it.
     pub async fn advance_time(&self, by: Duration) -> Result<(), Error> {
         let milliseconds = i64::try_from(by.as_millis()).unwrap_or(i64::MAX).to_string();
-        self.change(include_str!("../sql/calls/advance_time.sql"), &[&milliseconds]).await
+        self.change(calls::AdvanceTime { milliseconds: Some(&milliseconds) }.into()).await
     }
 
     /// Deletes all events, jobs and periodic jobs. Other declarations stay.
@@ -137,31 +138,29 @@ impl Testing {
     /// # Errors
     /// [`ErrorKind::Invalid`] unless it is a test database, as for [`Testing::advance_time`].
     pub async fn clear(&self) -> Result<(), Error> {
-        self.change(include_str!("../sql/calls/clear_work.sql"), &[]).await
+        self.change(calls::ClearWork.into()).await
     }
 
     /// Refuses a database that is not for tests.
     pub(crate) async fn require_test_database(&self) -> Result<(), Error> {
-        self.change(include_str!("../sql/calls/require_test_database.sql"), &[]).await
+        self.change(calls::RequireTestDatabase.into()).await
     }
 
     async fn list<T: Transaction, Item: DeserializeOwned>(
         &self,
         transaction: &mut T,
-        sql: &str,
+        call: Call<'_>,
     ) -> Result<Vec<Item>, Error> {
-        let text = transaction.call(&self.schema.render(sql), &[]).await?.unwrap_or_default();
+        let sql = self.schema.render(call.template());
+        let text = transaction.call(&sql, &call.values).await?.unwrap_or_default();
         serde_json::from_str(&text).map_err(|why| Error::new(ErrorKind::Bug, why.to_string()))
     }
 
-    async fn change(
-        &self,
-        sql: &str,
-        params: &[&(dyn tokio_postgres::types::ToSql + Sync)],
-    ) -> Result<(), Error> {
+    async fn change(&self, call: Call<'_>) -> Result<(), Error> {
         let client = self.database.connect().await?;
         crate::migrate::require_current(&client, &self.schema).await?;
-        client.execute(&self.schema.render(sql), params).await?;
+
+        client.query_typed(&self.schema.render(call.template()), &call.typed()).await?;
         Ok(())
     }
 }

@@ -13,8 +13,8 @@ const ROOT: &str = "crates/postrider/src/";
 const LAYERS: &[&[&str]] = &[
     &["error", "jitter"],
     &["schema", "master_keys", "periodic"],
-    &["fields"],
-    &["record", "sql", "model"],
+    &["fields", "sql"],
+    &["record", "model"],
     &["inbox", "connect", "webhook"],
     &["migrate"],
     &["store", "testing"],

@@ -1,1 +1,5 @@
-select {schema}.advance_time($1::text::bigint * interval '1 millisecond')::text
+-- Lets time pass in a test database.
+--
+-- Parameters:
+--   :milliseconds  text
+select {schema}.advance_time(:milliseconds::bigint * interval '1 millisecond')::text

@@ -1,2 +1,7 @@
--- $1 job id, $2 tenant, $3 kind or null; all text.
-select to_json({schema}.cancel_job($1::bigint, $2, $3))::text
+-- Cancels a job of the application, and returns the result as JSON.
+--
+-- Parameters:
+--   :job_id  text
+--   :tenant  text
+--   :kind    text  or null for any
+select to_json({schema}.cancel_job(:job_id::bigint, :tenant, :kind))::text

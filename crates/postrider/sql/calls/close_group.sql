@@ -1,2 +1,7 @@
--- $1 name, $2 event type, $3 tenant.
-select {schema}.close_group($1, $2, $3)::text
+-- Closes a group, so that its end is recorded as an event.
+--
+-- Parameters:
+--   :name        text
+--   :event_type  text
+--   :tenant      text
+select {schema}.close_group(:name, :event_type, :tenant)::text

@@ -1,3 +1,8 @@
--- $1 the batch as a JSON array. Returns `id result`, joined by commas, in the order of the batch.
+-- Enqueues several jobs.
+--
+-- Parameters:
+--   :jobs  text  a JSON array
+--
+-- Returns `id result` for each job in order, joined by commas.
 select string_agg(e.job_id || ' ' || e.result, ',' order by e.batch_place)
-from {schema}.enqueue_many($1::jsonb) e
+from {schema}.enqueue_many(:jobs::jsonb) e

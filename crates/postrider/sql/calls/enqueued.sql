@@ -1,1 +1,2 @@
+-- Lists the enqueued jobs of a test, as JSON.
 select {schema}.enqueued()::text

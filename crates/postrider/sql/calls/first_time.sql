@@ -1,2 +1,10 @@
--- $1 consumer, $2 event id, $3 when it occurred, $4 replay; all text. Returns true or false.
-select {schema}.first_time($1, $2, $3::timestamptz, $4)::text
+-- Marks an event in a consumer's inbox.
+--
+-- Parameters:
+--   :consumer     text
+--   :event_id     text
+--   :occurred_at  text  or null if the id has the time
+--   :replay       text  or null
+--
+-- Returns whether the mark is new, as `true` or `false`.
+select {schema}.first_time(:consumer, :event_id, :occurred_at::timestamptz, :replay)::text

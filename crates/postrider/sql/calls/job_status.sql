@@ -1,2 +1,7 @@
--- $1 job id, $2 tenant, $3 kind or null; all text. Null: there is no such job.
-select (select to_json(s) from {schema}.job_status($1::bigint, $2, $3) s)::text
+-- Returns the status of a job as JSON, or null if there is no such job.
+--
+-- Parameters:
+--   :job_id  text
+--   :tenant  text
+--   :kind    text  or null for any
+select (select to_json(s) from {schema}.job_status(:job_id::bigint, :tenant, :kind) s)::text

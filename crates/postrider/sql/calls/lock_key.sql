@@ -1,2 +1,6 @@
--- $1 key, $2 tenant; both text. Returns the key once it is locked.
-select {schema}.lock_key($1, $2)
+-- Locks a key until the transaction ends, and returns the key.
+--
+-- Parameters:
+--   :key     text
+--   :tenant  text
+select {schema}.lock_key(:key, :tenant)

@@ -1,4 +1,14 @@
--- $1 type, $2 subject, $3 data, $4 key, $5 tenant, $6 headers, $7 id, $8 body in hex,
--- $9 content type; all text. Returns the id.
-select {schema}.record($1, $2, coalesce($3::jsonb, '{}'), $4, $5, $6::jsonb, $7::uuid,
-  decode($8, 'hex'), $9)::text
+-- Records an event, and returns its id.
+--
+-- Parameters:
+--   :event_type    text
+--   :subject       text
+--   :data          text  JSON, or null
+--   :key           text
+--   :tenant        text
+--   :headers       text  JSON, or null
+--   :id            text  or null for a new one
+--   :body          text  a payload that is not JSON, in hex
+--   :content_type  text  of the body
+select {schema}.record(:event_type, :subject, coalesce(:data::jsonb, '{}'), :key, :tenant,
+  :headers::jsonb, :id::uuid, decode(:body, 'hex'), :content_type)::text

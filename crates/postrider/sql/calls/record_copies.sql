@@ -1,2 +1,6 @@
--- $1 the batch as a JSON array, $2 a boolean array of which are copies. Returns the ids, joined by commas.
-select array_to_string({schema}.record_copies($1::jsonb, $2::boolean[]), ',')
+-- Records events of which some are copies, and returns their ids, joined by commas.
+--
+-- Parameters:
+--   :events      text  a JSON array
+--   :are_copies  text  a literal of a boolean array, with an element for each event
+select array_to_string({schema}.record_copies(:events::jsonb, :are_copies::boolean[]), ',')

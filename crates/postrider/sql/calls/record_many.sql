@@ -1,2 +1,5 @@
--- $1 the batch as a JSON array. Returns the ids, joined by commas.
-select array_to_string({schema}.record_many($1::jsonb), ',')
+-- Records several events, and returns their ids, joined by commas.
+--
+-- Parameters:
+--   :events  text  a JSON array
+select array_to_string({schema}.record_many(:events::jsonb), ',')

@@ -1,1 +1,2 @@
+-- Lists the events of a test, as JSON.
 select {schema}.recorded()::text

@@ -1,1 +1,2 @@
+-- Raises an error unless the database is one for tests.
 select {schema}.require_test_database()::text

@@ -1,2 +1,12 @@
--- $1 job id, $2 token, $3 name, $4 result, $5 duration; all text. Raises PR005 when the lease was lost.
-select {schema}.save_step_text($1::bigint, $2::bigint, $3, $4, $5::interval)::text
+-- Stores a step's result in the transaction of its work.
+--
+-- Parameters:
+--   :job_id    text
+--   :token     text  of its lease
+--   :name      text
+--   :result    text  JSON
+--   :duration  text  an interval
+--
+-- Raises PR005 when the lease was lost.
+select {schema}.save_step_text(
+  :job_id::bigint, :token::bigint, :name, :result, :duration::interval)::text

@@ -23,7 +23,7 @@ use crate::{Error, ErrorKind};
 /// The maximum number of databases. Each process visits its share three times a minute.
 const DATABASES_MAX: usize = 5_000;
 const NAME_BYTES_MAX: usize = 63;
-const CITUS_NODES: &str = include_str!("../../sql/citus/nodes.sql");
+const CITUS_NODES: &str = include_str!("../../sql/session/citus_nodes.sql");
 const COLUMNS: [&str; 5] = ["name", "url", "host", "port", "dbname"];
 const COLUMNS_HINT: &str = "return `name`, and either `url` or some of `host`, `port` and `dbname`";
 

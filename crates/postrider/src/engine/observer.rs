@@ -17,6 +17,7 @@ use crate::admin::Admin;
 use crate::admin::waiting_pulls::WaitingPulls;
 use crate::model::awaited::{Awaited, JobEnd};
 use crate::model::duration::bounded;
+use crate::sql;
 use crate::store::Store;
 use crate::{Error, ErrorKind, JobState};
 
@@ -91,7 +92,7 @@ impl Observer {
         let _slot = self.waiter_slot()?;
         let changes = self.signals.wakes.on_fanned();
         self.wait(changes, timeout, || async move {
-            let rows = self.store.query(&self.store.statements.fanned_out, &[&ids]).await?;
+            let rows = self.store.query(sql::FannedOut { event_ids: &ids }).await?;
             let known: i64 = rows.first().map_or(Ok(0), |row| row.try_get("known"))?;
             let fanned: i64 = rows.first().map_or(Ok(0), |row| row.try_get("fanned"))?;
 
@@ -123,8 +124,8 @@ impl Observer {
         let _slot = self.waiter_slot()?;
         let changes = self.signals.wakes.on_settled();
         self.wait(changes, timeout, || async move {
-            let statement = &self.store.statements.handled;
-            let rows = self.store.query(statement, &[&id, &subscription]).await?;
+            let query = sql::Handled { event_id: &id, subscription: &subscription };
+            let rows = self.store.query(query).await?;
             let missing = |what: &str| Error::new(ErrorKind::NotFound, what.to_owned());
             let row = rows.first().ok_or_else(|| missing("the event was not found"))?;
 

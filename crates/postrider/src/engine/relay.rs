@@ -49,9 +49,9 @@ const WAKE_LOCK_AGAIN: Duration = Duration::from_millis(50);
 const HELP_EVERY: Duration = Duration::from_millis(50);
 /// How long the relay fans out continuously before it attends to failed events.
 const SCAN_MAX: Duration = Duration::from_secs(1);
-/// A subscription is *special* if it filters, coalesces or has lanes. After meeting one, the relay
-/// uses the special fan-out for this many passes. That statement costs a quarter more, but the
-/// plain statement has to roll back when it meets such a subscription, or a batched one.
+/// A subscription is *special* if it filters, coalesces or has lanes. After an event for one, or
+/// for a batched one, the relay uses the general fan-out for this many passes. That statement costs
+/// more than the plain one, which however would read such events only to leave them.
 const SPECIAL_FOR: u32 = 20;
 /// The bounds of the backoff after a failed pass.
 const BACKOFF_MIN: Duration = Duration::from_secs(2);
@@ -96,9 +96,9 @@ pub(crate) struct Relay {
     /// succeed, a failure is blamed on its event.
     succeeded: usize,
     last_help: Instant,
-    /// The number of batches that will still use the special fan-out.
+    /// For how many more passes the relay expects events for a special subscription.
     special_for: u32,
-    /// The same for the fan-out that also gives batched subscriptions their batches.
+    /// For how many more passes it expects events for a batched subscription.
     batched_for: u32,
     /// Whether a notification woke the relay and no pass has run since.
     was_notified: bool,
@@ -113,8 +113,7 @@ impl Relay {
         database: Database,
         is_leader: Arc<AtomicBool>,
     ) -> Self {
-        let wake_lock =
-            WakeLock::new(database, &store.schema, Arc::clone(&store.statements), is_leader);
+        let wake_lock = WakeLock::new(database, &store.schema, Arc::clone(&store.texts), is_leader);
         let last_help = Instant::now();
         Self {
             store,
@@ -251,11 +250,6 @@ impl Relay {
             return Ok(1);
         }
         let mut fanned = self.fan_out(claim).await?;
-        if fanned.is_special {
-            self.special_for = 1;
-            self.batched_for = 1;
-            fanned = self.fan_out(claim).await?;
-        }
         while !fanned.undeclared.is_empty() {
             self.declare_unknown(std::mem::take(&mut fanned.undeclared)).await?;
             fanned = self.fan_out(claim).await?;
@@ -277,7 +271,7 @@ impl Relay {
         let is_full = fanned.events >= i64::from(self.config.batch_max);
         let pace = (started.elapsed() * 4).clamp(PACE_MIN, PACE_MAX);
         self.rests_until =
-            (fanned.events + fanned.held_back > 0 && !is_full).then_some(started + pace);
+            (fanned.events + fanned.deferred > 0 && !is_full).then_some(started + pace);
         if fanned.events > 0 {
             self.succeeded += 1;
             self.wake_lock_refused = false;
@@ -292,7 +286,7 @@ impl Relay {
             );
         }
         // Events may still lie below the scan position, so run a full scan now.
-        let found = fanned.events + fanned.held_back;
+        let found = fanned.events + fanned.deferred;
         if found == 0 && self.watermark.leaves_some() {
             self.watermark.reset_position();
             return Box::pin(self.pass()).await;
@@ -300,11 +294,20 @@ impl Relay {
         Ok(found)
     }
 
-    /// Fans out a batch, and leaves its jobs to the claims.
-    async fn fan_out(&self, claim: Claim) -> Result<Fanned, Error> {
-        let checkpoint =
-            (self.special_for + self.batched_for > 0).then(|| self.watermark.numbers());
-        self.store.fan_out_batch((claim.above, claim.most), checkpoint, self.batched_for > 0).await
+    /// Fans out the events of a claim, and leaves their jobs to the workers. The plain statement is
+    /// used unless recent events, or these, need the general one.
+    async fn fan_out(&mut self, claim: Claim) -> Result<Fanned, Error> {
+        if self.special_for == 0 && self.batched_for == 0 {
+            let fanned = self.store.fan_out_plain(claim.above, claim.most).await?;
+            if !fanned.was_declined() {
+                return Ok(fanned);
+            }
+
+            self.special_for = fanned.has_special.into();
+            self.batched_for = fanned.has_batched.into();
+        }
+
+        self.store.fan_out_general(claim.above, claim.most, &self.watermark.numbers()).await
     }
 
     /// The most events that the next pass takes.

@@ -4,9 +4,10 @@
 //! a failure and the tool may put transaction boundaries anywhere.
 
 use super::{
-    FUNCTIONS_REVISION, GRANTS, LockMode, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions,
-    locks, older_engines, partitions, record_applied, version,
+    FUNCTIONS_REVISION, LockMode, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions, locks,
+    older_engines, partitions, record_applied, version,
 };
+use crate::sql::calls::{Call, MigrateGrants};
 use crate::{Error, Invalid, Schema};
 
 /// Renders all migrations as plain SQL, for your own migration tool. The script upgrades a schema
@@ -47,8 +48,10 @@ fn script(schema: &Schema, from: i32) -> String {
     text.push_str(&guarded(schema, "The functions.", &is_missing, &functions(schema)));
     let partitions = partitions(schema, PARTITION_DAYS_AHEAD);
     text.push_str(&guarded(schema, "The first partitions.", &is_current, &partitions));
-    let grants = include_str!("../../sql/migrate/print_grants.sql").replace("{query}", GRANTS);
-    let grants = schema.render(&grants.replace("$1", "null::text"));
+
+    let query = Call::from(MigrateGrants);
+    let grants = include_str!("../../sql/migrate/print_grants.sql");
+    let grants = schema.render(&grants.replace("{query}", query.template()));
     text.push_str(&guarded(schema, "New privileges for roles.", &is_current, &grants));
     text.push_str(&guarded(schema, "Repairs after a move.", &is_current, &schema.render(REPAIR)));
     text

@@ -12,10 +12,11 @@ use tokio_postgres::{Client, Row, SimpleQueryMessage, Transaction};
 
 use super::older_engines::{self, LOCKED_OUT_BY};
 use super::{
-    FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions, newer,
-    only_row, partitions, record_applied, version_query,
+    FUNCTIONS_REVISION, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions, newer, only_row,
+    partitions, record_applied, version_query,
 };
 use crate::connect::Settings;
+use crate::sql::calls::{Call, MigrateGrants};
 use crate::{Error, ErrorKind, Schema};
 
 /// The delay before the first retry; it doubles each time.
@@ -121,8 +122,8 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
     /// Grants the roles that run engines, serve, record or consume the privileges that are new in
     /// this version.
     async fn grant(&mut self) -> Result<(), Error> {
-        let kind = (&None::<&str> as &(dyn ToSql + Sync), Type::TEXT);
-        for row in self.query(&self.schema.render(GRANTS), &[kind]).await? {
+        let query = self.schema.render(Call::from(MigrateGrants).template());
+        for row in self.query(&query, &[]).await? {
             let statement = row.try_get("statement")?;
             self.statement(statement).await?;
             (self.progress)(statement);

@@ -13,6 +13,7 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
 use super::{JobRequest, Recorder, Transaction, headers_to_send, to_json};
+use crate::sql::calls;
 use crate::{Error, ErrorKind};
 
 /// The arguments of one job kind.
@@ -130,29 +131,27 @@ impl Recorder {
     ) -> Result<Enqueued, Error> {
         let texts = TextParams::of(job)?;
         let headers = headers_to_send(headers).as_ref().map(to_json).transpose()?;
-        let params = [
-            Some(job.kind.as_str()),
-            Some(job.arguments.get()),
-            texts.run_at.as_deref(),
-            texts.delay.as_deref(),
-            job.priority.map(postrider_core::Priority::as_str),
-            texts.max_attempts.as_deref(),
-            Some(job.tenant.as_str()),
-            job.key.as_deref(),
-            texts.unique_by.as_deref(),
-            texts.unique_states.as_deref(),
-            texts.unique_for.as_deref(),
-            texts.debounce.as_deref(),
-            texts.debounce_max.as_deref(),
-        ];
-
-        let result = match &headers {
-            None => transaction.call(&self.enqueue, &params).await?,
-            Some(headers) => {
-                let params = [&params[..], &[Some(headers.as_str())]].concat();
-                transaction.call(&self.enqueue_with_headers, &params).await?
-            }
+        let job_options = calls::JobOptions {
+            kind: Some(job.kind.as_str()),
+            arguments: Some(job.arguments.get()),
+            run_at: texts.run_at.as_deref(),
+            delay: texts.delay.as_deref(),
+            priority: job.priority.map(postrider_core::Priority::as_str),
+            max_attempts: texts.max_attempts.as_deref(),
+            tenant: Some(&job.tenant),
+            key: job.key.as_deref(),
+            unique_by: texts.unique_by.as_deref(),
+            unique_states: texts.unique_states.as_deref(),
+            unique_for: texts.unique_for.as_deref(),
+            debounce: texts.debounce.as_deref(),
+            debounce_max: texts.debounce_max.as_deref(),
         };
+
+        let call = match headers.as_deref() {
+            None => calls::Enqueue { job_options }.into(),
+            headers => calls::EnqueueWithHeaders { job_options, headers }.into(),
+        };
+        let result = self.call(transaction, call).await?;
         Enqueued::parse(&result.unwrap_or_default())
     }
 
@@ -207,7 +206,8 @@ impl Recorder {
         transaction: &mut T,
         batch: &str,
     ) -> Result<Vec<Enqueued>, Error> {
-        let result = transaction.call(&self.enqueue_many, &[Some(batch)]).await?;
+        let result =
+            self.call(transaction, calls::EnqueueMany { jobs: Some(batch) }.into()).await?;
         result.unwrap_or_default().split_terminator(',').map(Enqueued::parse).collect()
     }
 }

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Recorder, Transaction, from_json};
 use crate::Error;
+use crate::sql::calls;
 
 /// The state of a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +54,12 @@ impl Recorder {
         event_type: &str,
         tenant: &str,
     ) -> Result<(), Error> {
-        transaction.call(&self.close_group, &[name, event_type, tenant].map(Some)).await?;
+        let call = calls::CloseGroup {
+            name: Some(name),
+            event_type: Some(event_type),
+            tenant: Some(tenant),
+        };
+        self.call(transaction, call.into()).await?;
         Ok(())
     }
 
@@ -67,6 +73,7 @@ impl Recorder {
         name: &str,
         tenant: &str,
     ) -> Result<Option<GroupStatus>, Error> {
-        from_json(transaction.call(&self.group_status, &[name, tenant].map(Some)).await?.as_deref())
+        let call = calls::GroupStatus { name: Some(name), tenant: Some(tenant) };
+        from_json(self.call(transaction, call.into()).await?.as_deref())
     }
 }

@@ -3,6 +3,7 @@
 use postrider_core::{NewEvent, Uuid};
 
 use super::{Recorder, Transaction, batch_json, parse_ids};
+use crate::sql::calls;
 use crate::{Error, ErrorKind};
 
 /// The SQLSTATEs with which `record_copies` cannot be called: the role lacks the privilege, the
@@ -28,9 +29,10 @@ impl Recorder {
         events: &[ImportedEvent],
     ) -> Result<Vec<Uuid>, Error> {
         let batch = batch_json(events.iter().map(|imported| &imported.event))?;
-        let refusal = match connection.call(&self.record_many, &[Some(&batch)]).await {
+        let call = calls::RecordMany { events: Some(&batch) };
+        let refusal = match self.call(connection, call.into()).await {
             Ok(ids) => return parse_ids(ids),
-            Err(error) => Error::from(error),
+            Err(error) => error,
         };
 
         let may_be_waived =
@@ -41,8 +43,8 @@ impl Recorder {
 
         let flags = Vec::from_iter(events.iter().map(|imported| imported.is_copy.to_string()));
         let flags = format!("{{{}}}", flags.join(","));
-        let ids = connection.call(&self.record_copies, &[Some(&batch), Some(&flags)]).await;
-        match ids.map_err(Error::from) {
+        let call = calls::RecordCopies { events: Some(&batch), are_copies: Some(&flags) };
+        match self.call(connection, call.into()).await {
             Err(error) if error.sqlstate().is_some_and(|code| NOT_CALLABLE.contains(&code)) => {
                 Err(refusal)
             }

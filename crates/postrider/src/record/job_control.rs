@@ -1,10 +1,10 @@
 //! Reads and cancels an enqueued job in the caller's transaction.
 
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use super::{Recorder, Transaction, from_json};
+use crate::sql::calls;
 use crate::{Error, JobState};
 
 /// Names an enqueued job. Ids can be guessed, so also give the kind if the id comes from a user.
@@ -32,16 +32,6 @@ impl<'a> JobRef<'a> {
     #[must_use]
     pub fn kind(self, kind: &'a str) -> Self {
         Self { kind: Some(kind), ..self }
-    }
-
-    async fn call<T: Transaction, R: DeserializeOwned>(
-        self,
-        transaction: &mut T,
-        sql: &str,
-    ) -> Result<R, Error> {
-        let id = self.id.to_string();
-        let params = [Some(id.as_str()), Some(self.tenant), self.kind];
-        from_json(transaction.call(sql, &params).await?.as_deref())
     }
 }
 
@@ -88,7 +78,10 @@ impl Recorder {
         transaction: &mut T,
         job: JobRef<'_>,
     ) -> Result<Option<JobStatus>, Error> {
-        job.call(transaction, &self.job_status).await
+        let id = job.id.to_string();
+        let call = calls::JobStatus { job_id: Some(&id), tenant: Some(job.tenant), kind: job.kind };
+
+        from_json(self.call(transaction, call.into()).await?.as_deref())
     }
 
     /// Cancels a job when the transaction commits. The job is locked until then, so call this last.
@@ -100,6 +93,9 @@ impl Recorder {
         transaction: &mut T,
         job: JobRef<'_>,
     ) -> Result<Cancellation, Error> {
-        job.call(transaction, &self.cancel_job).await
+        let id = job.id.to_string();
+        let call = calls::CancelJob { job_id: Some(&id), tenant: Some(job.tenant), kind: job.kind };
+
+        from_json(self.call(transaction, call.into()).await?.as_deref())
     }
 }

@@ -4,21 +4,22 @@ use std::collections::HashMap;
 
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::Store;
 use crate::model::access::{Holder, NewToken, TokenInfo};
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 impl Store {
     /// The key used to hash tokens.
     pub(crate) async fn access_key(&self) -> Result<Vec<u8>, Error> {
-        let rows = self.query(&self.statements.access_key, &[]).await?;
+        let rows = self.query(sql::AccessKey).await?;
         let none = || Error::new(ErrorKind::Bug, "the token hashing key is missing");
         Ok(rows.first().ok_or_else(none)?.try_get("key")?)
     }
 
     /// Whether no token has ever been created.
     pub(crate) async fn access_is_open(&self) -> Result<bool, Error> {
-        let rows = self.query(&self.statements.access_is_open, &[]).await?;
+        let rows = self.query(sql::AccessIsOpen).await?;
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("is_open")?))
     }
 
@@ -30,9 +31,14 @@ impl Store {
     ) -> Result<Option<TokenInfo>, Error> {
         let lifetime = i64::try_from(new.lifetime.as_secs()).unwrap_or(i64::MAX);
         let hash: &[u8] = &new.hash;
-        let params: &[Param<'_>] =
-            &[&new.name, &new.role.as_str(), &hash, &lifetime, &self.clock.shift(), &handles];
-        let rows = self.query(&self.statements.token_insert, params).await?;
+        let query = sql::TokenInsert {
+            name: &new.name,
+            role: &new.role.as_str(),
+            hash: &hash,
+            lifetime_s: &lifetime,
+            handles: &handles,
+        };
+        let rows = self.query(query).await?;
         rows.first().map(token).transpose()
     }
 
@@ -41,13 +47,13 @@ impl Store {
         &self,
         ids: &[i32],
     ) -> Result<HashMap<i32, Vec<String>>, Error> {
-        let rows = self.query(&self.statements.token_handles, &[&ids]).await?;
+        let rows = self.query(sql::TokenHandles { ids: &ids }).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("handles")?))).collect()
     }
 
     /// The names of tokens in use that expire soon, with the milliseconds that they have left.
     pub(crate) async fn expiring_tokens(&self) -> Result<Vec<(String, i64)>, Error> {
-        let rows = self.query(&self.statements.token_expiring, &[&self.clock.shift()]).await?;
+        let rows = self.query(sql::TokenExpiring).await?;
         rows.iter().map(|row| Ok((row.try_get("name")?, row.try_get("left_ms")?))).collect()
     }
 
@@ -57,38 +63,42 @@ impl Store {
         before: Option<i64>,
         limit: i64,
     ) -> Result<Vec<TokenInfo>, Error> {
-        let rows = self.query(&self.statements.token_list, &[&before, &(limit + 1)]).await?;
+        let rows = self.query(sql::TokenList { before: &before, limit: &(limit + 1) }).await?;
         rows.iter().map(token).collect()
     }
 
     /// Revokes a token. Returns whether an active token had this name.
     pub(crate) async fn revoke_token(&self, name: &str) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&name, &self.clock.shift()];
-        Ok(!self.query(&self.statements.token_revoke, params).await?.is_empty())
+        let query = sql::TokenRevoke { name: &name };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// Creates or renews a person's token. Returns `None` if it was revoked in the meantime.
     pub(crate) async fn put_person(&self, new: &NewToken) -> Result<Option<Holder>, Error> {
         let lifetime = i64::try_from(new.lifetime.as_secs()).unwrap_or(i64::MAX);
         let hash: &[u8] = &new.hash;
-        self.query(&self.statements.token_person_release, &[&hash]).await?;
-        let params: &[Param<'_>] =
-            &[&new.name, &new.role.as_str(), &hash, &lifetime, &self.clock.shift()];
-        let rows = self.query(&self.statements.token_person_put, params).await?;
+        self.query(sql::TokenPersonRelease { hash: &hash }).await?;
+        let query = sql::TokenPersonPut {
+            name: &new.name,
+            role: &new.role.as_str(),
+            hash: &hash,
+            lifetime_s: &lifetime,
+        };
+        let rows = self.query(query).await?;
         rows.first().map(holder).transpose()
     }
 
     /// Revokes a person's token, if it is active.
     pub(crate) async fn revoke_person(&self, hash: &[u8]) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&hash, &self.clock.shift()];
-        self.query(&self.statements.token_person_revoke, params).await?;
+        let query = sql::TokenPersonRevoke { hash: &hash };
+        self.query(query).await?;
         Ok(())
     }
 
     /// The holder of the active token with this hash.
     pub(crate) async fn find_token(&self, hash: &[u8]) -> Result<Option<Holder>, Error> {
-        let params: &[Param<'_>] = &[&hash, &self.clock.shift()];
-        let rows = self.query(&self.statements.token_find, params).await?;
+        let query = sql::TokenFind { hash: &hash };
+        let rows = self.query(query).await?;
         rows.first().map(holder).transpose()
     }
 }

@@ -7,9 +7,9 @@
 
 use tokio_postgres::Row;
 
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::Error;
-use crate::sql::Statement;
+use crate::sql::{self, Query, Statement};
 
 impl Store {
     /// Waits until `statement` may run in `transaction`, which must not hold any lock yet.
@@ -20,22 +20,18 @@ impl Store {
     ) -> Result<(), Error> {
         let tables = statement.partitioned_tables();
         if !tables.is_empty() {
-            self.query_on(transaction, &self.statements.partitions_admit, &[&tables]).await?;
+            self.query_on(transaction, sql::PartitionsAdmit { tables: &tables }).await?;
         }
         Ok(())
     }
 
-    /// Runs `statement`, after waiting for a slot if it needs one, in one transaction and one round
+    /// Runs a statement, after waiting for a slot if it needs one, in one transaction and one round
     /// trip.
-    pub(super) async fn query_admitted(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<Vec<Row>, Error> {
-        let tables = statement.partitioned_tables();
-        let admitted: &[Param<'_>] = &[&tables];
-        let batch = [(&self.statements.partitions_admit, admitted), (statement, params)];
-        let batch = if tables.is_empty() { &batch[1..] } else { &batch };
-        Ok(self.together_once(batch).await?.pop().unwrap_or_default())
+    pub(super) async fn query_admitted(&self, query: &Query<'_>) -> Result<Vec<Row>, Error> {
+        let tables = query.statement.partitioned_tables();
+        let both = [sql::PartitionsAdmit { tables: &tables }.into(), query.clone()];
+        let queries = if tables.is_empty() { &both[1..] } else { &both };
+
+        Ok(self.together_once(queries).await?.pop().unwrap_or_default())
     }
 }

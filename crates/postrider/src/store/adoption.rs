@@ -3,18 +3,19 @@
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
+use super::Store;
 use super::watch::{fault, no_table, one};
-use super::{Param, Store};
 use crate::model::adoption::{
     Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, Outbox, SetAsideRow, TablePart,
 };
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
 
 impl Store {
     /// What adopting a table would do.
     pub(crate) async fn adoption_plan(&self, outbox: &Outbox) -> Result<AdoptionPlan, Error> {
-        let row = self.query_outbox(&self.statements.adoption_plan, outbox).await?;
+        let query = sql::AdoptionPlan { table: &outbox.table, mapping: &outbox.mapping() };
+        let row = self.query_outbox(query.into(), outbox).await?;
         Ok(AdoptionPlan {
             mapping: row.try_get::<_, Json<_>>("mapping")?.0,
             statements: row.try_get("statements")?,
@@ -28,23 +29,24 @@ impl Store {
 
     /// What an adoption makes of each part of its table.
     pub(crate) async fn adoption_parts(&self, id: i32) -> Result<Vec<TablePart>, Error> {
-        let rows = self.query(&self.statements.adoption_parts, &[&id]).await?;
+        let rows = self.query(sql::AdoptionParts { adoption_id: &id }).await?;
         rows.iter().map(|row| Ok(row.try_get::<_, Json<_>>("part")?.0)).collect()
     }
 
     /// Installs the trigger and returns the id of the adoption.
     pub(crate) async fn begin_adoption(&self, outbox: &Outbox) -> Result<i32, Error> {
-        Ok(self.query_outbox(&self.statements.adoption_begin, outbox).await?.try_get("id")?)
+        let query = sql::AdoptionBegin { table: &outbox.table, mapping: &outbox.mapping() };
+        Ok(self.query_outbox(query.into(), outbox).await?.try_get("id")?)
     }
 
-    async fn query_outbox(&self, statement: &Statement, outbox: &Outbox) -> Result<Row, Error> {
-        let rows = self.query(statement, &[&outbox.table, &outbox.mapping()]).await;
+    async fn query_outbox(&self, query: Query<'_>, outbox: &Outbox) -> Result<Row, Error> {
+        let rows = self.query(query).await;
         one(rows.map_err(|error| no_table(error, &outbox.table))?)
     }
 
     /// The id of a table's adoption.
     pub(crate) async fn adoption_id(&self, table: &str) -> Result<i32, Error> {
-        let rows = self.query(&self.statements.adoption_find, &[&table]).await;
+        let rows = self.query(sql::AdoptionFind { table: &table }).await;
         let rows = rows.map_err(|error| no_table(error, table))?;
         let missing = || {
             Error::new(ErrorKind::NotFound, format!("`{table}` is not adopted"))
@@ -56,7 +58,10 @@ impl Store {
     /// Records the rows that are unsent, waiting or set aside, one transaction for each batch.
     pub(crate) async fn take_over(&self, id: i32) -> Result<Adoption, Error> {
         let mut retries = true;
-        while self.adoption_word(&self.statements.adoption_step, &[&id, &retries]).await? == "more"
+        while self
+            .adoption_word(sql::AdoptionStep { adoption_id: &id, retries: &retries }.into())
+            .await?
+            == "more"
         {
             retries = false;
         }
@@ -65,7 +70,7 @@ impl Store {
 
     /// Leaves no new rows for the old relay.
     pub(crate) async fn finish_adoption(&self, id: i32) -> Result<AdoptionOutcome, Error> {
-        outcome(&self.adoption_word(&self.statements.adoption_finish, &[&id]).await?)
+        outcome(&self.adoption_word(sql::AdoptionFinish { adoption_id: &id }.into()).await?)
     }
 
     /// Removes an adoption and its triggers.
@@ -74,7 +79,11 @@ impl Store {
         id: i32,
         discards: bool,
     ) -> Result<AdoptionOutcome, Error> {
-        outcome(&self.adoption_word(&self.statements.adoption_undo, &[&id, &discards]).await?)
+        outcome(
+            &self
+                .adoption_word(sql::AdoptionUndo { adoption_id: &id, discards: &discards }.into())
+                .await?,
+        )
     }
 
     /// Deletes rows that were set aside.
@@ -83,15 +92,15 @@ impl Store {
         id: i32,
         rows: &[i64],
     ) -> Result<AdoptionOutcome, Error> {
-        outcome(&self.adoption_word(&self.statements.adoption_discard, &[&id, &rows]).await?)
+        outcome(
+            &self
+                .adoption_word(sql::AdoptionDiscard { adoption_id: &id, row_ids: &rows }.into())
+                .await?,
+        )
     }
 
-    async fn adoption_word(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<String, Error> {
-        Ok(one(self.query(statement, params).await?)?.try_get("outcome")?)
+    async fn adoption_word(&self, query: Query<'_>) -> Result<String, Error> {
+        Ok(one(self.query(query).await?)?.try_get("outcome")?)
     }
 
     /// One adoption.
@@ -101,13 +110,13 @@ impl Store {
 
     /// The adoption with this id, or all of them by table.
     pub(crate) async fn adoptions(&self, id: Option<i32>) -> Result<Vec<Adoption>, Error> {
-        let rows = self.query(&self.statements.adoption_list, &[&id, &self.clock.shift()]).await?;
+        let rows = self.query(sql::AdoptionList { adoption_id: &id }).await?;
         rows.iter().map(adoption).collect()
     }
 
     /// The first rows that were set aside.
     pub(crate) async fn set_aside_rows(&self, id: i32) -> Result<Vec<SetAsideRow>, Error> {
-        self.query(&self.statements.adoption_rows, &[&id]).await?.iter().map(set_aside).collect()
+        self.query(sql::AdoptionRows { adoption_id: &id }).await?.iter().map(set_aside).collect()
     }
 }
 

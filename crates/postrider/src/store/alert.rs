@@ -4,10 +4,11 @@ use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
-use super::{Param, Store};
+use super::Store;
 use crate::model::alert::{Alert, AlertCause, AlertLimits};
 use crate::model::attention::{Concern, ConcernKind};
 use crate::model::count::{COUNT_MAX, Count};
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 /// The maximum number of alert jobs per statement; the next check continues.
@@ -25,7 +26,7 @@ pub(crate) struct Transition {
 impl Store {
     /// The alert thresholds.
     pub(crate) async fn alert_limits(&self) -> Result<AlertLimits, Error> {
-        let row = self.only_row(&self.statements.alert_limits, &[]).await?;
+        let row = self.only_row(sql::AlertLimits).await?;
         Ok(AlertLimits {
             owed_max: row.try_get("alert_owed_max")?,
             owed_age_max_s: row.try_get("alert_owed_age_max_s")?,
@@ -38,15 +39,15 @@ impl Store {
 
     /// Sets the alert thresholds.
     pub(crate) async fn set_alert_limits(&self, limits: &AlertLimits) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[
-            &limits.owed_max,
-            &limits.owed_age_max_s,
-            &limits.discarded_max,
-            &limits.held_max_s,
-            &limits.notifications_max_percent,
-            &limits.pinned_max,
-        ];
-        self.query(&self.statements.alert_limits_set, params).await?;
+        let query = sql::AlertLimitsSet {
+            owed_max: &limits.owed_max,
+            owed_age_max_s: &limits.owed_age_max_s,
+            discarded_max: &limits.discarded_max,
+            held_max_s: &limits.held_max_s,
+            notifications_max_percent: &limits.notifications_max_percent,
+            pinned_max: &limits.pinned_max,
+        };
+        self.query(query).await?;
         Ok(())
     }
 
@@ -56,13 +57,18 @@ impl Store {
     pub(crate) async fn enqueue_alerts(&self, kind: &str) -> Result<usize, Error> {
         let place = self.source.database.place();
         let schema = self.schema.name();
-        let params: &[Param<'_>] = &[&kind, &ENQUEUE_MAX, &self.clock.shift(), &place, &schema];
-        Ok(self.query(&self.statements.alert_enqueue, params).await?.len())
+        let query = sql::AlertEnqueue {
+            kind: &kind,
+            limit: &ENQUEUE_MAX,
+            database: &place,
+            schema: &schema,
+        };
+        Ok(self.query(query).await?.len())
     }
 
     /// The number of events kept beyond their retention.
     pub(crate) async fn pinned(&self) -> Result<Count, Error> {
-        let row = self.only_row(&self.statements.alert_pinned, &[&COUNT_MAX]).await?;
+        let row = self.only_row(sql::AlertPinned { count_max: &COUNT_MAX }).await?;
         Ok(Count::of(row.try_get("events")?))
     }
 
@@ -83,8 +89,13 @@ impl Store {
         let abouts: Vec<&str> = wrong.iter().map(|wrong| wrong.about.as_str()).collect();
         let details: Vec<Value> =
             wrong.iter().map(|wrong| Value::Object(wrong.details.clone())).collect();
-        let params: &[Param<'_>] = &[&causes, &abouts, &details, &clock_shift];
-        let rows = self.query(&self.statements.alert_note, params).await?;
+        let query = sql::AlertNote {
+            causes: &causes,
+            abouts: &abouts,
+            details: &details,
+            examined_shift: &clock_shift,
+        };
+        let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
                 let raised = row.try_get::<_, &str>("change")? == "raised";
@@ -99,7 +110,7 @@ impl Store {
 
     /// The active alerts, and optionally the cleared alerts.
     pub(crate) async fn alerts(&self, cleared: bool, limit: i64) -> Result<Vec<Alert>, Error> {
-        let rows = self.query(&self.statements.alert_list, &[&cleared, &limit]).await?;
+        let rows = self.query(sql::AlertList { includes_cleared: &cleared, limit: &limit }).await?;
         rows.iter().map(alert).collect()
     }
 
@@ -110,8 +121,8 @@ impl Store {
         before: Option<i64>,
         limit: i64,
     ) -> Result<Vec<Alert>, Error> {
-        let params: &[Param<'_>] = &[&cleared, &before, &limit];
-        self.query(&self.statements.alert_page, params).await?.iter().map(alert).collect()
+        let query = sql::AlertPage { includes_cleared: &cleared, before: &before, limit: &limit };
+        self.query(query).await?.iter().map(alert).collect()
     }
 }
 

@@ -3,10 +3,11 @@
 use serde_json::json;
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::Store;
 use crate::Error;
 use crate::model::attention::{Concern, ConcernKind, Discards};
 use crate::model::count::{COUNT_MAX, Count};
+use crate::sql;
 
 /// The maximum number of concerns of each kind.
 pub(crate) const CONCERNS_MAX: i32 = 100;
@@ -40,7 +41,7 @@ pub(crate) struct FeaturesInUse {
 
 impl Store {
     pub(crate) async fn features_in_use(&self) -> Result<FeaturesInUse, Error> {
-        let row = self.only_row(&self.statements.alert_features, &[]).await?;
+        let row = self.only_row(sql::AlertFeatures).await?;
         Ok(FeaturesInUse {
             backlog_limits: row.try_get("backlog_limits")?,
             erasures: row.try_get("erasures")?,
@@ -57,8 +58,12 @@ impl Store {
         &self,
         of: Examined<'_>,
     ) -> Result<Vec<(Concern, Discards)>, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &of.each_max, &self.clock.shift(), &of.name];
-        let rows = self.query(&self.statements.alert_discarded, params).await?;
+        let query = sql::AlertDiscarded {
+            count_max: &COUNT_MAX,
+            limit: &of.each_max,
+            subscription: &of.name,
+        };
+        let rows = self.query(query).await?;
         let read = |row: &Row| {
             let name = row.try_get("subscription")?;
             let jobs = Count::of(row.try_get("jobs")?);
@@ -76,9 +81,9 @@ impl Store {
         of: Examined<'_>,
         alert_after_ms: i64,
     ) -> Result<Vec<Concern>, Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &of.each_max, &of.name];
+        let query = sql::AlertStalled { limit: &of.each_max, subscription: &of.name };
         let mut concerns = Vec::new();
-        for row in &self.query(&self.statements.alert_stalled, params).await? {
+        for row in &self.query(query).await? {
             let name: &str = row.try_get("name")?;
             let sink: &str = row.try_get("sink")?;
             let lasts_ms: i64 = row.try_get("lasts_ms")?;
@@ -104,8 +109,8 @@ impl Store {
 
     /// The adopted tables with rows that will not become events until an operator acts.
     pub(crate) async fn stalled_adoptions(&self) -> Result<Vec<Concern>, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &CONCERNS_MAX, &self.clock.shift()];
-        self.query(&self.statements.alert_adoptions, params).await?.iter().map(adoption).collect()
+        let query = sql::AlertAdoptions { count_max: &COUNT_MAX, limit: &CONCERNS_MAX };
+        self.query(query).await?.iter().map(adoption).collect()
     }
 
     /// The unfinished move of a tenant. It raises an alert after `alert_after_ms`.
@@ -113,7 +118,7 @@ impl Store {
         &self,
         alert_after_ms: i64,
     ) -> Result<Option<Concern>, Error> {
-        let rows = self.query(&self.statements.alert_move, &[&self.clock.shift()]).await?;
+        let rows = self.query(sql::AlertMove).await?;
         let Some(row) = rows.first() else { return Ok(None) };
 
         let text = |name: &str| row.try_get::<_, &str>(name);
@@ -131,7 +136,7 @@ impl Store {
 
     /// The used part of the server's notification queue, from 0 to 1.
     pub(crate) async fn notification_queue_usage(&self) -> Result<f64, Error> {
-        Ok(self.only_row(&self.statements.alert_notifications, &[]).await?.try_get("usage")?)
+        Ok(self.only_row(sql::AlertNotifications).await?.try_get("usage")?)
     }
 
     /// The endpoints of one or all tenants that were disabled for failing, or are failing.
@@ -139,8 +144,8 @@ impl Store {
         &self,
         tenant: Option<&str>,
     ) -> Result<Vec<Concern>, Error> {
-        let params: &[Param<'_>] = &[&i64::from(CONCERNS_MAX), &self.clock.shift(), &tenant];
-        self.query(&self.statements.alert_endpoints, params).await?.iter().map(endpoint).collect()
+        let query = sql::AlertEndpoints { limit: &i64::from(CONCERNS_MAX), tenant: &tenant };
+        self.query(query).await?.iter().map(endpoint).collect()
     }
 }
 

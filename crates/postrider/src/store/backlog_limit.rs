@@ -2,14 +2,15 @@
 
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::Store;
 use crate::Error;
 use crate::model::backpressure::{BacklogLimit, BacklogScope};
+use crate::sql;
 
 impl Store {
     /// All limits, by scope and name.
     pub(crate) async fn backlog_limits(&self) -> Result<Vec<BacklogLimit>, Error> {
-        self.query(&self.statements.backlog_limit_list, &[]).await?.iter().map(limit).collect()
+        self.query(sql::BacklogLimitList).await?.iter().map(limit).collect()
     }
 
     /// Sets or removes a limit. Returns false if there was none to remove.
@@ -19,14 +20,15 @@ impl Store {
         name: &str,
         backlog_max: Option<i32>,
     ) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&scope.as_str(), &name, &backlog_max];
-        let row = self.only_row(&self.statements.backlog_limit_put, params).await?;
+        let query =
+            sql::BacklogLimitPut { scope: &scope.as_str(), name: &name, backlog_max: &backlog_max };
+        let row = self.only_row(query).await?;
         Ok(row.try_get::<_, &str>("result")? != "not_found")
     }
 
     /// Measures the backlogs if that is due or `always` is set. Returns whether there are limits.
     pub(crate) async fn measure_backlogs(&self, always: bool) -> Result<bool, Error> {
-        let row = self.only_row(&self.statements.backlog_measure, &[&always]).await?;
+        let row = self.only_row(sql::BacklogMeasure { always: &always }).await?;
         Ok(row.try_get("has_limits")?)
     }
 }

@@ -1,60 +1,48 @@
-//! The statements that set up a Citus cluster; see `sql/functions/citus.sql`. They are not in the
-//! list of statements, because only a server with Citus can run them.
+//! The statements that set up a Citus cluster; see `sql/functions/citus.sql`. They are calls, not
+//! prepared statements, because only a server with Citus can run them.
 
-use tokio_postgres::types::Type;
 use tokio_postgres::{GenericClient as _, Row};
 
-use super::{Connection, Param, Store};
+use super::{Connection, Store};
 use crate::Error;
-
-const GRANTS: &str = concat!(
-    include_str!("../../sql/queries/privileges/privileges.sql"),
-    include_str!("../../sql/citus/grants.sql")
-);
+use crate::sql::calls::{self, Call};
 
 impl Store {
-    /// Runs a statement with text parameters in its own transaction, and returns its first value.
-    pub(super) async fn text_of(
-        &self,
-        template: &str,
-        params: &[Option<&str>],
-    ) -> Result<Option<String>, Error> {
+    /// Runs a call in its own transaction, and returns its first value.
+    pub(super) async fn text_of(&self, call: Call<'_>) -> Result<Option<String>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        let rows = self.rows_of(&transaction, template, params).await?;
+        let rows = self.rows_of(&transaction, call).await?;
         transaction.commit().await?;
+
         Ok(rows.first().map_or(Ok(None), |row| row.try_get(0))?)
     }
 
-    /// Runs a statement with text parameters.
+    /// Runs a call on `client`.
     pub(super) async fn rows_of<C: Connection>(
         &self,
         client: &C,
-        template: &str,
-        params: &[Option<&str>],
+        call: Call<'_>,
     ) -> Result<Vec<Row>, Error> {
-        let text = self.schema.render(template);
-        let typed = Vec::from_iter(params.iter().map(|param| (param as Param<'_>, Type::TEXT)));
-        client.answer(client.plain().query_typed(&text, &typed)).await
+        let text = self.schema.render(call.template());
+        client.answer(client.plain().query_typed(&text, &call.typed())).await
     }
 
     /// Whether this is the coordinator of a Citus cluster. Postrider need not be installed.
     pub(crate) async fn is_coordinator(&self) -> Result<bool, Error> {
-        let catalog = "select to_regclass('pg_catalog.pg_dist_local_group')::text";
-        let group = "select '' from pg_catalog.pg_dist_local_group where groupid = 0";
-        Ok(self.text_of(catalog, &[]).await?.is_some() && self.text_of(group, &[]).await?.is_some())
+        Ok(self.text_of(calls::CitusIsInstalled.into()).await?.is_some()
+            && self.text_of(calls::CitusIsCoordinator.into()).await?.is_some())
     }
 
     /// Removes the functions and types that Citus has copied for an older program.
     pub(crate) async fn forget_copies(&self) -> Result<(), Error> {
-        self.text_of(include_str!("../../sql/citus/forget_copies.sql"), &[]).await.map(drop)
+        self.text_of(calls::CitusForgetCopies.into()).await.map(drop)
     }
 
     /// Lets the coordinator reach the shards of `table`. Returns the grants to repeat on each node.
     pub(crate) async fn distribute_calls(&self, table: Option<&str>) -> Result<String, Error> {
-        let call = "select {schema}.citus_distribute({schema}.citus_choose($1))::text";
-        self.text_of(call, &[table]).await?;
-        Ok(self.text_of(GRANTS, &[None]).await?.unwrap_or_default())
+        self.text_of(calls::CitusDistribute { table }.into()).await?;
+        Ok(self.text_of(calls::CitusGrants.into()).await?.unwrap_or_default())
     }
 
     /// Makes a node accept routed calls, or the coordinator send them. Then runs `grants` there.

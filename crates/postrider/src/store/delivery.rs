@@ -9,10 +9,11 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 
 use super::endpoint::one;
-use super::{Param, Store, check_time, micros};
+use super::{Store, check_time, micros};
 use crate::model::delivery::{Delivered, DeliveryFilter, EventReceiver, Recalled};
 use crate::model::job::{JobView, Retried};
 use crate::model::request_key::RequestKey;
+use crate::sql::{self, Named as _};
 use crate::webhook::{DELIVERY, Endpoint};
 use crate::{Error, ErrorKind, JobState};
 
@@ -64,16 +65,15 @@ impl Store {
     ) -> Result<Vec<Delivered>, Error> {
         let states = filter.state.map(|view| vec![view.stored().as_str()]);
         let limit = filter.limit + 1;
-        let params: &[Param<'_>] = &[
-            &endpoint.id,
-            &endpoint.tenant,
-            &states,
-            &filter.before,
-            &limit,
-            &self.clock.shift(),
-            &events,
-        ];
-        let rows = self.query(&self.statements.delivery_page, params).await?;
+        let query = sql::DeliveryPage {
+            endpoint_id: &endpoint.id,
+            tenant: &endpoint.tenant,
+            states: &states,
+            before: &filter.before,
+            limit: &limit,
+            seqs: &events,
+        };
+        let rows = self.query(query).await?;
         rows.iter().map(delivered).collect()
     }
 
@@ -82,7 +82,7 @@ impl Store {
         &self,
         job: i64,
     ) -> Result<Option<(i64, String, i64, OffsetDateTime)>, Error> {
-        let rows = self.query(&self.statements.delivery_owner, &[&job]).await?;
+        let rows = self.query(sql::DeliveryOwner { job_id: &job }).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some((
             row.try_get("endpoint_id")?,
@@ -102,8 +102,8 @@ impl Store {
     ) -> Result<RedeliveryBatch, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        self.admit(&transaction, &self.statements.delivery_again).await?;
-        self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
+        self.admit(&transaction, sql::DeliveryAgain::statement()).await?;
+        self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
         let batch = self.send_again_in(&transaction, redelivery, (after, most), sent).await?;
         transaction.commit().await?;
         Ok(batch)
@@ -120,19 +120,18 @@ impl Store {
         check_time("since", Some(redelivery.since))?;
         let apart = micros(redelivery.apart);
         let first = apart.saturating_mul(sent);
-        let params: &[Param<'_>] = &[
-            &redelivery.endpoint,
-            &redelivery.since,
-            &after,
-            &most,
-            &redelivery.which,
-            &redelivery.only_counts,
-            &first,
-            &apart,
-            &self.clock.shift(),
-            &redelivery.only_event,
-        ];
-        let rows = self.query_on(transaction, &self.statements.delivery_again, params).await?;
+        let query = sql::DeliveryAgain {
+            endpoint_id: &redelivery.endpoint,
+            since: &redelivery.since,
+            after: &after,
+            scan_max: &most,
+            which: &redelivery.which,
+            dry_run: &redelivery.only_counts,
+            first_delay_us: &first,
+            interval_us: &apart,
+            only_seq: &redelivery.only_event,
+        };
+        let rows = self.query_on(transaction, query).await?;
         let row = one(&rows)?;
         Ok(RedeliveryBatch {
             looked_at: row.try_get("looked_at")?,
@@ -149,8 +148,8 @@ impl Store {
         occurred_at: OffsetDateTime,
         limit: i64,
     ) -> Result<Vec<EventReceiver>, Error> {
-        let params: &[Param<'_>] = &[&seq, &occurred_at, &limit];
-        let rows = self.query(&self.statements.delivery_of_event, params).await?;
+        let query = sql::DeliveryOfEvent { seq: &seq, occurred_at: &occurred_at, limit: &limit };
+        let rows = self.query(query).await?;
         let receiver = |row: &Row| {
             let state: Option<&str> = row.try_get("state")?;
             Ok(EventReceiver {
@@ -173,15 +172,21 @@ impl Store {
         before: Option<i64>,
         limit: i64,
     ) -> Result<(Vec<i64>, Option<i64>), Error> {
-        let params: &[Param<'_>] = &[&endpoint.id, &endpoint.tenant, &subject, &before, &limit];
-        let row = self.only_row(&self.statements.delivery_subject, params).await?;
+        let query = sql::DeliverySubject {
+            endpoint_id: &endpoint.id,
+            tenant: &endpoint.tenant,
+            subject: &subject,
+            before: &before,
+            scan_max: &limit,
+        };
+        let row = self.only_row(query).await?;
         Ok((row.try_get("events")?, row.try_get("scanned_to")?))
     }
 
     /// A delivery's age, and how often its receiver has postponed it.
     pub(crate) async fn delivery_put_off(&self, job: i64) -> Result<(Duration, i32), Error> {
-        let params: &[Param<'_>] = &[&job, &self.clock.shift()];
-        let rows = self.query(&self.statements.delivery_put_off, params).await?;
+        let query = sql::DeliveryPutOff { job_id: &job };
+        let rows = self.query(query).await?;
         // The job was settled elsewhere, so this attempt's outcome will be stale anyway.
         let Some(row) = rows.first() else { return Ok((Duration::ZERO, 0)) };
         let age_us: i64 = row.try_get("age_us")?;
@@ -219,7 +224,7 @@ impl Store {
             if let Some(key) = key {
                 self.keep_request_key(&transaction, key, made).await?;
             }
-            self.query_on(&transaction, &self.statements.notify, &[&"changed"]).await?;
+            self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
             transaction.commit().await?;
         }
         Ok(recalled)

@@ -5,9 +5,9 @@ use std::time::Duration;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
-use super::{Examined, Param, Store};
+use super::{Examined, Store};
 use crate::model::count::{COUNT_MAX, Count};
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
 
 /// Replication slots and standbys have no start time, so their age is judged in transactions.
@@ -152,7 +152,7 @@ pub(crate) struct Vacuumed {
 impl Store {
     /// Reads the server's version, settings and status.
     pub(crate) async fn server_info(&self) -> Result<ServerInfo, Error> {
-        let row = self.only_row(&self.statements.doctor_server, &[]).await?;
+        let row = self.only_row(sql::DoctorServer).await?;
         Ok(ServerInfo {
             version: row.try_get("version")?,
             number: row.try_get("number")?,
@@ -168,7 +168,7 @@ impl Store {
 
     /// Counts connections. Postrider's application names begin with `name`.
     pub(crate) async fn connections(&self, name: &str) -> Result<Connections, Error> {
-        let row = self.only_row(&self.statements.doctor_connections, &[&name]).await?;
+        let row = self.only_row(sql::DoctorConnections { name_prefix: &name }).await?;
         let limit = |used: &str, most: &str| {
             let most: Option<i64> = row.try_get(most)?;
             most.map(|most| Ok::<_, Error>((row.try_get(used)?, most))).transpose()
@@ -186,14 +186,14 @@ impl Store {
 
     /// Reads the demand for locks.
     pub(crate) async fn locks(&self) -> Result<Locks, Error> {
-        let row = self.only_row(&self.statements.doctor_locks, &[]).await?;
+        let row = self.only_row(sql::DoctorLocks).await?;
         Ok(Locks { of_statement: row.try_get("of_statement")?, capacity: row.try_get("capacity")? })
     }
 
     /// Counts owed and failing events.
     pub(crate) async fn backlog(&self) -> Result<Backlog, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &self.clock.shift()];
-        let row = self.only_row(&self.statements.doctor_backlog, params).await?;
+        let query = sql::DoctorBacklog { count_max: &COUNT_MAX };
+        let row = self.only_row(query).await?;
         Ok(Backlog {
             owed: Count::of(row.try_get("owed")?),
             oldest_age_ms: row.try_get("oldest_age_ms")?,
@@ -204,8 +204,8 @@ impl Store {
 
     /// Reads the inbox's retention and the age of the oldest undelivered event.
     pub(crate) async fn memory(&self) -> Result<Memory, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &self.clock.shift()];
-        let row = self.only_row(&self.statements.doctor_inbox, params).await?;
+        let query = sql::DoctorInbox { scan_max: &COUNT_MAX };
+        let row = self.only_row(query).await?;
         let remembered_ms = row.try_get("remembered_ms")?;
         let oldest_age_ms = row.try_get("oldest_age_ms")?;
         Ok(Memory { remembered_ms, oldest_age_ms })
@@ -213,8 +213,8 @@ impl Store {
 
     /// The subscriptions whose sinks are unreachable, longest outage first.
     pub(crate) async fn outages(&self, of: Examined<'_>) -> Result<Vec<Outage>, Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &of.each_max, &of.name];
-        let rows = self.query(&self.statements.doctor_outages, params).await?;
+        let query = sql::DoctorOutages { limit: &of.each_max, subscription: &of.name };
+        let rows = self.query(query).await?;
         let read = |row: &Row| {
             Ok(Outage {
                 subscription: row.try_get("name")?,
@@ -228,7 +228,7 @@ impl Store {
 
     /// The live, late, unrescued and recently lost sessions, newest first.
     pub(crate) async fn sessions(&self) -> Result<Vec<SessionInfo>, Error> {
-        let rows = self.query(&self.statements.doctor_sessions, &[]).await?;
+        let rows = self.query(sql::DoctorSessions).await?;
         rows.iter()
             .map(|row| {
                 let state = match row.try_get::<_, &str>("state")? {
@@ -252,13 +252,13 @@ impl Store {
 
     /// The types that go to endpoints and to a pull subscription, with one such subscription.
     pub(crate) async fn pulled_endpoint_types(&self) -> Result<Vec<(String, String)>, Error> {
-        let rows = self.query(&self.statements.doctor_pulled_types, &[]).await?;
+        let rows = self.query(sql::DoctorPulledTypes).await?;
         rows.iter().map(|row| Ok((row.try_get("type")?, row.try_get("subscription")?))).collect()
     }
 
     /// The partitions of each table.
     pub(crate) async fn partitions(&self) -> Result<Vec<PartitionInfo>, Error> {
-        let rows = self.query(&self.statements.doctor_partitions, &[&COUNT_MAX]).await?;
+        let rows = self.query(sql::DoctorPartitions { count_max: &COUNT_MAX }).await?;
         rows.iter()
             .map(|row| {
                 Ok(PartitionInfo {
@@ -272,7 +272,7 @@ impl Store {
 
     /// The holders of the vacuum horizon, oldest first.
     pub(crate) async fn horizon_holders(&self) -> Result<Vec<Holder>, Error> {
-        let rows = self.query(&self.statements.doctor_horizon, &[]).await?;
+        let rows = self.query(sql::DoctorHorizon).await?;
         rows.iter()
             .map(|row| {
                 Ok(Holder {
@@ -290,7 +290,7 @@ impl Store {
 
     /// How autovacuum treats the tables that change most.
     pub(crate) async fn vacuumed(&self) -> Result<Vec<Vacuumed>, Error> {
-        let rows = self.query(&self.statements.doctor_vacuum, &[]).await?;
+        let rows = self.query(sql::DoctorVacuum).await?;
         rows.iter()
             .map(|row| {
                 Ok(Vacuumed {
@@ -306,13 +306,17 @@ impl Store {
     }
 
     /// Runs a statement that always returns exactly one row.
-    pub(super) async fn only_row(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<Row, Error> {
-        self.query(statement, params).await?.into_iter().next().ok_or_else(|| {
-            Error::new(ErrorKind::Bug, format!("{} returned no row", statement.name))
-        })
+    pub(super) fn only_row<'a>(
+        &'a self,
+        query: impl Into<Query<'a>>,
+    ) -> impl Future<Output = Result<Row, Error>> {
+        self.only_row_of(query.into())
+    }
+
+    async fn only_row_of(&self, query: Query<'_>) -> Result<Row, Error> {
+        let name = query.statement.name;
+        let row = self.query(query).await?.into_iter().next();
+
+        row.ok_or_else(|| Error::new(ErrorKind::Bug, format!("{name} returned no row")))
     }
 }

@@ -10,7 +10,8 @@ use postrider_webhook::SigningSecret;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::Store;
+use crate::sql;
 use crate::webhook::{
     BodyFormat, DELIVERY, Endpoint, EndpointState, FANOUT, Loaded, MasterKeys, Sealed,
     SealedSettings, Webhooks, allowed_rate, policy,
@@ -63,7 +64,7 @@ impl Store {
     /// Draws the ids of a new endpoint and of a new secret.
     pub(crate) async fn endpoint_numbers(&self) -> Result<(i64, i64), Error> {
         // Now and then `nextval` takes a transaction id, which would count as a change.
-        let rows = self.unaudited().query(&self.statements.endpoint_number, &[]).await?;
+        let rows = self.unaudited().query(sql::EndpointNumber).await?;
         let row = one(&rows)?;
         Ok((row.try_get("endpoint_id")?, row.try_get("secret_id")?))
     }
@@ -76,14 +77,14 @@ impl Store {
         before: Option<i64>,
         limit: i64,
     ) -> Result<Vec<Endpoint>, Error> {
-        let params: &[Param<'_>] = &[&tenant, &id, &before, &limit, &self.clock.shift()];
-        let rows = self.query(&self.statements.endpoint_list, params).await?;
+        let query = sql::EndpointList { tenant: &tenant, id: &id, before: &before, limit: &limit };
+        let rows = self.query(query).await?;
         rows.iter().map(stored_endpoint).collect()
     }
 
     /// The endpoints whose client certificate is about to expire, with the milliseconds left.
     pub(crate) async fn expiring_certificates(&self) -> Result<Vec<(String, i64)>, Error> {
-        let rows = self.query(&self.statements.endpoint_expiring, &[&self.clock.shift()]).await?;
+        let rows = self.query(sql::EndpointExpiring).await?;
         let name = |id: i64| format!("that of endpoint {id}");
         rows.iter().map(|row| Ok((name(row.try_get("id")?), row.try_get("left_ms")?))).collect()
     }
@@ -94,8 +95,8 @@ impl Store {
         id: i64,
         webhooks: &Webhooks,
     ) -> Result<SealedSettings, Error> {
-        let params: &[Param<'_>] = &[&vec![id], &self.clock.shift()];
-        let rows = self.query(&self.statements.endpoint_read, params).await?;
+        let query = sql::EndpointRead { ids: &vec![id] };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(SealedSettings::default()) };
         open_settings(row, webhooks, id, row.try_get("tenant")?)
     }
@@ -103,8 +104,9 @@ impl Store {
     /// Rewraps one batch of values sealed under older master keys. Returns the number changed and
     /// whether more may remain.
     pub(crate) async fn rewrap(&self, keys: &MasterKeys) -> Result<(i64, bool), Error> {
-        let params: &[Param<'_>] = &[&keys.current_id(), &SEALED_BATCH];
-        let rows = self.query(&self.statements.endpoint_sealed, params).await?;
+        let query =
+            sql::EndpointSealed { current_key_id: &keys.current_id(), limit: &SEALED_BATCH };
+        let rows = self.query(query).await?;
         let mut changed = 0;
         for row in &rows {
             let kind: &str = row.try_get("kind")?;
@@ -115,8 +117,14 @@ impl Store {
             let place = place_of(kind, tenant, id);
             let sealed = crate::webhook::Sealed { key_id, bytes };
             let anew = keys.seal(&place, &keys.open(&place, &sealed)?);
-            let params: &[Param<'_>] = &[&kind, &id, &sealed.bytes, &anew.key_id, &anew.bytes];
-            let rows = self.query(&self.statements.endpoint_rewrap, params).await?;
+            let query = sql::EndpointRewrap {
+                sort: &kind,
+                id: &id,
+                old_sealed: &sealed.bytes,
+                key_id: &anew.key_id,
+                new_sealed: &anew.bytes,
+            };
+            let rows = self.query(query).await?;
             changed += one(&rows)?.try_get::<_, i64>("changed")?;
         }
         Ok((changed, i64::try_from(rows.len()).unwrap_or(0) == SEALED_BATCH))
@@ -129,8 +137,8 @@ impl Store {
         ids: &[i64],
         webhooks: &Webhooks,
     ) -> Result<HashMap<i64, Result<Loaded, Error>>, Error> {
-        let params: &[Param<'_>] = &[&ids, &self.clock.shift()];
-        let rows = self.query(&self.statements.endpoint_read, params).await?;
+        let query = sql::EndpointRead { ids: &ids };
+        let rows = self.query(query).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, loaded(row, webhooks)))).collect()
     }
 }

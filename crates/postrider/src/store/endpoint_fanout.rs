@@ -5,11 +5,11 @@
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
+use super::Store;
 use super::endpoint::one;
-use super::{Call, Param, Store};
 use crate::Error;
 use crate::model::attempt::AttemptOutcome;
-use crate::model::scan_bounds::Since;
+use crate::sql::{self, Query};
 
 /// The result of one expansion pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub(crate) struct Expanded {
 }
 
 impl Expanded {
-    /// Reads the result of [`Store::expansion`], and counts its completed jobs.
+    /// Reads the result of an [`Expansion`], and counts its completed jobs.
     pub(crate) fn of(store: &Store, rows: &[Row]) -> Result<Self, Error> {
         let row = one(rows)?;
         store.count_untimed(row.try_get("completed")?, AttemptOutcome::Completed);
@@ -37,23 +37,27 @@ impl Expanded {
     }
 }
 
-impl Store {
-    /// The call that expands up to `events` fan-out jobs into at most `endpoints` deliveries each,
-    /// scanning from the bounds `from`.
-    pub(crate) fn expansion(&self, (events, endpoints): (i64, i64), from: Since) -> Call<'_> {
-        let shift = Box::new(self.clock.shift());
-        let from = Box::new(from.to_vec());
-        Call {
-            statement: &self.statements.endpoint_expand,
-            values: vec![Box::new(events), Box::new(endpoints), shift, from],
-        }
-    }
+/// One pass that turns fan-out jobs into deliveries.
+pub(crate) struct Expansion {
+    pub(crate) events_max: i64,
+    /// The most deliveries for each event.
+    pub(crate) endpoints_max: i64,
+    pub(crate) scan_from: Vec<OffsetDateTime>,
+}
 
+impl Expansion {
+    pub(crate) fn query(&self) -> Query<'_> {
+        let Self { events_max, endpoints_max, scan_from } = self;
+        sql::EndpointExpand { events_max, endpoints_max, scan_from }.into()
+    }
+}
+
+impl Store {
     /// Postpones the job whose expansion fails.
     pub(crate) async fn put_off_expansion(&self, error: &str) -> Result<(), Error> {
         let error = postrider_core::text::storable(error);
-        let params: &[Param<'_>] = &[&error, &self.clock.shift()];
-        self.query(&self.statements.endpoint_expand_put_off, params).await?;
+        let query = sql::EndpointExpandPutOff { error: &error };
+        self.query(query).await?;
         Ok(())
     }
 }

@@ -7,9 +7,10 @@ use std::time::Instant;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
+use super::Store;
 use super::endpoint::one;
-use super::{Param, Store};
 use crate::Error;
+use crate::sql;
 use crate::webhook::health::{Failing, Step};
 
 /// The maximum number of failing endpoints evaluated per round of housekeeping.
@@ -37,8 +38,8 @@ impl Store {
         id: i64,
         error: &str,
     ) -> Result<Option<EndpointFailures>, Error> {
-        let params: &[Param<'_>] = &[&id, &error, &self.clock.shift()];
-        let rows = self.query(&self.statements.endpoint_failed, params).await?;
+        let query = sql::EndpointFailed { id: &id, error: &error };
+        let rows = self.query(query).await?;
         rows.first().map(failures).transpose()
     }
 
@@ -55,8 +56,8 @@ impl Store {
         match failing.step(failures.now) {
             Step::Wait => {}
             Step::Warn(percent) => {
-                let params: &[Param<'_>] = &[&failures.id, &percent];
-                if !self.query(&self.statements.endpoint_warn, params).await?.is_empty() {
+                let query = sql::EndpointWarn { id: &failures.id, percent: &percent };
+                if !self.query(query).await?.is_empty() {
                     tracing::warn!(endpoint = failures.id, percent, "an endpoint will be disabled");
                     self.notify("owed").await?;
                 }
@@ -71,8 +72,8 @@ impl Store {
 
     /// Evaluates long-failing endpoints, including those that no longer get deliveries.
     pub(crate) async fn judge_endpoints(&self) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &JUDGED_AFTER_US, &JUDGED_MAX];
-        for row in self.query(&self.statements.endpoint_failing, params).await? {
+        let query = sql::EndpointFailing { failing_for_us: &JUDGED_AFTER_US, limit: &JUDGED_MAX };
+        for row in self.query(query).await? {
             self.judge_endpoint(&failures(&row)?).await?;
         }
         Ok(())
@@ -101,8 +102,13 @@ impl Store {
         tenant: Option<&str>,
         is_given_up: bool,
     ) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&id, &reason, &self.clock.shift(), &tenant, &is_given_up];
-        let rows = self.query(&self.statements.endpoint_disable, params).await?;
+        let query = sql::EndpointDisable {
+            id: &id,
+            reason: &reason,
+            tenant: &tenant,
+            is_given_up: &is_given_up,
+        };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(false) };
         tracing::warn!(endpoint = id, reason, "an endpoint is disabled");
         self.notify("owed").await?;
@@ -122,8 +128,13 @@ impl Store {
         let started = Instant::now();
         // Any remaining delivery is discarded when its attempt finds the endpoint unavailable.
         while started.elapsed().as_secs() < 5 {
-            let params: &[Param<'_>] = &[&id, &tenant, &reason, &BATCH, &self.clock.shift()];
-            let rows = self.query(&self.statements.endpoint_jobs_end, params).await?;
+            let query = sql::EndpointJobsEnd {
+                endpoint_id: &id,
+                tenant: &tenant,
+                reason: &reason,
+                limit: &BATCH,
+            };
+            let rows = self.query(query).await?;
             if one(&rows)?.try_get::<_, i64>("ended")? < BATCH {
                 break;
             }

@@ -7,9 +7,9 @@ use postrider_core::Rate;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::Error;
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 use crate::webhook::{EndpointSettings, allowed_rate};
 
 /// The hold reason used here. An operator's hold takes precedence.
@@ -78,8 +78,15 @@ impl Store {
         let running = (lane.running_max != 1 && !lane.is_failing).then_some(lane.running_max);
         let jobs = lane.rate.map(|rate| rate.jobs);
         let per_ms = lane.rate.map(|rate| rate.per_ms);
-        let params: &[Param<'_>] = &[&kind, &lane.tenant, &lane.key, &running, &jobs, &per_ms];
-        self.query_on(transaction, &self.statements.lane_put, params).await?;
+        let query = sql::LanePut {
+            subscription_id: &kind,
+            tenant: &lane.tenant,
+            key: &lane.key,
+            running_max: &running,
+            rate_jobs: &jobs,
+            rate_per_ms: &per_ms,
+        };
+        self.query_on(transaction, query).await?;
         Ok(())
     }
 
@@ -94,22 +101,29 @@ impl Store {
     ) -> Result<(), Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        let rows = self.query_on(&transaction, &self.statements.endpoint_lock, &[&id]).await?;
+        let rows = self.query_on(&transaction, sql::EndpointLock { id: &id }).await?;
         let lane = rows.first().map(EndpointLane::of).transpose()?;
         let Some(lane) = lane.filter(|lane| lane.is_failing) else { return Ok(()) };
         if lane.running_max != 1 {
             self.put_endpoint_lane(&transaction, kind, &lane).await?;
         }
         let until = Some(until);
-        let params: &[Param<'_>] = &[&kind, &lane.tenant, &lane.key, &FAILING, &reason, &until];
-        self.query_on(&transaction, &self.statements.lane_hold, params).await?;
+        let query = sql::LaneHold {
+            subscription_id: &kind,
+            tenant: &lane.tenant,
+            key: &lane.key,
+            cause: &FAILING,
+            reason: &reason,
+            until: &until,
+        };
+        self.query_on(&transaction, query).await?;
         transaction.commit().await
     }
 
     /// Records that an endpoint has recovered, and resumes its deliveries immediately.
     pub(crate) async fn endpoint_recovered(&self, kind: i32, id: i64) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&id, &kind, &self.clock.shift()];
-        self.free_endpoint(kind, &self.statements.endpoint_recovered, params).await
+        let query = sql::EndpointRecovered { id: &id, kind_id: &kind };
+        self.free_endpoint(kind, query.into()).await
     }
 
     /// Enables an endpoint, if it exists.
@@ -119,7 +133,7 @@ impl Store {
         id: i64,
         tenant: Option<&str>,
     ) -> Result<(), Error> {
-        self.free_endpoint(kind, &self.statements.endpoint_enable, &[&id, &tenant]).await
+        self.free_endpoint(kind, sql::EndpointEnable { id: &id, tenant: &tenant }.into()).await
     }
 
     /// Deletes an endpoint and clears its lane's limits and hold. Returns whether it existed.
@@ -131,31 +145,30 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         // Lock in a separate statement, so that the next sees the previous holder's changes.
-        self.query_on(&transaction, &self.statements.endpoint_lock, &[&id]).await?;
-        let params: &[Param<'_>] = &[&id, &tenant, &self.clock.shift()];
-        let gone = self.query_on(&transaction, &self.statements.endpoint_delete, params).await?;
+        self.query_on(&transaction, sql::EndpointLock { id: &id }).await?;
+        let query = sql::EndpointDelete { id: &id, tenant: &tenant };
+        let gone = self.query_on(&transaction, query).await?;
         transaction.commit().await?;
         Ok(!gone.is_empty())
     }
 
     /// Runs a statement that clears an endpoint's failures, then restores its lane.
-    async fn free_endpoint(
-        &self,
-        kind: i32,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<(), Error> {
+    async fn free_endpoint(&self, kind: i32, query: Query<'_>) -> Result<(), Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        let rows = self.query_on(&transaction, statement, params).await?;
+        let rows = self.query_on(&transaction, query).await?;
         let Some(lane) = rows.first().map(EndpointLane::of).transpose()? else { return Ok(()) };
         if lane.running_max != 1 {
             self.put_endpoint_lane(&transaction, kind, &lane).await?;
         }
         let why = Some(FAILING);
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] = &[&kind, &lane.tenant, &lane.key, &why, &shift];
-        self.query_on(&transaction, &self.statements.lane_release, params).await?;
+        let query = sql::LaneRelease {
+            subscription_id: &kind,
+            tenant: &lane.tenant,
+            key: &lane.key,
+            cause: &why,
+        };
+        self.query_on(&transaction, query).await?;
         transaction.commit().await
     }
 }

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
+use super::Store;
 use super::endpoint_lane::FAILING;
-use super::{Param, Store};
 use crate::Error;
 use crate::model::count::{COUNT_MAX, Count};
+use crate::sql;
 use crate::webhook::{Endpoint, EndpointHealth};
 
 /// The maximum number of deliveries whose backoff is ended; the rest keep their schedule.
@@ -14,7 +15,7 @@ const RUN_NOW_MAX: i64 = 10_000;
 impl Store {
     /// The failures and the backlog of an endpoint, if it exists.
     pub(crate) async fn endpoint_health(&self, id: i64) -> Result<Option<EndpointHealth>, Error> {
-        let rows = self.query(&self.statements.endpoint_health, &[&id, &COUNT_MAX]).await?;
+        let rows = self.query(sql::EndpointHealth { id: &id, count_max: &COUNT_MAX }).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(EndpointHealth {
             failures: row.try_get("failures")?,
@@ -28,21 +29,20 @@ impl Store {
     pub(crate) async fn retry_endpoint(&self, kind: i32, endpoint: &Endpoint) -> Result<(), Error> {
         let tenant = &endpoint.tenant;
         let key = endpoint.id.to_string();
-        let shift = self.clock.shift();
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        self.query_on(&transaction, &self.statements.endpoint_lock, &[&endpoint.id]).await?;
-        let params: &[Param<'_>] = &[&kind, tenant, &key, &FAILING, &shift];
-        self.query_on(&transaction, &self.statements.lane_release, params).await?;
-        let params: &[Param<'_>] = &[&kind, tenant, &key, &shift, &RUN_NOW_MAX];
-        self.query_on(&transaction, &self.statements.endpoint_run_now, params).await?;
-        self.query_on(&transaction, &self.statements.notify, &[&"changed"]).await?;
+        self.query_on(&transaction, sql::EndpointLock { id: &endpoint.id }).await?;
+        let query = sql::LaneRelease { subscription_id: &kind, tenant, key: &key, cause: &FAILING };
+        self.query_on(&transaction, query).await?;
+        let query = sql::EndpointRunNow { kind_id: &kind, tenant, key: &key, limit: &RUN_NOW_MAX };
+        self.query_on(&transaction, query).await?;
+        self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
         transaction.commit().await
     }
 
     /// The URLs of endpoints, by id.
     pub(crate) async fn endpoint_urls(&self, ids: &[i64]) -> Result<HashMap<i64, String>, Error> {
-        let rows = self.query(&self.statements.endpoint_urls, &[&ids]).await?;
+        let rows = self.query(sql::EndpointUrls { ids: &ids }).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("url")?))).collect()
     }
 }

@@ -11,9 +11,10 @@ use time::format_description::well_known::Rfc3339;
 use super::endpoint::{one, open_settings, place_of, stored_endpoint};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::StoredType;
-use super::{Param, PooledTransaction, Store, micros};
+use super::{PooledTransaction, Store, micros};
 use crate::fields::Values;
 use crate::model::request_key::RequestKey;
+use crate::sql;
 use crate::webhook::{
     Consent, EndpointSettings, MasterKeys, SealedSettings, SecretAccess, Webhooks, login,
 };
@@ -88,7 +89,7 @@ impl Store {
             self.check_endpoint_quota(&transaction, put.tenant, most).await?;
         }
         // Keeps matching types from being declared concurrently.
-        self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
+        self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
         let id = put.id;
         let tenant = put.tenant;
         let values = put.values;
@@ -118,9 +119,9 @@ impl Store {
         tenant: &str,
         most: i64,
     ) -> Result<(), Error> {
-        self.query_on(transaction, &self.statements.endpoint_quota_lock, &[&tenant]).await?;
+        self.query_on(transaction, sql::EndpointQuotaLock { tenant: &tenant }).await?;
         // A separate statement, so that it sees the previous lock holder's changes.
-        let rows = self.query_on(transaction, &self.statements.audit_endpoints, &[&tenant]).await?;
+        let rows = self.query_on(transaction, sql::AuditEndpoints { tenant: &tenant }).await?;
         if one(&rows)?.try_get::<_, i64>("made")? < most {
             return Ok(());
         }
@@ -139,8 +140,8 @@ impl Store {
         let kind = self.delivery_kind().await?;
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-        let locked = self.query_on(&transaction, &self.statements.endpoint_lock, &[&id]).await?;
+        self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
+        let locked = self.query_on(&transaction, sql::EndpointLock { id: &id }).await?;
         let Some(locked) = locked.first() else { return Ok(false) };
         let lane = EndpointLane::of(locked)?;
         let (tenant, stands, allowed) = self.standing(&transaction, id, webhooks).await?;
@@ -175,9 +176,8 @@ impl Store {
     ) -> Result<(String, Values, Option<i32>), Error> {
         let tenant = None::<&str>;
         let before = None::<i64>;
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] = &[&tenant, &id, &before, &1_i64, &shift];
-        let rows = self.query_on(transaction, &self.statements.endpoint_list, params).await?;
+        let query = sql::EndpointList { tenant: &tenant, id: &id, before: &before, limit: &1_i64 };
+        let rows = self.query_on(transaction, query).await?;
         let row = one(&rows)?;
         let endpoint = stored_endpoint(row)?;
         let settings = endpoint.values_with(&open_settings(row, webhooks, id, &endpoint.tenant)?);
@@ -221,8 +221,12 @@ impl Store {
             columns[column] = value;
         }
         let bytes = sealed.as_ref().map(|sealed| &sealed.bytes);
-        let params: &[Param<'_>] = &[&columns, &bytes, &row.has_consented, &self.clock.shift()];
-        self.query_on(transaction, &self.statements.endpoint_put, params).await?;
+        let query = sql::EndpointPut {
+            columns: &columns,
+            headers_sealed: &bytes,
+            has_consented: &row.has_consented,
+        };
+        self.query_on(transaction, query).await?;
         self.put_globs(transaction, row, &globs).await
     }
 
@@ -233,9 +237,10 @@ impl Store {
         row: &EndpointRow<'_>,
         globs: &[String],
     ) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&row.id, &row.tenant, &globs];
-        self.query_on(transaction, &self.statements.endpoint_globs_put, params).await?;
-        let rows = self.query_on(transaction, &self.statements.type_list, &[]).await?;
+        let query =
+            sql::EndpointGlobsPut { endpoint_id: &row.id, tenant: &row.tenant, globs: &globs };
+        self.query_on(transaction, query).await?;
+        let rows = self.query_on(transaction, sql::TypeList).await?;
         let types =
             rows.iter().map(super::event_type::stored_type).collect::<Result<Vec<_>, _>>()?;
         let types: Vec<&StoredType> = types.iter().collect();
@@ -252,16 +257,15 @@ impl Store {
     ) -> Result<(), Error> {
         let sealed = keys.seal(&place_of("secret", tenant, secret.id), secret.text.as_bytes());
         let overlap = micros(secret.overlap);
-        let params: &[Param<'_>] = &[
-            &secret.id,
-            &endpoint,
-            &sealed.key_id,
-            &sealed.bytes,
-            &secret.public_key,
-            &overlap,
-            &self.clock.shift(),
-        ];
-        self.query_on(transaction, &self.statements.endpoint_secret_put, params).await?;
+        let query = sql::EndpointSecretPut {
+            secret_id: &secret.id,
+            endpoint_id: &endpoint,
+            key_id: &sealed.key_id,
+            sealed: &sealed.bytes,
+            public_key: &secret.public_key,
+            overlap_us: &overlap,
+        };
+        self.query_on(transaction, query).await?;
         Ok(())
     }
 
@@ -275,8 +279,8 @@ impl Store {
     ) -> Result<bool, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        let lock = &self.statements.endpoint_lock;
-        if self.query_on(&transaction, lock, &[&endpoint]).await?.is_empty() {
+        let lock = sql::EndpointLock { id: &endpoint };
+        if self.query_on(&transaction, lock).await?.is_empty() {
             return Ok(false);
         }
         self.put_secret(&transaction, endpoint, tenant, secret, keys).await?;

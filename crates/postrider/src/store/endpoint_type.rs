@@ -10,6 +10,7 @@ use postrider_core::Glob;
 use super::event_type::StoredType;
 use super::{PooledTransaction, Store};
 use crate::Error;
+use crate::sql;
 
 impl Store {
     /// Matches new types against the globs of all endpoints.
@@ -25,7 +26,7 @@ impl Store {
         if changed.is_empty() {
             return Ok(());
         }
-        let rows = self.query_on(transaction, &self.statements.endpoint_globs_known, &[]).await?;
+        let rows = self.query_on(transaction, sql::EndpointGlobsKnown).await?;
         let globs =
             rows.iter().map(|row| row.try_get("glob")).collect::<Result<Vec<String>, _>>()?;
         self.put_endpoint_types(transaction, &globs, &changed).await
@@ -50,8 +51,9 @@ impl Store {
         if matched.is_empty() {
             return Ok(());
         }
-        let statement = &self.statements.endpoint_types_put;
-        self.query_on(transaction, statement, &[&matched, &by]).await?;
+
+        let query = sql::EndpointTypesPut { types: &matched, globs: &by };
+        self.query_on(transaction, query).await?;
         Ok(())
     }
 }

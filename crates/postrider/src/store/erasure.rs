@@ -5,10 +5,11 @@ use serde_json::value::RawValue;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{Param, Store};
+use super::Store;
 use crate::model::attention::{Concern, ConcernKind};
 use crate::model::audit::Via;
 use crate::model::erasure::{Cursor, Erased, Erasure, ErasureCounts};
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 impl Store {
@@ -23,20 +24,20 @@ impl Store {
         let (actor, via) = self.author().unzip();
         let place = cursor.place.to_vec();
         let counts = Json(cursor.counts);
-        let params: &[Param<'_>] = &[
-            &erasure.tenant,
-            &erasure.subject,
-            &erasure.payload.as_deref().map(RawValue::get),
-            &erasure.delete,
-            &dry_run,
-            &erasure.reference,
-            &actor,
-            &via.unwrap_or(Via::Program.as_str()),
-            &place,
-            &counts,
-            &erasure.all_tenants,
-        ];
-        let row = store.only_row(&self.statements.erasure_next, params).await?;
+        let query = sql::ErasureNext {
+            tenant: &erasure.tenant,
+            subject: &erasure.subject,
+            payload: &erasure.payload.as_deref().map(RawValue::get),
+            deletes: &erasure.delete,
+            dry_run: &dry_run,
+            reference: &erasure.reference,
+            actor: &actor,
+            via: &via.unwrap_or(Via::Program.as_str()),
+            cursor: &place,
+            counts: &counts,
+            all_tenants: &erasure.all_tenants,
+        };
+        let row = store.only_row(query).await?;
         let place: Vec<i64> = row.try_get("place")?;
         let malformed = |_| Error::new(ErrorKind::Bug, "an erasure returned a malformed place");
         cursor.place = <[i64; 4]>::try_from(place).map_err(malformed)?;
@@ -57,15 +58,15 @@ impl Store {
         erasure: &Erasure,
         cursor: &mut Cursor,
     ) -> Result<Erased, Error> {
-        let params: &[Param<'_>] = &[
-            &erasure.tenant,
-            &erasure.subject,
-            &erasure.payload.as_deref().map(RawValue::get),
-            &erasure.delete,
-            &erasure.all_tenants,
-            &&cursor.place[1..3],
-        ];
-        let row = self.only_row(&self.statements.erasure_mentions, params).await?;
+        let query = sql::ErasureMentions {
+            tenant: &erasure.tenant,
+            subject: &erasure.subject,
+            payload: &erasure.payload.as_deref().map(RawValue::get),
+            deletes: &erasure.delete,
+            all_tenants: &erasure.all_tenants,
+            cursor: &&cursor.place[1..3],
+        };
+        let row = self.only_row(query).await?;
         let mut next = None;
         if let Some(&[table, after]) = row.try_get::<_, Option<Vec<i64>>>("place")?.as_deref() {
             *cursor = Cursor::at_mentions(table, after);
@@ -78,7 +79,7 @@ impl Store {
 
     /// The concerns about erasures that nobody is continuing.
     pub(crate) async fn stalled_erasures(&self) -> Result<Vec<Concern>, Error> {
-        let rows = self.query(&self.statements.erasure_stalled, &[&self.clock.shift()]).await?;
+        let rows = self.query(sql::ErasureStalled).await?;
         rows.iter().map(concern).collect()
     }
 }

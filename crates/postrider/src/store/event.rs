@@ -11,10 +11,11 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::{Param, Store, check_time};
+use super::{Store, check_time};
 use crate::model::event::{
     EventFilter, EventJob, EventRef, EventSearch, EventState, EventSummary, FanoutFailure,
 };
+use crate::sql::{self, Query};
 use crate::{Error, ErrorKind, Event, JobState};
 
 /// The number of rows that a bounded search by error scans in each table.
@@ -54,48 +55,43 @@ impl Store {
     ) -> Result<(Vec<EventSummary>, Option<i64>), Error> {
         let scanned_to = match filter.look_max {
             Some(most) if search.error.is_none() && (searches(filter) || search.key.is_some()) => {
-                let params: &[Param<'_>] = &[&filter.before, &most];
-                self.only_row(&self.statements.event_scan_bound, params)
-                    .await?
-                    .try_get("down_to")?
+                let query = sql::EventScanBound { before: &filter.before, scan_max: &most };
+                self.only_row(query).await?.try_get("down_to")?
             }
             _ => None,
         };
-        let statement = match filter.state {
-            _ if search.error.is_some() => &self.statements.event_page_error,
-            Some(EventState::Owed) => &self.statements.event_page_owed,
-            Some(EventState::Failing | EventState::Poisoned) => &self.statements.event_page_failed,
-            Some(EventState::FannedOut | EventState::Skipped) | None => {
-                &self.statements.event_page_any
+
+        check_time("since", filter.since)?;
+        let event_page = sql::EventPage {
+            before: &filter.before,
+            type_regex: &filter.type_glob.as_ref().map(postrider_core::Glob::to_regex),
+            tenant: &filter.tenant,
+            subject: &filter.subject,
+            state: &filter.state.map(EventState::as_str),
+            since: &filter.since,
+            limit: &(filter.limit + 1),
+            down_to: &scanned_to,
+            key: &search.key,
+        };
+        let scan_max = &filter.look_max.map(|_| ERROR_SCAN_MAX);
+
+        let query: Query<'_> = match (&search.error, filter.state) {
+            (Some(error), _) => sql::EventPageError { event_page, error, scan_max }.into(),
+            (None, Some(EventState::Owed)) => sql::EventPageOwed { event_page }.into(),
+            (None, Some(EventState::Failing | EventState::Poisoned)) => {
+                sql::EventPageFailed { event_page }.into()
+            }
+            (None, Some(EventState::FannedOut | EventState::Skipped) | None) => {
+                sql::EventPageAny { event_page }.into()
             }
         };
-        check_time("since", filter.since)?;
-        let regex = filter.type_glob.as_ref().map(postrider_core::Glob::to_regex);
-        let state = filter.state.map(EventState::as_str);
-        let limit = filter.limit + 1;
-        let errors_max = filter.look_max.map(|_| ERROR_SCAN_MAX);
-        let mut params: Vec<Param<'_>> = vec![
-            &filter.before,
-            &regex,
-            &filter.tenant,
-            &filter.subject,
-            &state,
-            &filter.since,
-            &limit,
-            &scanned_to,
-            &search.key,
-        ];
-        if let Some(error) = &search.error {
-            params.push(error);
-            params.push(&errors_max);
-        }
-        let rows = self.query(statement, &params).await?;
+        let rows = self.query(query).await?;
         Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
 
     /// Whether there are more failures than a bounded search by error scans.
     pub(crate) async fn is_error_search_cut(&self) -> Result<bool, Error> {
-        let row = self.only_row(&self.statements.event_errors_cut, &[&ERROR_SCAN_MAX]).await?;
+        let row = self.only_row(sql::EventErrorsCut { scan_max: &ERROR_SCAN_MAX }).await?;
         Ok(row.try_get("is_cut")?)
     }
 
@@ -105,21 +101,21 @@ impl Store {
             EventRef::Id(id) => (Some(id), None),
             EventRef::Seq(seq) => (None, Some(seq)),
         };
-        let rows = self.query(&self.statements.event_find, &[&id, &seq]).await?;
+        let rows = self.query(sql::EventFind { id: &id, seq: &seq }).await?;
         rows.first().map(found).transpose()
     }
 
     /// The event itself, unless its row is gone.
     pub(crate) async fn read_event(&self, found: &FoundEvent) -> Result<Option<Event>, Error> {
-        let params: &[Param<'_>] = &[&found.seq, &found.occurred_at];
-        let rows = self.query(&self.statements.event_read, params).await?;
+        let query = sql::EventRead { seq: &found.seq, occurred_at: &found.occurred_at };
+        let rows = self.query(query).await?;
         rows.first().map(event).transpose()
     }
 
     /// The jobs that the event's fan-out created.
     pub(crate) async fn jobs_of_event(&self, found: &FoundEvent) -> Result<Vec<EventJob>, Error> {
-        let params: &[Param<'_>] = &[&found.seq, &found.occurred_at];
-        let rows = self.query(&self.statements.event_jobs, params).await?;
+        let query = sql::EventJobs { seq: &found.seq, occurred_at: &found.occurred_at };
+        let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
                 let state: Option<&str> = row.try_get("state")?;
@@ -136,8 +132,8 @@ impl Store {
 
     /// Requeues a failing or poisoned event. Returns `false` for any other event.
     pub(crate) async fn requeue_event(&self, seq: i64) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&seq, &self.clock.shift()];
-        let rows = self.query(&self.statements.event_requeue, params).await?;
+        let query = sql::EventRequeue { seq: &seq };
+        let rows = self.query(query).await?;
         if rows.is_empty() {
             return Ok(false);
         }
@@ -149,10 +145,10 @@ impl Store {
     pub(crate) async fn skip_event(&self, seq: i64) -> Result<bool, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-        let params: &[Param<'_>] = &[&seq, &self.clock.shift()];
-        let rows = self.query_on(&transaction, &self.statements.event_skip, params).await?;
-        self.query_on(&transaction, &self.statements.notify, &[&"fanned"]).await?;
+        self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
+        let query = sql::EventSkip { seq: &seq };
+        let rows = self.query_on(&transaction, query).await?;
+        self.query_on(&transaction, sql::Notify { payload: &"fanned" }).await?;
         transaction.commit().await?;
         Ok(!rows.is_empty())
     }

@@ -10,11 +10,12 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::Error;
 use crate::model::names::Names;
 #[cfg(feature = "webhook")]
 use crate::model::names::TypeSummary;
+use crate::sql;
 
 /// The number of types per statement, which bounds the statement's size.
 const CHUNK: usize = 5_000;
@@ -34,7 +35,7 @@ pub(crate) struct StoredType {
 impl Store {
     /// The declared types, by name.
     pub(crate) async fn types(&self) -> Result<Vec<StoredType>, Error> {
-        self.query(&self.statements.type_list, &[]).await?.iter().map(stored_type).collect()
+        self.query(sql::TypeList).await?.iter().map(stored_type).collect()
     }
 
     /// The declared types after a name, by name.
@@ -43,8 +44,8 @@ impl Store {
         after: Option<&str>,
         limit: i64,
     ) -> Result<Vec<StoredType>, Error> {
-        let params: &[Param<'_>] = &[&after, &limit];
-        self.query(&self.statements.type_page, params).await?.iter().map(stored_type).collect()
+        let query = sql::TypePage { after: &after, limit: &limit };
+        self.query(query).await?.iter().map(stored_type).collect()
     }
 
     /// The external types that contain `search`, by name: those after a name, or with a name.
@@ -56,8 +57,9 @@ impl Store {
         search: &str,
         limit: i64,
     ) -> Result<Vec<StoredType>, Error> {
-        let params: &[Param<'_>] = &[&after, &name, &search, &limit];
-        self.query(&self.statements.type_external, params).await?.iter().map(stored_type).collect()
+        let query =
+            sql::TypeExternal { after: &after, name: &name, search: &search, limit: &limit };
+        self.query(query).await?.iter().map(stored_type).collect()
     }
 
     /// The external types in brief, by name.
@@ -70,13 +72,13 @@ impl Store {
                 example: row.try_get("example")?,
             })
         };
-        self.query(&self.statements.type_summaries, &[&limit]).await?.iter().map(summary).collect()
+        self.query(sql::TypeSummaries { limit: &limit }).await?.iter().map(summary).collect()
     }
 
     /// The names of types, subscriptions and job kinds that contain `text`.
     pub(crate) async fn names(&self, text: &str, limit: i64) -> Result<Names, Error> {
         let mut names = Names::default();
-        for row in self.query(&self.statements.names_find, &[&text, &limit]).await? {
+        for row in self.query(sql::NamesFind { text: &text, rows_max: &limit }).await? {
             let list = match row.try_get::<_, &str>("object")? {
                 "type" => &mut names.types,
                 "enqueue" => &mut names.kinds,
@@ -121,9 +123,16 @@ impl Store {
                 .iter()
                 .map(|declared| declared.schema.as_ref().map(|schema| Json(schema.rules())))
                 .collect();
-            let params: &[Param<'_>] =
-                &[&names, &descriptions, &exposures, &versions, &schemas, &checks, &rules];
-            for row in self.query_on(transaction, &self.statements.type_declare, params).await? {
+            let query = sql::TypeDeclare {
+                types: &names,
+                descriptions: &descriptions,
+                exposures: &exposures,
+                versions: &versions,
+                schemas: &schemas,
+                schema_checks: &checks,
+                rules: &rules,
+            };
+            for row in self.query_on(transaction, query).await? {
                 changed.push(row.try_get("type")?);
             }
         }

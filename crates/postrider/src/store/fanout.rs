@@ -1,18 +1,16 @@
 //! Table `fanout`: claiming owed events and creating their jobs.
 //!
-//! A fan-out is atomic. A batch takes the routing lock in share mode before its statement's
-//! snapshot.
+//! A fan-out is atomic. It takes the routing lock in share mode before its statement's snapshot.
 //!
-//! Three statements are needed for correctness: `fanout_batch_special` handles every kind of
-//! subscription, `fanout_one` retries a failed event, and `fanout_behind` releases the events that
-//! waited behind it. The others exist for speed:
+//! `fanout_general` handles every kind of subscription. `fanout_retry` and `fanout_behind` differ
+//! from it only in where they take their events from: a failed event, and those that waited behind
+//! one. Two more statements exist for speed:
 //!
-//! * `fanout_batch` raises the relay's rate by about a quarter where no subscription is special.
-//! * `fanout_into_batches` is the only one that puts several jobs into one row.
+//! * `fanout_plain` costs less where no subscription is special or batched.
 //! * `fanout_single` cuts the idle latency by about a third.
 //!
-//! A batch leaves its jobs to the workers' claims. Starting them would make a transaction of
-//! a few events 5 % faster, but double the 99th percentile of the latency under load.
+//! Only `fanout_single` starts jobs. Starting them in the others would make a transaction of a few
+//! events 5 % faster, but double the 99th percentile of the latency under load.
 
 use std::collections::HashMap;
 
@@ -25,12 +23,10 @@ use super::fanout_failure::Failure;
 use super::lease::started;
 use super::{Claimed, Store};
 use crate::Error;
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 
 /// The code of a fan-out that met types which must be declared first; its hint lists them.
 const UNDECLARED_TYPES: &str = "PR008";
-/// The code of a plain fan-out that met a subscription which filters, coalesces or has lanes.
-const SPECIAL: &str = "PR090";
 
 /// The result of one fan-out transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -45,15 +41,19 @@ pub(crate) struct Fanned {
     pub(crate) filter_failed: bool,
     /// Types that must be declared first; nothing was fanned out then.
     pub(crate) undeclared: Vec<String>,
-    /// Ordered events that were skipped because an earlier event of their key is owed.
-    pub(crate) held_back: i64,
-    /// Whether the plain fan-out rolled back because a subscription filters, coalesces or has
-    /// lanes. The caller must repeat it with the special statement.
-    pub(crate) is_special: bool,
-    /// Whether some of the events went to a subscription that filters, coalesces or has lanes.
+    /// Ordered events that stay owed, because an earlier event of their key is still owed.
+    pub(crate) deferred: i64,
+    /// Whether some of the events are for a subscription that filters, coalesces or has lanes.
     pub(crate) has_special: bool,
-    /// Whether some of the events went to a batched subscription.
+    /// Whether some of the events are for a batched subscription.
     pub(crate) has_batched: bool,
+}
+
+impl Fanned {
+    /// Whether a plain fan-out has left its events to the general one.
+    pub(crate) fn was_declined(&self) -> bool {
+        self.has_special || self.has_batched
+    }
 }
 
 /// An object from the id of a subscription to the error of its filter.
@@ -68,29 +68,33 @@ pub(crate) enum Started {
 }
 
 impl Store {
-    /// Fans out up to `batch_max` owed events above `bound` in one transaction. Passing the
-    /// watermark's `checkpoint` selects the statement for filters, coalescing and lanes,
-    /// which `makes_batches` if asked.
-    pub(crate) async fn fan_out_batch(
-        &self,
-        (bound, batch_max): (i64, i32),
-        checkpoint: Option<Vec<i64>>,
-        makes_batches: bool,
-    ) -> Result<Fanned, Error> {
-        let shift = self.clock.shift();
-        let bounds = checkpoint.map(|checkpoint| above(bound, checkpoint));
-        let (statement, bound): (_, super::Param<'_>) = match &bounds {
-            Some(bounds) if makes_batches => (&self.statements.fanout_into_batches, bounds),
-            Some(bounds) => (&self.statements.fanout_batch_special, bounds),
-            None => (&self.statements.fanout_batch, &bound),
-        };
-        self.fan_out(statement, &[bound, &batch_max, &shift]).await
+    /// Fans out up to `events_max` owed events with a number `above` the bound, unless one of them
+    /// is for a special or a batched subscription. Then it changes nothing, and says which it met.
+    pub(crate) async fn fan_out_plain(&self, above: i64, events_max: i32) -> Result<Fanned, Error> {
+        self.fan_out(sql::FanoutPlain { above: &above, events_max: &events_max }.into()).await
     }
 
-    /// Fans out the events of up to `keys` keys that no longer wait behind a failed event.
-    pub(crate) async fn fan_out_behind(&self, keys: i64, batch_max: i32) -> Result<Fanned, Error> {
-        let params: &[super::Param<'_>] = &[&keys, &batch_max, &self.clock.shift()];
-        self.fan_out(&self.statements.fanout_behind, params).await
+    /// Fans out up to `events_max` owed events with a number `above` the bound, for any kind of
+    /// subscription. `checkpoint` is the watermark's.
+    pub(crate) async fn fan_out_general(
+        &self,
+        above: i64,
+        events_max: i32,
+        checkpoint: &[i64],
+    ) -> Result<Fanned, Error> {
+        let query =
+            sql::FanoutGeneral { above: &above, checkpoint: &checkpoint, events_max: &events_max };
+        self.fan_out(query.into()).await
+    }
+
+    /// Fans out the events of up to `keys_max` keys that no longer wait behind a failed event.
+    pub(crate) async fn fan_out_behind(
+        &self,
+        keys_max: i64,
+        events_max: i32,
+    ) -> Result<Fanned, Error> {
+        self.fan_out(sql::FanoutBehind { keys_max: &keys_max, events_max: &events_max }.into())
+            .await
     }
 
     /// Retries the fan-out of a claimed `failure` whose attempt is committed.
@@ -99,65 +103,63 @@ impl Store {
         failure: Failure,
         checkpoint: &[i64],
     ) -> Result<Fanned, Error> {
-        let params: &[super::Param<'_>] =
-            &[&failure.seq, &failure.attempt, &self.clock.shift(), &checkpoint];
-        self.fan_out(&self.statements.fanout_one, params).await
+        let query = sql::FanoutRetry {
+            seq: &failure.seq,
+            attempt: &failure.attempt,
+            checkpoint: &checkpoint,
+        };
+        self.fan_out(query.into()).await
     }
 
-    /// Pipelines begin, lock, statement and commit in one round trip. If the statement fails, the
-    /// server turns the commit into a rollback.
-    async fn fan_out(
-        &self,
-        statement: &Statement,
-        params: &[super::Param<'_>],
-    ) -> Result<Fanned, Error> {
-        let mut result = self.fan_out_once(statement, params).await;
+    /// Runs a fan-out that ends in the part `fanout_summary`, and reads that.
+    async fn fan_out(&self, query: Query<'_>) -> Result<Fanned, Error> {
+        let mut result = self.fan_out_once(&query).await;
         if super::is_invalidated(&result) {
-            result = self.fan_out_once(statement, params).await;
+            result = self.fan_out_once(&query).await;
         }
+
         let rows = match result {
             Err(error) if error.sqlstate() == Some(UNDECLARED_TYPES) => {
                 return undeclared(&error);
             }
-            Err(error) if error.sqlstate() == Some(SPECIAL) => {
-                return Ok(Fanned { is_special: true, ..Fanned::default() });
-            }
             result => result?,
         };
         let Some(row) = rows.first() else { return Ok(Fanned::default()) };
+
         let filter_errors: Option<FilterErrors> = row.try_get("filter_errors")?;
         if let Some(errors) = &filter_errors {
-            self.query(&self.statements.filter_error, &[errors]).await?;
+            self.query(sql::FilterError { errors }).await?;
         }
+
         Ok(Fanned {
             events: row.try_get("events")?,
             jobs: row.try_get("jobs")?,
             last_seq: row.try_get("last_seq")?,
             filter_failed: filter_errors.is_some(),
             undeclared: Vec::new(),
-            held_back: row.try_get("held_back")?,
-            is_special: false,
+            deferred: row.try_get("deferred")?,
             has_special: row.try_get("has_special")?,
             has_batched: row.try_get("has_batched")?,
         })
     }
 
-    async fn fan_out_once(
-        &self,
-        statement: &Statement,
-        params: &[super::Param<'_>],
-    ) -> Result<Vec<Row>, Error> {
+    /// Pipelines begin, lock, statement and commit in one round trip. If the statement fails, the
+    /// server turns the commit into a rollback.
+    async fn fan_out_once(&self, query: &Query<'_>) -> Result<Vec<Row>, Error> {
         let connection = &self.connection().await?;
+
         // Prepare first: a statement that still needed preparing would be sent after the commit.
-        let share = self.ready(connection, &self.statements.routing_share).await?;
-        let statement = self.ready(connection, statement).await?;
-        let waits_for_disk: &[super::Param<'_>] = &[&false];
+        let share = Query::from(sql::RoutingShare { is_durable: &false });
+        let share = self.ready(connection, &share).await?;
+        let fan_out = self.ready(connection, query).await?;
+
         let (begun, shared, rows, committed) = join!(
             self.command(connection, self.opening()),
-            self.run_ready(connection, &share, waits_for_disk),
-            self.run_ready(connection, &statement, params),
+            self.run_ready(connection, &share),
+            self.run_ready(connection, &fan_out),
             self.command(connection, super::COMMIT),
         );
+
         begun?;
         let rows = first_failure(shared, rows)?;
         committed?;
@@ -166,14 +168,9 @@ impl Store {
 
     /// Notifies every process of this schema.
     pub(crate) async fn notify(&self, word: &str) -> Result<(), Error> {
-        self.query(&self.statements.notify, &[&word]).await?;
+        self.query(sql::Notify { payload: &word }).await?;
         Ok(())
     }
-}
-
-/// The first parameter of an ordered claim: the lower bound followed by the checkpoint.
-fn above(bound: i64, checkpoint: Vec<i64>) -> Vec<i64> {
-    std::iter::once(bound).chain(checkpoint).collect()
 }
 
 /// Reads the result of a single-event fan-out and the jobs that it started.

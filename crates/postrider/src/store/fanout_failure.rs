@@ -5,6 +5,7 @@ use std::time::Duration;
 use tokio_postgres::Row;
 
 use super::{Store, micros};
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 /// An owed event that failed before, claimed for one more try.
@@ -27,7 +28,7 @@ pub(crate) enum DueFailure {
 impl Store {
     /// Schedules the first waiting event of each key to be retried singly.
     pub(crate) async fn part_behind(&self) -> Result<(), Error> {
-        self.query(&self.statements.behind_part, &[&self.clock.shift()]).await?;
+        self.query(sql::BehindPart).await?;
         Ok(())
     }
 
@@ -37,8 +38,8 @@ impl Store {
         bound: i64,
         wait: Duration,
     ) -> Result<Option<Failure>, Error> {
-        let params: &[super::Param<'_>] = &[&bound, &micros(wait), &self.clock.shift()];
-        let rows = self.query(&self.statements.failure_suspect, params).await?;
+        let query = sql::FailureSuspect { after: &bound, first_delay_us: &micros(wait) };
+        let rows = self.query(query).await?;
         rows.first().map(failure).transpose()
     }
 
@@ -48,8 +49,8 @@ impl Store {
         wait: Duration,
         tried: &[i64],
     ) -> Result<DueFailure, Error> {
-        let params: &[super::Param<'_>] = &[&micros(wait), &self.clock.shift(), &tried];
-        let rows = self.query(&self.statements.failure_claim, params).await?;
+        let query = sql::FailureClaim { base_delay_us: &micros(wait), tried_seqs: &tried };
+        let rows = self.query(query).await?;
         let row =
             rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "a claim returned no row"))?;
         Ok(match row.try_get::<_, Option<i64>>("seq")? {
@@ -65,16 +66,19 @@ impl Store {
         error: &str,
         attempts_max: i32,
     ) -> Result<bool, Error> {
-        let shift = self.clock.shift();
-        let params: &[super::Param<'_>] =
-            &[&failure.seq, &failure.attempt, &error, &attempts_max, &shift];
-        let rows = self.query(&self.statements.failure_note, params).await?;
+        let query = sql::FailureNote {
+            seq: &failure.seq,
+            attempt: &failure.attempt,
+            error: &error,
+            attempts_max: &attempts_max,
+        };
+        let rows = self.query(query).await?;
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("poisoned")?))
     }
 
     /// Refunds an attempt to events that were not at fault.
     pub(crate) async fn refund_failures(&self, seqs: &[i64]) -> Result<(), Error> {
-        self.query(&self.statements.failure_refund, &[&seqs]).await?;
+        self.query(sql::FailureRefund { seqs: &seqs }).await?;
         Ok(())
     }
 }

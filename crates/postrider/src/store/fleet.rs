@@ -8,11 +8,11 @@ use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use super::route::Change;
-use super::{Param, Store, micros};
+use super::{Store, micros};
 use crate::model::count::COUNT_MAX;
 use crate::model::declarations::{DeclarationName, DeclarationSort, Declarations, Fingerprint};
 use crate::model::fleet::{FleetOverview, Load, Report, Reporter};
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
 
 /// What the processes of a fleet know of each other.
@@ -55,14 +55,22 @@ impl Store {
         let lifetime = micros(lifetime);
         let reports = reports.map(Json);
         let Peer { id, service, list, failing } = own;
-        let params: &[Param<'_>] =
-            &[id, service, &name, &lifetime, list, &list_problem, &reports, failing];
+        let query = sql::FleetBeat {
+            id,
+            service,
+            name: &name,
+            lifetime_us: &lifetime,
+            list_hash: list,
+            list_problem: &list_problem,
+            reports: &reports,
+            failing,
+        };
         let peer = |row: &Row| {
             let id = row.try_get("id")?;
             let service = row.try_get("service")?;
             Ok(Peer { id, service, list: row.try_get("list")?, failing: row.try_get("failing")? })
         };
-        self.query(&self.statements.fleet_beat, params).await?.iter().map(peer).collect()
+        self.query(query).await?.iter().map(peer).collect()
     }
 
     pub(crate) async fn fleet_overview(&self) -> Result<FleetOverview, Error> {
@@ -75,18 +83,22 @@ impl Store {
                 reports: row.try_get::<_, Json<_>>("reports")?.0,
             })
         };
-        let rows = self.query(&self.statements.fleet_processes, &[]).await?;
+        let rows = self.query(sql::FleetProcesses).await?;
         Ok(FleetOverview::of(&rows.iter().map(reporter).collect::<Result<Vec<_>, Error>>()?))
     }
 
     /// The number of rows ever inserted into each of these databases of the server.
     pub(crate) async fn inserts(&self, databases: &[u32]) -> Result<Vec<i64>, Error> {
-        Ok(self.fleet_row(&self.statements.fleet_inserts, &[&databases]).await?.try_get(0)?)
+        Ok(self
+            .fleet_row(sql::FleetInserts { database_oids: &databases }.into())
+            .await?
+            .try_get(0)?)
     }
 
     /// Whether a process of `service` holds this database.
     pub(crate) async fn is_held(&self, service: &str) -> Result<bool, Error> {
-        let row = self.fleet_row(&self.statements.fleet_standing, &[&"", &service]).await?;
+        let row =
+            self.fleet_row(sql::FleetStanding { name: &"", service: &service }.into()).await?;
         Ok(row.try_get("is_held")?)
     }
 
@@ -97,8 +109,12 @@ impl Store {
         session: Uuid,
         even_if_held: bool,
     ) -> Result<Option<u32>, Error> {
-        let params: &[Param<'_>] = &[&service, &session, &even_if_held];
-        let rows = self.query(&self.statements.fleet_take, params).await?;
+        let query = sql::FleetTake {
+            service: &service,
+            session_id: &session,
+            even_if_owned: &even_if_held,
+        };
+        let rows = self.query(query).await?;
         Ok(rows.first().map(|row| row.try_get("oid")).transpose()?)
     }
 
@@ -111,10 +127,16 @@ impl Store {
     ) -> Result<Option<Visit>, Error> {
         let lifetime = micros(lifetime);
         let late = micros(late);
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] =
-            &[&session, &lifetime, sinks, relays, maintains, &late, &shift, &COUNT_MAX];
-        let rows = self.query(&self.statements.fleet_visit, params).await?;
+        let query = sql::FleetVisit {
+            session_id: &session,
+            lifetime_us: &lifetime,
+            sinks,
+            relays,
+            maintains,
+            late_us: &late,
+            count_max: &COUNT_MAX,
+        };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(Visit {
             work_in: Duration::from_micros(row.try_get::<_, i64>("work_in_us")?.unsigned_abs()),
@@ -136,15 +158,15 @@ impl Store {
             let name = DeclarationName { sort, name: row.try_get("name")? };
             Ok((name, Fingerprint { hash: row.try_get("hash")?, secrets: row.try_get("secrets")? }))
         };
-        let rows = self.query(&self.statements.fleet_compare, &[]).await?;
+        let rows = self.query(sql::FleetCompare).await?;
         rows.iter().map(declaration).collect::<Result<_, Error>>().map(Declarations)
     }
 
     /// Copies the declarations of `main`, unless this database has joined. Returns whether it did.
     pub(crate) async fn join_fleet(&self, main: &Self) -> Result<bool, Error> {
         let Some(listed) = self.listed() else { return Ok(false) };
-        let standing = &self.statements.fleet_standing;
-        if self.fleet_row(standing, &[&listed.name(), &""]).await?.try_get("has_joined")? {
+        let standing = sql::FleetStanding { name: &listed.name(), service: &"" };
+        if self.fleet_row(standing.into()).await?.try_get("has_joined")? {
             return Ok(false);
         }
         match self.acting("fleet.join", listed.name()).copy(main, listed.name()).await {
@@ -185,13 +207,13 @@ impl Store {
 
     /// Returns the name of a plan that must still be applied.
     async fn copy(&self, main: &Self, name: &str) -> Result<Option<String>, Error> {
-        let row = main.fleet_row(&main.statements.fleet_declarations, &[]).await?;
+        let row = main.fleet_row(sql::FleetDeclarations.into()).await?;
         let declarations: Json<Box<RawValue>> = row.try_get(0)?;
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
-        let join = &self.statements.fleet_join;
-        let row = only(self.query_on(&transaction, join, &[&declarations, &name]).await?)?;
+        let join = sql::FleetJoin { declarations: &declarations, name: &name };
+        let row = only(self.query_on(&transaction, join).await?)?;
         let types = row.try_get("types")?;
         let ids: Vec<i32> = row.try_get("subscriptions")?;
         let change = Change { types, created: ids.len(), subscriptions: ids.into_iter().collect() };
@@ -200,8 +222,8 @@ impl Store {
         Ok(row.try_get("file")?)
     }
 
-    async fn fleet_row(&self, statement: &Statement, params: &[Param<'_>]) -> Result<Row, Error> {
-        only(self.query(statement, params).await?)
+    async fn fleet_row(&self, query: Query<'_>) -> Result<Row, Error> {
+        only(self.query(query).await?)
     }
 }
 

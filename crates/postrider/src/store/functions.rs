@@ -3,12 +3,10 @@
 //! An unsuitable function yields [`ErrorKind::Invalid`] with advice. Calls use only names that the
 //! database itself has quoted.
 
-use tokio_postgres::types::{ToSql, Type};
-
 use super::Store;
+use crate::sql;
+use crate::sql::calls::{self, Call};
 use crate::{Error, ErrorKind};
-
-const CALL: &str = include_str!("../../sql/calls/function.sql");
 
 /// The SQLSTATE for a schema that the role cannot access.
 const DENIED: &str = "42501";
@@ -19,7 +17,6 @@ const NO_NAMES: [&str; 2] = ["22", "42"];
 #[derive(Debug, Clone)]
 pub(crate) struct Callable {
     pub(crate) name: String,
-    call: String,
     gives_output: bool,
 }
 
@@ -28,7 +25,7 @@ impl Store {
     pub(crate) async fn find_function(&self, name: &str) -> Result<Callable, Error> {
         let refused =
             |message: String| Error::new(ErrorKind::Invalid, message).with_field("function");
-        let rows = match self.query(&self.statements.function_find, &[&name]).await {
+        let rows = match self.query(sql::FunctionFind { name: &name }).await {
             Err(error) => match error.sqlstate() {
                 Some(DENIED) => {
                     let hint = "grant usage on its schema, and execute on the function";
@@ -57,9 +54,8 @@ impl Store {
             );
             return Err(refused(format!("the role {role} may not call {found}")).with_hint(hint));
         }
-        let call = CALL.replace("{function}", &found);
         let gives_output = row.try_get("gives_output")?;
-        Ok(Callable { name: found, call, gives_output })
+        Ok(Callable { name: found, gives_output })
     }
 }
 
@@ -70,8 +66,10 @@ impl Callable {
         transaction: &tokio_postgres::Transaction<'_>,
         event: &str,
     ) -> Result<Option<String>, Error> {
-        let event: (&(dyn ToSql + Sync), Type) = (&event, Type::TEXT);
-        let row = transaction.query_typed(&self.call, &[event]).await?;
+        let call = calls::SinkFunction { event: Some(event) };
+        let call = Call::from(call).with("{function}", &self.name);
+
+        let row = transaction.query_typed(call.template(), &call.typed()).await?;
         let output = row.first().map(|row| row.try_get::<_, Option<String>>(0)).transpose()?;
         Ok(output.flatten().filter(|_| self.gives_output))
     }

@@ -10,10 +10,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use deadpool_postgres::{Transaction, TransactionBuilder};
 use tokio_postgres::IsolationLevel;
-use tokio_postgres::types::Type;
 
-use super::{Param, Store};
-use crate::sql::Statements;
+use super::Store;
+use crate::sql::{self, Query, QueryTexts};
 use crate::{Error, ErrorKind};
 
 /// The permissions of a store's transactions.
@@ -34,7 +33,7 @@ pub(crate) struct Note {
     action: &'static str,
     target: String,
     clock_shift: i64,
-    statements: Arc<Statements>,
+    texts: Arc<QueryTexts>,
     /// An action gets one entry, even if it spans several transactions.
     is_written: AtomicBool,
 }
@@ -81,12 +80,11 @@ impl Guard {
         if note.is_written.load(Ordering::Relaxed) {
             return Ok(());
         }
-        let statement = &note.statements.audit_insert;
-        let values: [Param<'_>; 5] =
-            [&note.actor, &note.via, &note.action, &note.target, &note.clock_shift];
-        let typed: Vec<(Param<'_>, Type)> =
-            values.into_iter().zip(statement.types.iter().cloned()).collect();
-        let rows = transaction.query_typed(&statement.text, &typed).await?;
+
+        let Note { actor, via, action, target, clock_shift, texts, .. } = &**note;
+        let query = Query::from(sql::AuditInsert { actor, via, action, target });
+        let rows =
+            transaction.query_typed(texts.of(query.statement), &query.typed(clock_shift)).await?;
         note.is_written.store(!rows.is_empty(), Ordering::Relaxed);
         Ok(())
     }
@@ -146,7 +144,7 @@ impl Store {
             action,
             target,
             clock_shift: self.clock.shift(),
-            statements: Arc::clone(&self.statements),
+            texts: Arc::clone(&self.texts),
             is_written: AtomicBool::new(false),
         })
     }

@@ -9,11 +9,12 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::model::job::{JobAttempt, JobSummary, Retried};
 use crate::model::job_context::JobContext;
 use crate::model::job_documents::JobDocuments;
 use crate::model::page::PAGE_MAX;
+use crate::sql::{self, Named as _};
 use crate::{Error, ErrorKind, Headers, JobEnd, JobState};
 
 /// The most neighbours that are listed for one job.
@@ -36,8 +37,9 @@ impl Store {
         jobs: &[i64],
         bytes_max: i32,
     ) -> Result<HashMap<i64, JobDocuments>, Error> {
-        let params: &[Param<'_>] = &[&jobs, &bytes_max, &NEIGHBOURS_MAX];
-        let rows = self.query(&self.statements.job_payloads, params).await?;
+        let query =
+            sql::JobPayloads { ids: &jobs, bytes_max: &bytes_max, neighbours_max: &NEIGHBOURS_MAX };
+        let rows = self.query(query).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, documents(row)?))).collect()
     }
 
@@ -48,7 +50,7 @@ impl Store {
         bytes_max: i32,
     ) -> Result<HashMap<i64, Box<RawValue>>, Error> {
         let mut by_job = HashMap::new();
-        for row in self.query(&self.statements.job_arguments, &[&jobs, &bytes_max]).await? {
+        for row in self.query(sql::JobArguments { ids: &jobs, bytes_max: &bytes_max }).await? {
             let Json(arguments): Json<Box<RawValue>> = row.try_get("arguments")?;
             by_job.insert(row.try_get("id")?, arguments);
         }
@@ -57,8 +59,8 @@ impl Store {
 
     /// Finds a job and its result.
     pub(crate) async fn find_job(&self, id: i64) -> Result<Option<FoundJob>, Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &id];
-        let rows = self.query(&self.statements.job_one, params).await?;
+        let query = sql::JobOne { id: &id };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         let output: Option<Json<Box<RawValue>>> = row.try_get("output")?;
         let arguments: Option<Json<Box<RawValue>>> = row.try_get("arguments")?;
@@ -73,7 +75,7 @@ impl Store {
 
     /// A job's headers and its own idempotency key. Both are empty if there is no such job.
     pub(crate) async fn job_context(&self, id: i64) -> Result<JobContext, Error> {
-        let rows = self.query(&self.statements.job_context, &[&id]).await?;
+        let rows = self.query(sql::JobContext { id: &id }).await?;
         let Some(row) = rows.first() else { return Ok(JobContext::default()) };
         let headers: Option<Json<Headers>> = row.try_get("headers")?;
         Ok(JobContext {
@@ -84,7 +86,7 @@ impl Store {
 
     /// A job's result, or `None` if the job is unfinished.
     pub(crate) async fn job_end(&self, id: i64) -> Result<Option<JobEnd>, Error> {
-        let rows = self.query(&self.statements.job_end, &[&id]).await?;
+        let rows = self.query(sql::JobEnd { id: &id }).await?;
         let row = rows.first().ok_or_else(|| {
             Error::new(ErrorKind::NotFound, format!("there is no job {id}"))
                 .with_hint("commit the transaction that enqueued it before you wait")
@@ -99,7 +101,7 @@ impl Store {
 
     /// A job's most recent unsuccessful attempts, in order and limited to one page.
     pub(crate) async fn job_attempts(&self, id: i64) -> Result<Vec<JobAttempt>, Error> {
-        let rows = self.query(&self.statements.job_attempts, &[&id, &PAGE_MAX]).await?;
+        let rows = self.query(sql::JobAttempts { id: &id, rows_max: &PAGE_MAX }).await?;
         rows.iter()
             .map(|row| {
                 Ok(JobAttempt {
@@ -119,10 +121,10 @@ impl Store {
     pub(crate) async fn retry_job(&self, id: i64) -> Result<Retried, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        self.admit(&transaction, &self.statements.job_retry).await?;
+        self.admit(&transaction, sql::JobRetry::statement()).await?;
         let retried = self.retry_job_in(&transaction, id).await?;
         if matches!(retried, Retried::DueNow | Retried::WasDue | Retried::Revived) {
-            self.query_on(&transaction, &self.statements.notify, &[&"changed"]).await?;
+            self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
             transaction.commit().await?;
         }
         Ok(retried)
@@ -135,21 +137,19 @@ impl Store {
         transaction: &PooledTransaction<'_>,
         id: i64,
     ) -> Result<Retried, Error> {
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] = &[&id, &shift];
-        let made_due = self.query_on(transaction, &self.statements.job_run_now, params).await?;
+        let made_due = self.query_on(transaction, sql::JobRunNow { id: &id }).await?;
         if let Some(row) = made_due.first() {
             let was_due: bool = row.try_get("was_due")?;
             return Ok(if was_due { Retried::WasDue } else { Retried::DueNow });
         }
-        self.query_on(transaction, &self.statements.routing_share, &[&true]).await?;
-        let retried = self.query_on(transaction, &self.statements.job_retry, params).await?;
+        self.query_on(transaction, sql::RoutingShare { is_durable: &true }).await?;
+        let retried = self.query_on(transaction, sql::JobRetry { id: &id }).await?;
         if let Some(row) = retried.first() {
             let lane: Option<i64> = row.try_get("lane_id")?;
             self.recheck_lanes(transaction, lane.as_slice()).await?;
             return Ok(Retried::Revived);
         }
-        let rows = self.query_on(transaction, &self.statements.job_one, &[&shift, &id]).await?;
+        let rows = self.query_on(transaction, sql::JobOne { id: &id }).await?;
         let Some(row) = rows.first() else { return Ok(Retried::NotFound) };
         let job = summary(row)?;
         Ok(match job.state.stored() {
@@ -175,10 +175,10 @@ impl Store {
     ) -> Result<Option<JobState>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        let alone: &[Param<'_>] = &[&vec![id], &None::<&[i64]>, &false];
-        self.query_on(&transaction, &self.statements.batch_split, alone).await?;
-        let params: &[Param<'_>] = &[&id, &reason, &self.clock.shift()];
-        let rows = self.query_on(&transaction, &self.statements.job_cancel, params).await?;
+        let query = sql::BatchSplit { ids: &vec![id], tokens: &None::<&[i64]>, together: &false };
+        self.query_on(&transaction, query).await?;
+        let query = sql::JobCancel { id: &id, reason: &reason };
+        let rows = self.query_on(&transaction, query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         let was: &str = row.try_get("was")?;
         let lane: Option<i64> = row.try_get("lane_id")?;

@@ -3,10 +3,12 @@
 //! Each batch scans a bounded number of rows in its own transaction, so an error leaves earlier
 //! batches committed. Locked jobs and unique keys are skipped rather than waited for.
 
-use super::{Param, Store, check_time};
+use tokio_postgres::Row;
+
+use super::{Store, check_time};
 use crate::Error;
 use crate::model::bulk::{BulkAction, JobSelection};
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 
 /// The maximum number of rows scanned per batch.
 const BATCH: i64 = 1_000;
@@ -34,12 +36,12 @@ pub(crate) enum Jobs {
 impl Store {
     /// The highest job id so far, used to exclude jobs enqueued during an action.
     pub(crate) async fn last_job_id(&self) -> Result<i64, Error> {
-        let rows = self.query(&self.statements.job_last_id, &[]).await?;
+        let rows = self.query(sql::JobLastId).await?;
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("id")?))
     }
 
-    /// Applies an action to the selected jobs in `states` within the batch after id `after`, or
-    /// only counts the jobs that it would change.
+    /// Applies an action to the selected jobs of one chunk, or only counts the jobs that it would
+    /// change.
     pub(crate) async fn bulk(
         &self,
         jobs: Jobs,
@@ -54,71 +56,95 @@ impl Store {
         };
         check_time("run_at", run_at)?;
         check_time("created_before", selection.created_before)?;
-        let params: &[Param<'_>] = &[
-            &after,
-            &up_to,
-            &BATCH,
-            &self.clock.shift(),
-            &selection.subscription,
-            &selection.tenant,
-            &selection.error,
-            &selection.created_before,
-            &states,
-            &run_at,
-        ];
-        let statement = self.bulk_statement(jobs, action, only_counts);
-        match (jobs, action) {
-            // The jobs of a batch are due or completed, so a retry has nothing to change.
-            _ if only_counts || matches!(action, BulkAction::Retry) => {}
-            (Jobs::Unfinished, _) => drop(self.query(&self.statements.bulk_split, params).await?),
-            (Jobs::Finished, _) => {
-                self.query(&self.statements.bulk_split_completed, params).await?;
-            }
-        }
-        let rows = match (jobs, action) {
-            (Jobs::Finished, BulkAction::Retry) | (Jobs::Unfinished, BulkAction::Cancel)
-                if !only_counts =>
-            {
-                let mut connection = self.connection().await?;
-                let transaction = connection.begin().await?;
-                self.admit(&transaction, statement).await?;
-                if jobs == Jobs::Finished {
-                    self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-                }
-                let rows = self.query_on(&transaction, statement, params).await?;
-                let lanes: Vec<i64> =
-                    rows.first().map_or(Ok(Vec::new()), |row| row.try_get("lanes"))?;
-                self.recheck_lanes(&transaction, &lanes).await?;
-                transaction.commit().await?;
-                rows
-            }
-            _ => self.query(statement, params).await?,
+
+        let job_selection = sql::JobSelection {
+            after_id: &after,
+            up_to_id: &up_to,
+            jobs_max: &BATCH,
+            subscription: &selection.subscription,
+            tenant: &selection.tenant,
+            error: &selection.error,
+            created_before: &selection.created_before,
+            states: &states,
         };
+        let rows = if only_counts {
+            self.query(counting(jobs, action, job_selection)).await?
+        } else {
+            self.change_chunk(jobs, &action, job_selection).await?
+        };
+
         let Some(row) = rows.first() else {
             return Ok(Batch { last_id: None, changed: 0, left: Vec::new(), is_last: true });
         };
         let looked_at: i64 = row.try_get("looked_at")?;
         let is_purge = matches!(action, BulkAction::Purge);
-        let waits_for_nobody = !only_counts && (jobs == Jobs::Unfinished || is_purge);
+        let skips_locked = !only_counts && (jobs == Jobs::Unfinished || is_purge);
+
         Ok(Batch {
             last_id: row.try_get("last_id")?,
             changed: row.try_get("changed")?,
-            left: if waits_for_nobody { row.try_get("held_by_others")? } else { Vec::new() },
+            left: if skips_locked { row.try_get("held_by_others")? } else { Vec::new() },
             is_last: looked_at < BATCH,
         })
     }
 
-    fn bulk_statement(&self, jobs: Jobs, action: BulkAction, only_counts: bool) -> &Statement {
-        let all = &self.statements;
-        match (jobs, action, only_counts) {
-            (Jobs::Unfinished, BulkAction::Retry, false) => &all.bulk_run_now,
-            (Jobs::Unfinished, BulkAction::Move { .. }, false) => &all.bulk_move,
-            (Jobs::Unfinished, BulkAction::Cancel, false) => &all.bulk_cancel,
-            (Jobs::Finished, BulkAction::Retry, false) => &all.bulk_retry,
-            (Jobs::Finished, BulkAction::Retry, true) => &all.bulk_count_retryable,
-            (Jobs::Finished, BulkAction::Purge, false) => &all.bulk_purge,
-            (Jobs::Unfinished, ..) => &all.bulk_count_unfinished,
-            (Jobs::Finished, ..) => &all.bulk_count_finished,
+    async fn change_chunk(
+        &self,
+        jobs: Jobs,
+        action: &BulkAction,
+        job_selection: sql::JobSelection<'_>,
+    ) -> Result<Vec<Row>, Error> {
+        match (jobs, action) {
+            // The jobs of a batch are due or completed, so a retry has nothing to change in one.
+            (_, BulkAction::Retry) => {}
+            (Jobs::Unfinished, _) => drop(self.query(sql::BulkSplit { job_selection }).await?),
+            (Jobs::Finished, _) => {
+                drop(self.query(sql::BulkSplitCompleted { job_selection }).await?)
+            }
         }
+
+        match (jobs, action) {
+            (Jobs::Unfinished, BulkAction::Retry) => {
+                self.query(sql::BulkRunNow { job_selection }).await
+            }
+            (Jobs::Unfinished, BulkAction::Move { run_at }) => {
+                self.query(sql::BulkMove { job_selection, run_at }).await
+            }
+            (Jobs::Unfinished, BulkAction::Cancel) => {
+                self.change_with_lanes(jobs, sql::BulkCancel { job_selection }.into()).await
+            }
+            (Jobs::Finished, BulkAction::Retry) => {
+                self.change_with_lanes(jobs, sql::BulkRetry { job_selection }.into()).await
+            }
+            (Jobs::Finished, BulkAction::Purge) => {
+                self.query(sql::BulkPurge { job_selection }).await
+            }
+            _ => self.query(counting(jobs, *action, job_selection)).await,
+        }
+    }
+
+    /// Runs a statement that adds jobs to lanes or takes them out, and rechecks those lanes.
+    async fn change_with_lanes(&self, jobs: Jobs, query: Query<'_>) -> Result<Vec<Row>, Error> {
+        let mut connection = self.connection().await?;
+        let transaction = connection.begin().await?;
+        self.admit(&transaction, query.statement).await?;
+        if jobs == Jobs::Finished {
+            self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
+        }
+
+        let rows = self.query_on(&transaction, query).await?;
+        let lanes: Vec<i64> = rows.first().map_or(Ok(Vec::new()), |row| row.try_get("lanes"))?;
+        self.recheck_lanes(&transaction, &lanes).await?;
+        transaction.commit().await?;
+        Ok(rows)
+    }
+}
+
+/// Returns the statement that counts the jobs which an action would change.
+fn counting(jobs: Jobs, action: BulkAction, job_selection: sql::JobSelection<'_>) -> Query<'_> {
+    match (jobs, action) {
+        (Jobs::Finished, BulkAction::Retry) => sql::BulkCountRetryable { job_selection }.into(),
+        (Jobs::Finished, _) => sql::BulkCountFinished { job_selection }.into(),
+        (Jobs::Unfinished, _) => sql::BulkCountUnfinished { job_selection }.into(),
     }
 }

@@ -12,9 +12,10 @@ use uuid::Uuid;
 
 use super::lane::LaneClaim;
 use super::lease::Taken;
-use super::{Call, InLane, Param, RecentEvents, Store};
+use super::{InLane, RecentEvents, Store};
 use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::{Scope, Since};
+use crate::sql::{self, Query};
 use crate::{Error, JobLease};
 
 /// A job that this session just claimed.
@@ -164,7 +165,7 @@ pub(crate) struct ClaimRequest<'a> {
     /// Whether another claim follows a full one, and so finds the jobs that commit out of order.
     pub(crate) is_repeated: bool,
     /// A statement to run first, in the same transaction and round trip.
-    pub(crate) first: Option<Call<'a>>,
+    pub(crate) first: Option<Query<'a>>,
 }
 
 impl<'a> ClaimRequest<'a> {
@@ -202,27 +203,31 @@ impl Store {
         from: &Since,
     ) -> Result<ClaimAnswer, Error> {
         let ClaimRequest { session, scope: Scope { subscriptions, in_lanes }, .. } = request;
-        let most = i64::try_from(request.most).unwrap_or(i64::MAX);
-        let depth = i32::try_from(request.depth).unwrap_or(1);
-        let shift = self.clock.shift();
+        let jobs_max = &i64::try_from(request.most).unwrap_or(i64::MAX);
+        let prefetch_depth = &i32::try_from(request.depth).unwrap_or(1);
         let [turn, call, ..] = from;
-        let from = from.as_slice();
-        let plain: &[Param<'_>] = &[session, subscriptions, &most, &shift, &from];
-        let drain: &[Param<'_>] = &[subscriptions, &shift, call, turn];
-        let lanes: &[Param<'_>] = &[session, subscriptions, &most, &shift, turn, &depth];
-        let first = request.first.as_ref().map(|call| (call.statement, call.params()));
-        let mut batch = Vec::from_iter(first.as_ref().map(|(first, params)| (*first, &params[..])));
-        match in_lanes {
-            true => batch.extend([
-                (&self.statements.lanes_drain_calls, drain),
-                (&self.statements.claim_lanes, lanes),
-            ]),
-            false => batch.push((&self.statements.claim_jobs, plain)),
+        let scan_bounds = &from.as_slice();
+
+        let mut queries = Vec::from_iter(request.first.clone());
+        if *in_lanes {
+            let drain = sql::LanesDrainCalls {
+                subscriptions,
+                call_scan_bound: call,
+                turn_scan_bound: turn,
+            };
+            let claim = sql::ClaimLanes {
+                session,
+                subscriptions,
+                jobs_max,
+                scan_bound: turn,
+                prefetch_depth,
+            };
+            queries.extend([drain.into(), claim.into()]);
+        } else {
+            queries.push(sql::ClaimJobs { session, subscriptions, jobs_max, scan_bounds }.into());
         }
-        let mut answers = match batch[..] {
-            [(only, params)] => vec![self.query(only, params).await?],
-            _ => self.together(&batch).await?,
-        };
+
+        let mut answers = self.alone_or_together(&queries).await?;
         let mut last = || answers.pop().unwrap_or_default();
         let claimed = last();
         let (taken, lanes) = match in_lanes {

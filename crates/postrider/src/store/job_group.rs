@@ -4,9 +4,10 @@ pub(crate) mod rows;
 
 use rows::{GroupDetail, GroupSummary, summary};
 
-use super::{Param, Store};
+use super::Store;
 use crate::Error;
 use crate::model::group::{GroupFilter, GroupName, Stalls};
+use crate::sql;
 
 /// The members that are read for a page, of which each group gets an equal share.
 const PAGE_MEMBERS_MAX: i64 = 50_000;
@@ -20,7 +21,7 @@ const GROUPS_NAMED: i64 = 20;
 impl Store {
     /// Answers some calls above the id `after`. Returns where to continue: 0 after the last.
     pub(crate) async fn finish_groups(&self, after: i64) -> Result<i64, Error> {
-        Ok(self.only_row(&self.statements.groups_finish, &[&after]).await?.try_get("after")?)
+        Ok(self.only_row(sql::GroupsFinish { after_id: &after }).await?.try_get("after")?)
     }
 
     /// A page of groups with one extra row, newest first. The limit must be positive.
@@ -30,16 +31,32 @@ impl Store {
         let tenant = tenant.as_deref().or(name.as_ref().map(|_| ""));
         let rows = limit + 1;
         let members = PAGE_MEMBERS_MAX / limit;
-        let params: &[Param<'_>] =
-            &[&None::<i64>, &tenant, name, before, unfinished, &rows, &members, &0_i32];
-        self.query(&self.statements.group_list, params).await?.iter().map(summary).collect()
+        let query = sql::GroupList {
+            id: &None::<i64>,
+            tenant: &tenant,
+            name,
+            below_id: before,
+            only_unfinished: unfinished,
+            rows_max: &rows,
+            members_max: &members,
+            named_max: &0_i32,
+        };
+        self.query(query).await?.iter().map(summary).collect()
     }
 
     pub(crate) async fn group(&self, id: i64) -> Result<Option<GroupDetail>, Error> {
         let any = None::<&str>;
-        let params: &[Param<'_>] =
-            &[&id, &any, &any, &None::<i64>, &false, &1_i64, &MEMBERS_MAX, &MEMBERS_NAMED];
-        let rows = self.query(&self.statements.group_list, params).await?;
+        let query = sql::GroupList {
+            id: &id,
+            tenant: &any,
+            name: &any,
+            below_id: &None::<i64>,
+            only_unfinished: &false,
+            rows_max: &1_i64,
+            members_max: &MEMBERS_MAX,
+            named_max: &MEMBERS_NAMED,
+        };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(GroupDetail {
             summary: summary(row)?,
@@ -50,12 +67,12 @@ impl Store {
     }
 
     pub(crate) async fn group_id(&self, name: &str, tenant: &str) -> Result<Option<i64>, Error> {
-        let rows = self.query(&self.statements.group_find, &[&name, &tenant]).await?;
+        let rows = self.query(sql::GroupFind { name: &name, tenant: &tenant }).await?;
         Ok(rows.first().map(|row| row.try_get("id")).transpose()?)
     }
 
     pub(super) async fn groups_of_job(&self, job: i64) -> Result<Vec<GroupName>, Error> {
-        let rows = self.query(&self.statements.groups_of_job, &[&job, &GROUPS_NAMED]).await?;
+        let rows = self.query(sql::GroupsOfJob { job_id: &job, rows_max: &GROUPS_NAMED }).await?;
         rows.iter()
             .map(|row| Ok(GroupName { id: row.try_get("id")?, name: row.try_get("name")? }))
             .collect()
@@ -67,13 +84,16 @@ impl Store {
         event_type: &str,
         tenant: &str,
     ) -> Result<(), Error> {
-        self.query(&self.statements.group_close, &[&name, &event_type, &tenant]).await.map(drop)
+        let query = sql::GroupClose { name: &name, event_type: &event_type, tenant: &tenant };
+        self.query(query).await.map(drop)
     }
 
     /// Looks for stalled waits and groups. A thorough search includes open and larger groups.
     pub(crate) async fn stalls(&self, is_thorough: bool) -> Result<Stalls, Error> {
         let members: i64 = if is_thorough { 10_000 } else { 1_000 };
-        let row = self.only_row(&self.statements.alert_waits, &[&is_thorough, &members]).await?;
+        let row = self
+            .only_row(sql::AlertWaits { includes_uncalled: &is_thorough, members_max: &members })
+            .await?;
         let overdue_ms: i64 = row.try_get("overdue_ms")?;
         Ok(Stalls {
             overdue_ms: (overdue_ms > Stalls::AFTER_MS).then_some(overdue_ms),

@@ -4,16 +4,17 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::{Param, Store, micros};
+use super::{Store, micros};
 use crate::Error;
 use crate::model::attempt::AttemptOutcome;
+use crate::sql;
 
 impl Store {
     /// Makes the session's jobs pending again unless their token is in `known`, the list of
     /// confirmed claims. Returns the number of jobs.
     pub(crate) async fn return_claims(&self, session: Uuid, known: &[i64]) -> Result<i64, Error> {
-        let params: &[Param<'_>] = &[&session, &known, &self.clock.shift()];
-        let rows = self.query(&self.statements.claims_return, params).await?;
+        let query = sql::ClaimsReturn { session: &session, known_tokens: &known };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(0) };
         self.let_go(&row.try_get::<_, Vec<i64>>("tokens")?).await?;
         Ok(row.try_get("jobs")?)
@@ -27,14 +28,15 @@ impl Store {
         lately: Duration,
     ) -> Result<(usize, i64), Error> {
         let lately = micros(lately);
-        if self.query(&self.statements.rescue_check, &[&lately]).await?.is_empty() {
+        if self.query(sql::RescueCheck { ended_within_us: &lately }).await?.is_empty() {
             return Ok((0, 0));
         }
-        let params: &[Param<'_>] = &[&leases_max, &self.clock.shift(), &lately];
+
         let mut leases = 0;
         let mut jobs = 0;
         loop {
-            let row = self.only_row(&self.statements.rescue_jobs, params).await?;
+            let query = sql::RescueJobs { leases_max: &leases_max, ended_within_us: &lately };
+            let row = self.only_row(query).await?;
             self.count_untimed(row.try_get("retried")?, AttemptOutcome::Retry);
             self.count_untimed(row.try_get("discarded")?, AttemptOutcome::Discarded);
             let tokens: Vec<i64> = row.try_get("tokens")?;
@@ -53,7 +55,7 @@ impl Store {
             return Ok(());
         }
         // Lanes first, because only the leases record them.
-        let row = self.only_row(&self.statements.lease_lanes, &[&tokens]).await?;
+        let row = self.only_row(sql::LeaseLanes { tokens: &tokens }).await?;
         self.free_lanes(&row.try_get::<_, Vec<i64>>("lanes")?).await?;
         self.release_leases(&row.try_get::<_, Vec<i64>>("emptied")?).await
     }

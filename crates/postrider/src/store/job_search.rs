@@ -3,13 +3,13 @@
 use serde_json::Value;
 use tokio_postgres::Row;
 
+use super::Store;
 use super::job::summary;
-use super::{Param, Store};
 use crate::Error;
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::job::{JobFilter, JobSummary, JobView};
 use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, StateCount};
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 
 /// The maximum number of jobs whose errors are grouped.
 const GROUPED_MAX: i64 = 1_000;
@@ -17,6 +17,9 @@ const GROUPED_MAX: i64 = 1_000;
 const SUMMARIZED_MAX: i64 = 500;
 /// The rows read to count a state that has no index of its own.
 const STATE_SCAN_MAX: i64 = 2_000;
+
+/// Makes a statement that includes the part `job_list` from that part's parameters.
+type OfList = for<'a> fn(sql::JobList<'a>) -> Query<'a>;
 
 impl Store {
     /// A page of jobs, newest first, plus an extra row if another page follows. Also returns where
@@ -26,8 +29,8 @@ impl Store {
         filter: &JobFilter,
         search: &JobSearch,
     ) -> Result<(Vec<JobSummary>, Option<i64>), Error> {
-        let (rows, scanned_to) =
-            self.scan_jobs(&self.statements.job_page, filter, search, filter.limit + 1).await?;
+        let page: OfList = |job_list| sql::JobPage { job_list }.into();
+        let (rows, scanned_to) = self.scan_jobs(page, filter, search, filter.limit + 1).await?;
         Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
 
@@ -37,8 +40,8 @@ impl Store {
         filter: &JobFilter,
         search: &JobSearch,
     ) -> Result<ErrorGroups, Error> {
-        let (rows, scanned_to) =
-            self.scan_jobs(&self.statements.job_errors, filter, search, GROUPED_MAX).await?;
+        let errors: OfList = |job_list| sql::JobErrors { job_list }.into();
+        let (rows, scanned_to) = self.scan_jobs(errors, filter, search, GROUPED_MAX).await?;
         let groups = error_groups(&rows, GROUPED_MAX)?;
         Ok(ErrorGroups { is_partial: groups.is_partial || scanned_to.is_some(), ..groups })
     }
@@ -49,11 +52,12 @@ impl Store {
         name: &str,
         discarded: bool,
     ) -> Result<ErrorGroups, Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &name, &discarded, &SUMMARIZED_MAX];
-        error_groups(
-            &self.query(&self.statements.subscription_errors, params).await?,
-            SUMMARIZED_MAX,
-        )
+        let query = sql::SubscriptionErrors {
+            subscription: &name,
+            discarded: &discarded,
+            jobs_max: &SUMMARIZED_MAX,
+        };
+        error_groups(&self.query(query).await?, SUMMARIZED_MAX)
     }
 
     /// The number of jobs in each state, or only in `states`.
@@ -64,15 +68,20 @@ impl Store {
         states: Option<&[JobView]>,
     ) -> Result<Vec<StateCount>, Error> {
         let states = states.map(|states| Vec::from_iter(states.iter().map(ToString::to_string)));
-        let params: &[Param<'_>] =
-            &[&COUNT_MAX, &self.clock.shift(), &subscription, &queue, &states, &STATE_SCAN_MAX];
-        self.query(&self.statements.job_counts, params).await?.iter().map(state_count).collect()
+        let query = sql::JobCounts {
+            count_max: &COUNT_MAX,
+            subscription: &subscription,
+            queue: &queue,
+            states: &states,
+            scan_max: &STATE_SCAN_MAX,
+        };
+        self.query(query).await?.iter().map(state_count).collect()
     }
 
-    /// Runs a statement that begins with `job_list`. Also returns where the scan was cut short.
+    /// Runs a statement that includes `job_list`. Also returns where the scan was cut short.
     async fn scan_jobs(
         &self,
-        statement: &Statement,
+        statement: OfList,
         filter: &JobFilter,
         search: &JobSearch,
         limit: i64,
@@ -86,31 +95,35 @@ impl Store {
         };
         let scanned_to = match filter.look_max {
             Some(most) if searches(filter, search) => {
-                let params: &[Param<'_>] = &[&filter.before, &stored, &most];
-                self.only_row(&self.statements.job_scan_bound, params).await?.try_get("down_to")?
+                let query = sql::JobScanBound {
+                    before_id: &filter.before,
+                    states: &stored,
+                    rows_max: &most,
+                };
+                self.only_row(query).await?.try_get("down_to")?
             }
             _ => None,
         };
         let arguments = search.arguments.as_deref();
         let object = arguments.filter(|text| is_json_object(text));
         let text = arguments.filter(|_| object.is_none());
-        let params: &[Param<'_>] = &[
-            &self.clock.shift(),
-            &filter.before,
-            &stored,
-            &due,
-            &tried,
-            &filter.subscription,
-            &filter.queue,
-            &filter.tenant,
-            &limit,
-            &scanned_to,
-            &search.subject,
-            &text,
-            &object,
-            &search.error,
-        ];
-        Ok((self.query(statement, params).await?, scanned_to))
+
+        let job_list = sql::JobList {
+            before_id: &filter.before,
+            states: &stored,
+            due: &due,
+            was_tried: &tried,
+            subscription: &filter.subscription,
+            queue: &filter.queue,
+            tenant: &filter.tenant,
+            rows_max: &limit,
+            down_to_id: &scanned_to,
+            subject: &search.subject,
+            arguments_text: &text,
+            arguments_json: &object,
+            error: &search.error,
+        };
+        Ok((self.query(statement(job_list)).await?, scanned_to))
     }
 }
 

@@ -10,9 +10,9 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::{BatchRow, Param, Store};
+use super::{BatchRow, Store};
 use crate::model::attempt::AttemptOutcome;
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 use crate::{Error, JobLease};
 
 /// A running job that goes back to pending.
@@ -98,19 +98,29 @@ impl Store {
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = done.iter().map(|(lease, _)| lease.job_id).collect();
         let tokens: Vec<i64> = done.iter().map(|(lease, _)| lease.token).collect();
-        let shift = self.clock.shift();
-        let silent: [Param<'_>; 5] = [&ids, &tokens, &session, &shift, &over];
         let splits =
             Splits::of(in_batches, done.iter().map(|(job, output)| (*job, output.is_none())));
+
         if done.iter().all(|(_, output)| output.is_none()) {
-            return self
-                .settle(&self.statements.settle_completed, &silent, splits, lanes, &[])
-                .await;
+            let query = sql::SettleCompleted {
+                ids: &ids,
+                tokens: &tokens,
+                session: &session,
+                emptied_tokens: &over,
+            };
+            return self.settle(query.into(), splits, lanes, &[]).await;
         }
+
         let outputs: Vec<Option<Json<&RawValue>>> =
             done.iter().map(|(_, output)| output.as_deref().map(Json)).collect();
-        let params = [&silent[..], &[&outputs]].concat();
-        self.settle(&self.statements.settle_with_output, &params, splits, lanes, &[]).await
+        let query = sql::SettleWithOutput {
+            ids: &ids,
+            tokens: &tokens,
+            session: &session,
+            emptied_tokens: &over,
+            outputs: &outputs,
+        };
+        self.settle(query.into(), splits, lanes, &[]).await
     }
 
     /// Completes those of the batches that are still whole. Returns their ids, and for each whether
@@ -123,8 +133,9 @@ impl Store {
     ) -> Result<HashMap<i64, bool>, Error> {
         let (ids, tokens, sizes): (Vec<i64>, Vec<i64>, Vec<i16>) =
             batches.iter().map(|batch| (batch.id, batch.token, batch.size)).collect();
-        let params: &[Param<'_>] = &[&ids, &tokens, &sizes, &session, &self.clock.shift()];
-        let settle = vec![(&self.statements.settle_batches, params)];
+        let query =
+            sql::SettleBatches { ids: &ids, tokens: &tokens, sizes: &sizes, session: &session };
+        let settle = vec![query.into()];
         let answers = self.freeing(settle, lanes, &[]).await?;
         answers[0].iter().map(|row| Ok((row.try_get("id")?, row.try_get("is_released")?))).collect()
     }
@@ -142,9 +153,16 @@ impl Store {
         let outcomes: Vec<&str> = back.iter().map(PendingAgain::outcome_name).collect();
         let errors: Vec<Option<&str>> = back.iter().map(|job| job.error.as_deref()).collect();
         let reports = reports(back.iter().map(|job| job.report.as_deref()));
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] =
-            &[&ids, &tokens, &delays, &outcomes, &errors, &session, &shift, &reports];
+        let query = sql::SettlePending {
+            ids: &ids,
+            tokens: &tokens,
+            delays_us: &delays,
+            outcomes: &outcomes,
+            errors: &errors,
+            session: &session,
+            reports: &reports,
+        };
+
         let blocked = back.iter().filter_map(|job| {
             Some(FailedHead {
                 lane: job.blocks?,
@@ -157,7 +175,7 @@ impl Store {
         let unstarted =
             back.iter().map(|job| (job.lease, job.outcome == AttemptOutcome::Unstarted));
         let splits = Splits::of(in_batches, unstarted);
-        self.settle(&self.statements.settle_pending, params, splits, lanes, &failed).await
+        self.settle(query.into(), splits, lanes, &failed).await
     }
 
     /// Discards or cancels running jobs. Returns the ids settled.
@@ -172,8 +190,15 @@ impl Store {
         let states: Vec<&str> = ended.iter().map(|job| job.outcome.as_str()).collect();
         let errors: Vec<Option<&str>> = ended.iter().map(|job| job.error.as_deref()).collect();
         let reports = reports(ended.iter().map(|job| job.report.as_deref()));
-        let params: &[Param<'_>] =
-            &[&ids, &tokens, &states, &errors, &session, &self.clock.shift(), &reports];
+        let query = sql::SettleDiscarded {
+            ids: &ids,
+            tokens: &tokens,
+            states: &states,
+            errors: &errors,
+            session: &session,
+            reports: &reports,
+        };
+
         let parked = ended.iter().filter_map(|job| {
             Some(FailedHead {
                 lane: job.parks?,
@@ -184,28 +209,31 @@ impl Store {
         });
         let failed: Vec<FailedHead<'_>> = parked.collect();
         let splits = Splits::of(in_batches, ended.iter().map(|job| (job.lease, false)));
-        self.settle(&self.statements.settle_discarded, params, splits, lanes, &failed).await
+        self.settle(query.into(), splits, lanes, &failed).await
     }
 
     /// Splits batches, runs a settle statement and frees the slots in `lanes`, in one transaction.
     async fn settle(
         &self,
-        statement: &Statement,
-        params: &[Param<'_>],
+        query: Query<'_>,
         splits: Splits,
         lanes: &[i64],
         failed: &[FailedHead<'_>],
     ) -> Result<HashSet<i64>, Error> {
-        let splits = splits.0.iter().zip(&[false, true]).filter(|((ids, _), _)| !ids.is_empty());
-        let splits: Vec<[Param<'_>; 3]> =
-            splits.map(|((ids, tokens), together)| [ids as Param<'_>, tokens, together]).collect();
-        let mut all =
-            Vec::from_iter(splits.iter().map(|it| (&self.statements.batch_split, &it[..])));
-        all.push((statement, params));
-        let answers = self.freeing(all, lanes, failed).await?;
+        let mut queries = Vec::new();
+        for ((ids, tokens), together) in splits.0.iter().zip(&[false, true]) {
+            if !ids.is_empty() {
+                queries.push(sql::BatchSplit { ids, tokens, together }.into());
+            }
+        }
+        let split_count = queries.len();
+        queries.push(query);
+
+        let answers = self.freeing(queries, lanes, failed).await?;
+
         // The statement names only the first job of each batch.
-        let mut ids = settled(&answers[splits.len()])?;
-        for row in answers[..splits.len()].iter().flatten() {
+        let mut ids = settled(&answers[split_count])?;
+        for row in answers[..split_count].iter().flatten() {
             ids.extend(row.try_get::<_, Vec<i64>>("ids")?);
         }
         Ok(ids)
@@ -214,31 +242,29 @@ impl Store {
     /// Runs statements, and frees the slots in `lanes` in their transaction.
     async fn freeing(
         &self,
-        statements: Vec<(&Statement, &[Param<'_>])>,
+        queries: Vec<Query<'_>>,
         lanes: &[i64],
         failed: &[FailedHead<'_>],
     ) -> Result<Vec<Vec<Row>>, Error> {
-        if let ([(only, params)], []) = (&statements[..], lanes) {
-            return Ok(vec![self.query(only, params).await?]);
+        if lanes.is_empty() {
+            return self.alone_or_together(&queries).await;
         }
+
         let lanes = Vec::from_iter(BTreeSet::from_iter(lanes));
-        let lock = &self.statements.lanes_lock;
-        let free = &self.statements.lanes_free;
-        let shift = self.clock.shift();
-        let failed_lanes: Vec<i64> = failed.iter().map(|head| head.lane).collect();
-        let heads: Vec<i64> = failed.iter().map(|head| head.job).collect();
-        let held: Vec<&str> = failed.iter().map(|head| head.held).collect();
-        let errors: Vec<&str> = failed.iter().map(|head| head.error).collect();
-        let note: &[Param<'_>] = &[&failed_lanes, &heads, &held, &errors];
-        let locked: &[Param<'_>] = &[&lanes];
-        let freed: &[Param<'_>] = &[&lanes, &shift];
-        let mut all = statements;
-        if !lanes.is_empty() {
-            all.push((lock, locked));
-            all.extend((!failed.is_empty()).then_some((&self.statements.lanes_fail, note)));
-            all.push((free, freed));
+        let note_failures = sql::LanesFail {
+            lanes: &Vec::from_iter(failed.iter().map(|head| head.lane)),
+            heads: &Vec::from_iter(failed.iter().map(|head| head.job)),
+            causes: &Vec::from_iter(failed.iter().map(|head| head.held)),
+            errors: &Vec::from_iter(failed.iter().map(|head| head.error)),
+        };
+
+        let mut queries = queries;
+        queries.push(sql::LanesLock { lanes: &lanes }.into());
+        if !failed.is_empty() {
+            queries.push(note_failures.into());
         }
-        self.together(&all).await
+        queries.push(sql::LanesFree { lanes: &lanes }.into());
+        self.together(&queries).await
     }
 }
 

@@ -7,9 +7,10 @@ use std::time::Duration;
 use serde_json::value::RawValue;
 use tokio_postgres::types::Json;
 
-use super::{Param, Store, check_time, micros};
+use super::{Store, check_time, micros};
 use crate::model::duration::bounded;
 use crate::model::wait::Wait;
+use crate::sql;
 use crate::{Error, ErrorKind, JobLease};
 
 /// The state of a sleep or wait.
@@ -44,7 +45,7 @@ impl Store {
         &self,
         job: JobLease,
     ) -> Result<Vec<(String, Box<RawValue>)>, Error> {
-        let rows = self.query(&self.statements.step_load, &[&job.job_id, &job.token]).await?;
+        let rows = self.query(sql::StepLoad { job_id: &job.job_id, token: &job.token }).await?;
         let mut steps = Vec::new();
         for row in rows {
             let output = RawValue::from_string(row.try_get("output")?).map_err(|error| {
@@ -62,8 +63,14 @@ impl Store {
         output: &RawValue,
         took: Duration,
     ) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&job.job_id, &job.token, &name, &output.get(), &micros(took)];
-        self.query(&self.statements.step_save, params).await.map(drop)
+        let query = sql::StepSave {
+            job_id: &job.job_id,
+            token: &job.token,
+            name: &name,
+            output: &output.get(),
+            duration_us: &micros(took),
+        };
+        self.query(query).await.map(drop)
     }
 
     pub(crate) async fn report_progress(
@@ -71,8 +78,9 @@ impl Store {
         job: JobLease,
         progress: &RawValue,
     ) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&job.job_id, &job.token, &Json(progress)];
-        self.query(&self.statements.step_progress, params).await.map(drop)
+        let query =
+            sql::StepProgress { job_id: &job.job_id, token: &job.token, progress: &Json(progress) };
+        self.query(query).await.map(drop)
     }
 
     /// Begins a sleep or wait, or continues the one with this name.
@@ -85,10 +93,16 @@ impl Store {
         check_time("since", wait.since)?;
         let (event_type, subject) = wait.event.unzip();
         let timeout = micros(bounded(wait.timeout));
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] =
-            &[&job.job_id, &job.token, &name, &timeout, &event_type, &subject, &wait.since, &shift];
-        let row = self.only_row(&self.statements.wait_begin, params).await?;
+        let query = sql::WaitBegin {
+            job_id: &job.job_id,
+            token: &job.token,
+            name: &name,
+            duration_us: &timeout,
+            event_type: &event_type,
+            subject: &subject,
+            since: &wait.since,
+        };
+        let row = self.only_row(query).await?;
         if let Some(Json(result)) = row.try_get("result")? {
             return Ok(Waited::Over(result));
         }
@@ -98,7 +112,7 @@ impl Store {
 
     /// Makes some jobs due whose event has come.
     pub(crate) async fn wake_waits(&self) -> Result<Woken, Error> {
-        let row = self.only_row(&self.statements.waits_wake, &[&self.clock.shift()]).await?;
+        let row = self.only_row(sql::WaitsWake).await?;
         let next = match row.try_get("next")? {
             Some("now") => NextRound::Now,
             Some("soon") => NextRound::Soon,

@@ -5,10 +5,11 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{Param, Store};
+use super::Store;
 use crate::model::job::Retried;
 use crate::model::step::{JobStep, JobSteps, StepState};
 use crate::model::wait::CopiedEvent;
+use crate::sql::{self, Named as _};
 use crate::{Error, ErrorKind, JobState};
 
 /// The total size of the results that are loaded for one job.
@@ -18,7 +19,7 @@ impl Store {
     /// A job's steps, progress and groups.
     pub(crate) async fn job_steps(&self, id: i64) -> Result<JobSteps, Error> {
         let mut found = JobSteps { groups: self.groups_of_job(id).await?, ..JobSteps::default() };
-        for row in &self.query(&self.statements.step_list, &[&id, &RESULT_BYTES_MAX]).await? {
+        for row in &self.query(sql::StepList { job_id: &id, bytes_max: &RESULT_BYTES_MAX }).await? {
             let step = step(row)?;
             match step.name.is_empty() {
                 true => {
@@ -35,19 +36,19 @@ impl Store {
     pub(crate) async fn retry_job_from(&self, id: i64, step: &str) -> Result<Retried, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        self.admit(&transaction, &self.statements.steps_reset).await?;
+        self.admit(&transaction, sql::StepsReset::statement()).await?;
         let retried = self.retry_job_in(&transaction, id).await?;
         let is_locked = match retried {
             Retried::DueNow | Retried::Revived => true,
             // A job that another caller has just retried is not locked yet, and may have started.
             Retried::WasDue => {
-                let params: &[Param<'_>] = &[&id, &self.clock.shift()];
-                !self.query_on(&transaction, &self.statements.job_run_now, params).await?.is_empty()
+                let query = sql::JobRunNow { id: &id };
+                !self.query_on(&transaction, query).await?.is_empty()
             }
             refused => return Ok(refused),
         };
-        let reset =
-            self.query_on(&transaction, &self.statements.steps_reset, &[&id, &step]).await?;
+        let query = sql::StepsReset { job_id: &id, name: &step };
+        let reset = self.query_on(&transaction, query).await?;
         if reset.is_empty() {
             return Err(Error::new(ErrorKind::NotFound, format!("job {id} has no step `{step}`"))
                 .with_hint(
@@ -57,7 +58,7 @@ impl Store {
         if !is_locked {
             return Ok(Retried::Conflict(JobState::Running));
         }
-        self.query_on(&transaction, &self.statements.notify, &[&"changed"]).await?;
+        self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
         transaction.commit().await?;
         Ok(retried)
     }

@@ -4,15 +4,16 @@ use std::collections::HashMap;
 
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::Store;
 use crate::Error;
 use crate::model::waiting::{PendingJob, Waiting};
+use crate::sql;
 
 impl Store {
     /// What each of these jobs is waiting for. Omits jobs that are not pending.
     pub(crate) async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
-        let params: &[Param<'_>] = &[&jobs, &self.clock.shift()];
-        let rows = self.query(&self.statements.job_waiting, params).await?;
+        let query = sql::JobWaiting { ids: &jobs };
+        let rows = self.query(query).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, pending(row)?.waiting()))).collect()
     }
 }

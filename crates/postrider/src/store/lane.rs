@@ -9,9 +9,10 @@
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::Error;
 use crate::model::count::COUNT_MAX;
+use crate::sql;
 
 /// The number of jobs scanned per statement when a lane definition changes.
 const CHANGE_BATCH: i64 = 2_000;
@@ -99,7 +100,7 @@ impl Store {
         &self,
         subscriptions: &[i32],
     ) -> Result<Vec<(i32, Option<i64>)>, Error> {
-        let rows = self.query(&self.statements.lanes_known, &[&subscriptions]).await?;
+        let rows = self.query(sql::LanesKnown { subscriptions: &subscriptions }).await?;
         rows.iter()
             .map(|row| Ok((row.try_get("id")?, row.try_get("lanes_change_up_to")?)))
             .collect()
@@ -113,8 +114,12 @@ impl Store {
         let mut after = 0_i64;
         let mut left = None::<i64>;
         loop {
-            let params: &[Param<'_>] = &[&subscription, &after, &CHANGE_BATCH];
-            let rows = self.query(&self.statements.lanes_change, params).await?;
+            let query = sql::LanesChange {
+                subscription_id: &subscription,
+                after_id: &after,
+                jobs_max: &CHANGE_BATCH,
+            };
+            let rows = self.query(query).await?;
             let Some(row) = rows.first() else { break };
             let last: Option<i64> = row.try_get("last_id")?;
             if row.try_get::<_, i64>("left_over")? > 0 {
@@ -127,11 +132,16 @@ impl Store {
         }
         match left {
             None => {
-                self.query(&self.statements.lanes_changed, &[&subscription, &up_to]).await?;
+                let query = sql::LanesChanged { subscription_id: &subscription, up_to_id: &up_to };
+                self.query(query).await?;
             }
             Some(left) if left < up_to => {
-                let params: &[Param<'_>] = &[&subscription, &up_to, &left];
-                self.query(&self.statements.subscription_lanes_left, params).await?;
+                let query = sql::SubscriptionLanesLeft {
+                    subscription_id: &subscription,
+                    up_to_id: &up_to,
+                    last_left_id: &left,
+                };
+                self.query(query).await?;
             }
             Some(_) => {}
         }
@@ -143,9 +153,10 @@ impl Store {
         if lanes.is_empty() {
             return Ok(());
         }
-        let lock = &self.statements.lanes_lock;
-        let free = &self.statements.lanes_free;
-        self.together(&[(lock, &[&lanes]), (free, &[&lanes, &self.clock.shift()])]).await?;
+
+        let lock = sql::LanesLock { lanes: &lanes };
+        let free = sql::LanesFree { lanes: &lanes };
+        self.together(&[lock.into(), free.into()]).await?;
         Ok(())
     }
 
@@ -157,9 +168,9 @@ impl Store {
         lanes: &[i64],
     ) -> Result<(), Error> {
         if !lanes.is_empty() {
-            self.query_on(transaction, &self.statements.lanes_lock, &[&lanes]).await?;
-            let params: &[Param<'_>] = &[&lanes, &self.clock.shift()];
-            self.query_on(transaction, &self.statements.lanes_free, params).await?;
+            self.query_on(transaction, sql::LanesLock { lanes: &lanes }).await?;
+            let query = sql::LanesFree { lanes: &lanes };
+            self.query_on(transaction, query).await?;
         }
         Ok(())
     }
@@ -174,9 +185,15 @@ impl Store {
     ) -> Result<bool, Error> {
         let jobs = rate.map(|rate| rate.jobs);
         let per_ms = rate.map(|rate| rate.per_ms);
-        let params: &[Param<'_>] =
-            &[&lane.subscription_id, &lane.tenant, &lane.key, &running_max, &jobs, &per_ms];
-        Ok(!self.query(&self.statements.lane_put, params).await?.is_empty())
+        let query = sql::LanePut {
+            subscription_id: &lane.subscription_id,
+            tenant: &lane.tenant,
+            key: &lane.key,
+            running_max: &running_max,
+            rate_jobs: &jobs,
+            rate_per_ms: &per_ms,
+        };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// Holds a lane until a time, or until released. `why` is `paused` or `failing`. Returns
@@ -188,9 +205,15 @@ impl Store {
         reason: &str,
         until: Option<OffsetDateTime>,
     ) -> Result<bool, Error> {
-        let params: &[Param<'_>] =
-            &[&lane.subscription_id, &lane.tenant, &lane.key, &why, &reason, &until];
-        Ok(!self.query(&self.statements.lane_hold, params).await?.is_empty())
+        let query = sql::LaneHold {
+            subscription_id: &lane.subscription_id,
+            tenant: &lane.tenant,
+            key: &lane.key,
+            cause: &why,
+            reason: &reason,
+            until: &until,
+        };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// The held lanes of one or all subscriptions, oldest hold first. `after` is the hold time and
@@ -202,8 +225,14 @@ impl Store {
         most: i64,
     ) -> Result<Vec<HeldLane>, Error> {
         let (since, id) = after.unzip();
-        let params: &[Param<'_>] = &[&subscription, &most, &COUNT_MAX, &since, &id];
-        let rows = self.query(&self.statements.lane_list, params).await?;
+        let query = sql::LaneList {
+            subscription: &subscription,
+            rows_max: &most,
+            count_max: &COUNT_MAX,
+            after_held_at: &since,
+            after_id: &id,
+        };
+        let rows = self.query(query).await?;
         let held = rows.iter().map(|row| {
             Ok(HeldLane {
                 id: row.try_get("id")?,
@@ -223,8 +252,12 @@ impl Store {
 
     /// The reason for a lane's hold, if any.
     pub(crate) async fn held_lane(&self, lane: LaneName<'_>) -> Result<Option<Released>, Error> {
-        let params: &[Param<'_>] = &[&lane.subscription_id, &lane.tenant, &lane.key];
-        let rows = self.query(&self.statements.lane_held, params).await?;
+        let query = sql::LaneHeld {
+            subscription_id: &lane.subscription_id,
+            tenant: &lane.tenant,
+            key: &lane.key,
+        };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(Released { was: row.try_get("held")?, job_id: row.try_get("held_job_id")? }))
     }
@@ -235,9 +268,13 @@ impl Store {
         lane: LaneName<'_>,
         why: Option<&str>,
     ) -> Result<Option<Released>, Error> {
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] = &[&lane.subscription_id, &lane.tenant, &lane.key, &why, &shift];
-        let rows = self.query(&self.statements.lane_release, params).await?;
+        let query = sql::LaneRelease {
+            subscription_id: &lane.subscription_id,
+            tenant: &lane.tenant,
+            key: &lane.key,
+            cause: &why,
+        };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(Released { was: row.try_get("held")?, job_id: row.try_get("held_job_id")? }))
     }

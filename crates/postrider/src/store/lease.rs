@@ -22,11 +22,9 @@ use tokio_postgres::types::{FromSql, Json, Type};
 
 use super::event::event_with;
 use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
-use super::{
-    ClaimPolicy, ClaimRequest, Claimed, Found, InLane, Param, PendingAgain, Store, micros,
-};
+use super::{ClaimPolicy, ClaimRequest, Claimed, Found, InLane, PendingAgain, Store, micros};
 use crate::model::attempt::AttemptOutcome;
-use crate::sql::Statement;
+use crate::sql;
 use crate::{Error, JobLease};
 
 /// The maximum bytes of large payloads per response, sized so a slow network beats the timeout.
@@ -118,7 +116,7 @@ impl FromSql<'_> for Anything {
 impl Store {
     /// Deletes the given leases unless they still hold a job.
     pub(crate) async fn release_leases(&self, tokens: &[i64]) -> Result<(), Error> {
-        self.query(&self.statements.lease_release, &[&tokens]).await?;
+        self.query(sql::LeaseRelease { tokens: &tokens }).await?;
         Ok(())
     }
 
@@ -136,12 +134,9 @@ impl Store {
         if taken.is_batched {
             return self.read_batches(&taken, request).await;
         }
-        let statement = match taken.is_kind {
-            true => &self.statements.lease_jobs_enqueued,
-            false => &self.statements.lease_jobs,
-        };
+
         let Read { rows, mut large, unread } =
-            self.read_lease(statement, taken.token, false, request.bytes_max).await?;
+            self.read_lease(taken.token, taken.is_kind, false, request.bytes_max).await?;
         let mut jobs = Vec::with_capacity(rows.len());
         let mut left = Vec::new();
         let mut lanes = Vec::new();
@@ -171,8 +166,7 @@ impl Store {
 
     /// Reads the jobs that a fan-out started, which may belong to several subscriptions.
     pub(crate) async fn read_started(&self, token: i64) -> Result<Vec<Claimed>, Error> {
-        let Read { rows, mut large, .. } =
-            self.read_lease(&self.statements.lease_jobs, token, true, usize::MAX).await?;
+        let Read { rows, mut large, .. } = self.read_lease(token, false, true, usize::MAX).await?;
         let mut started = started(&rows, &mut large)?;
         started.sort_by_key(|job| (job.priority, job.lease.job_id));
         Ok(started)
@@ -182,15 +176,19 @@ impl Store {
     /// they are read again in a slower way that finds it.
     async fn read_lease(
         &self,
-        statement: &Statement,
         token: i64,
+        is_kind: bool,
         with_policies: bool,
         bytes_max: usize,
     ) -> Result<Read, Error> {
-        let params: &[Param<'_>] = &[&token, &with_policies];
-        let mut rows = self.query(statement, params).await?;
+        let mut rows = if is_kind {
+            self.query(sql::LeaseJobsEnqueued { token: &token }).await?
+        } else {
+            self.query(sql::LeaseJobs { token: &token, with_policies: &with_policies }).await?
+        };
         if rows.iter().any(lacks_event) {
-            rows = self.query(&self.statements.lease_jobs_any_age, params).await?;
+            let query = sql::LeaseJobsAnyAge { token: &token, with_policies: &with_policies };
+            rows = self.query(query).await?;
         }
         if rows.is_empty() {
             // Every job changed during the claim, or the session has since ended.
@@ -228,8 +226,12 @@ impl Store {
         let mut bytes = 0;
         while !apart.is_empty() && bytes < bytes_max {
             let count = apart.len().min(at_once);
-            let params: &[Param<'_>] = &[&token, &&apart[..count], &ANSWER_BYTES];
-            match self.query(&self.statements.lease_payloads, params).await {
+            let query = sql::LeasePayloads {
+                token: &token,
+                ids: &&apart[..count],
+                bytes_max: &ANSWER_BYTES,
+            };
+            match self.query(query).await {
                 Ok(found) if found.is_empty() => {
                     // The jobs were rescued meanwhile.
                     apart.drain(..count);

@@ -13,8 +13,9 @@ use tokio_postgres::Row;
 
 use super::event::{event_gone, event_with};
 use super::lease::{Taken, as_it_was, claimed_with, has};
-use super::{BatchRow, ClaimRequest, Claimed, Found, InLane, Param, PendingAgain, Store};
+use super::{BatchRow, ClaimRequest, Claimed, Found, InLane, PendingAgain, Store};
 use crate::Error;
+use crate::sql;
 
 /// The most events that are kept for other subscriptions. Their payloads are small.
 const RECENT_MAX: usize = 8_000;
@@ -71,7 +72,7 @@ impl Store {
         taken: &Taken,
         request: &ClaimRequest<'_>,
     ) -> Result<Vec<Claimed>, Error> {
-        let rows = self.query(&self.statements.lease_batches, &[&taken.token]).await?;
+        let rows = self.query(sql::LeaseBatches { token: &taken.token }).await?;
         if rows.is_empty() {
             self.release_leases(&[taken.token]).await?;
         }
@@ -121,7 +122,7 @@ impl Store {
     pub(crate) async fn split_claimed(&self, jobs: &[Claimed]) -> Result<(), Error> {
         let (ids, tokens): (Vec<i64>, Vec<i64>) =
             jobs.iter().map(|job| (job.lease.job_id, job.lease.token)).unzip();
-        self.query(&self.statements.batch_split, &[&ids, &tokens, &false]).await.map(drop)
+        self.query(sql::BatchSplit { ids: &ids, tokens: &tokens, together: &false }).await.map(drop)
     }
 
     /// Gives the members their events, until the payloads reach the request's limit.
@@ -141,9 +142,13 @@ impl Store {
         let mut rows: HashMap<i64, Row> = HashMap::new();
         for keys in days.into_values() {
             let (seqs, times): (Vec<i64>, Vec<OffsetDateTime>) = keys.into_iter().unzip();
-            let params: &[Param<'_>] = &[&seqs, &times.iter().min(), &times.iter().max()];
+            let query = sql::LeaseEvents {
+                seqs: &seqs,
+                earliest: &times.iter().min(),
+                latest: &times.iter().max(),
+            };
             rows.reserve(seqs.len());
-            for row in self.query(&self.statements.lease_events, params).await? {
+            for row in self.query(query).await? {
                 rows.insert(row.try_get("seq")?, row);
             }
         }

@@ -10,7 +10,7 @@ use time::{Date, OffsetDateTime};
 
 use super::Store;
 use crate::Error;
-use crate::sql::Statement;
+use crate::sql::{self, Param, Query};
 
 /// The maximum number of pinned events moved during a drop; larger numbers are copied beforehand.
 const PINNED_MAX: i32 = 2_000;
@@ -23,6 +23,27 @@ const DROP_TRIES: u32 = 5;
 const DROP_AGAIN: Duration = Duration::from_millis(100);
 /// How long a batched step may run before yielding to the other steps.
 const STEP_LIMIT: Duration = Duration::from_secs(30);
+
+/// Makes a statement that deletes at most `rows_max` rows. Some start their scan at `scan_bound`.
+type Deletion = for<'a> fn(rows_max: Param<'a>, scan_bound: Param<'a>) -> Query<'a>;
+
+/// What housekeeping deletes row by row, with the name of each step for the log.
+const DELETIONS: [(&str, Deletion); 10] = [
+    ("idempotency keys", |rows_max, scan_bound| {
+        sql::RecordKeyForget { rows_max, scan_bound }.into()
+    }),
+    ("request keys", |rows_max, scan_bound| sql::RequestKeyForget { rows_max, scan_bound }.into()),
+    ("routing history", |rows_max, _| sql::RoutingHistoryTrim { rows_max }.into()),
+    ("replays", |rows_max, _| sql::ReplayForget { rows_max }.into()),
+    ("unique keys", |rows_max, scan_bound| sql::UniqueKeyForget { rows_max, scan_bound }.into()),
+    ("steps", |rows_max, scan_bound| sql::StepForget { rows_max, scan_bound }.into()),
+    ("awaited events", |rows_max, scan_bound| {
+        sql::ListedEventForget { rows_max, scan_bound }.into()
+    }),
+    ("groups", |rows_max, scan_bound| sql::GroupForget { rows_max, scan_bound }.into()),
+    ("merged samples", |rows_max, _| sql::SubscriptionSampleThin { rows_max }.into()),
+    ("expired samples", |rows_max, _| sql::SubscriptionSampleForget { rows_max }.into()),
+];
 
 impl Store {
     /// Creates future partitions, applies retention, cancels the jobs of deleted subscriptions, and
@@ -46,19 +67,9 @@ impl Store {
             ("globs", this.narrow_globs().await),
             ("samples", this.thin_samples().await),
         ];
-        for (step, statement) in [
-            ("idempotency keys", &this.statements.record_key_forget),
-            ("request keys", &this.statements.request_key_forget),
-            ("routing history", &this.statements.routing_history_trim),
-            ("replays", &this.statements.replay_forget),
-            ("unique keys", &this.statements.unique_key_forget),
-            ("steps", &this.statements.step_forget),
-            ("awaited events", &this.statements.listed_event_forget),
-            ("groups", &this.statements.group_forget),
-            ("merged samples", &this.statements.subscription_sample_thin),
-            ("expired samples", &this.statements.subscription_sample_forget),
-        ] {
-            let deleted = this.delete_in_batches(statement).await;
+
+        for (step, deletion) in DELETIONS {
+            let deleted = this.delete_in_chunks(deletion).await;
             steps.push((step, deleted.map(|is_all| is_done &= is_all)));
         }
         let mut first = Ok(());
@@ -91,18 +102,17 @@ impl Store {
     }
 
     async fn make_partitions_up_to(&self, days_ahead: i32) -> Result<i32, Error> {
-        let params: &[super::Param<'_>] = &[&days_ahead, &self.clock.shift()];
-        let rows = self.query(&self.statements.partitions_make, params).await?;
+        let query = sql::PartitionsMake { days_ahead: &days_ahead };
+        let rows = self.query(query).await?;
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("made")?))
     }
 
     /// Drops every partition past its retention. A failed drop does not stop the others. Returns
     /// whether it finished; copying the retained events of a large day takes several rounds.
     async fn drop_old_days(&self) -> Result<bool, Error> {
-        let shift = self.clock.shift();
         let mut first = Ok(());
         let mut is_done = true;
-        for row in self.query(&self.statements.partitions_old, &[&shift]).await? {
+        for row in self.query(sql::PartitionsOld).await? {
             let parent: String = row.try_get("parent")?;
             let day: Date = row.try_get("day")?;
             let dropped = match parent.as_str() {
@@ -123,8 +133,8 @@ impl Store {
     async fn drop_history_day(&self, parent: &str, day: Date) -> Result<(), Error> {
         let mut wait = DROP_AGAIN;
         for _ in 0..DROP_TRIES {
-            let params: &[super::Param<'_>] = &[&parent, &day];
-            let rows = self.query(&self.statements.history_day_drop, params).await?;
+            let query = sql::HistoryDayDrop { table: &parent, day: &day };
+            let rows = self.query(query).await?;
             let result: &str = rows.first().map_or(Ok("dropped"), |row| row.try_get("result"))?;
             if result != "busy" {
                 break;
@@ -145,8 +155,8 @@ impl Store {
             if started.elapsed() >= STEP_LIMIT {
                 return Ok(false);
             }
-            let params: &[super::Param<'_>] = &[&day, &PINNED_MAX, &self.clock.shift()];
-            let rows = self.query(&self.statements.event_day_drop, params).await?;
+            let query = sql::EventDayDrop { day: &day, pinned_max: &PINNED_MAX };
+            let rows = self.query(query).await?;
             let Some(row) = rows.first() else { return Ok(true) };
             let result: &str = row.try_get("result")?;
             let pinned: i64 = row.try_get("pinned")?;
@@ -176,8 +186,8 @@ impl Store {
     async fn forget_kept_events(&self) -> Result<(), Error> {
         let started = Instant::now();
         while started.elapsed() < STEP_LIMIT {
-            let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
-            let rows = self.query(&self.statements.event_kept_scan, params).await?;
+            let query = sql::EventKeptScan { rows_max: &BATCH };
+            let rows = self.query(query).await?;
             let Some(row) = rows.first() else { break };
             let seqs: Option<Vec<i64>> = row.try_get("seqs")?;
             let times: Option<Vec<OffsetDateTime>> = row.try_get("times")?;
@@ -185,8 +195,8 @@ impl Store {
             let mut connection = self.connection().await?;
             let transaction = connection.begin().await?;
             self.lock_routing(&transaction).await?;
-            let forget = &self.statements.event_kept_forget;
-            let rows = self.query_on(&transaction, forget, &[&seqs, &times]).await?;
+            let forget = sql::EventKeptForget { seqs: &seqs, times: &times };
+            let rows = self.query_on(&transaction, forget).await?;
             transaction.commit().await?;
             if rows.first().map_or(Ok(0_i64), |row| row.try_get("forgotten"))? == 0 {
                 break;
@@ -195,18 +205,19 @@ impl Store {
         Ok(())
     }
 
-    /// Repeats a deleting statement until its batch is not full. Returns false if time ran out.
+    /// Repeats a deletion until its chunk is not full. Returns false if time ran out.
     ///
-    /// A statement with a third parameter gets the `bound` that its last batch returned. So a round
+    /// A statement with a scan bound gets the `bound` that its last chunk returned. So a round
     /// passes only once over the deleted rows that an old snapshot keeps in an index.
-    async fn delete_in_batches(&self, statement: &Statement) -> Result<bool, Error> {
+    async fn delete_in_chunks(&self, deletion: Deletion) -> Result<bool, Error> {
         let started = Instant::now();
-        let is_bounded = statement.types.len() == 3;
         let mut bound: Option<OffsetDateTime> = None;
 
         while started.elapsed() < STEP_LIMIT {
-            let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift(), &bound];
-            let rows = self.query(statement, &params[..statement.types.len()]).await?;
+            let query = deletion(&BATCH, &bound);
+            let is_bounded = query.statement.parameters.contains(&"scan_bound");
+
+            let rows = self.query(query).await?;
             if is_last(&rows)? {
                 return Ok(true);
             }
@@ -222,8 +233,8 @@ impl Store {
         let started = Instant::now();
         let batch = i32::try_from(BATCH).unwrap_or(i32::MAX);
         while started.elapsed() < STEP_LIMIT {
-            let params: &[super::Param<'_>] = &[&batch, &self.clock.shift()];
-            let rows = self.query(&self.statements.inbox_forget, params).await?;
+            let query = sql::InboxForget { rows_max: &batch };
+            let rows = self.query(query).await?;
             let result: &str = rows.first().map_or(Ok("done"), |row| row.try_get("result"))?;
             if result != "more" {
                 break;
@@ -235,7 +246,7 @@ impl Store {
     async fn forget_lanes(&self) -> Result<(), Error> {
         let started = Instant::now();
         while started.elapsed() < STEP_LIMIT {
-            if is_last(&self.query(&self.statements.lanes_forget, &[&BATCH]).await?)? {
+            if is_last(&self.query(sql::LanesForget { rows_max: &BATCH }).await?)? {
                 break;
             }
         }
@@ -243,7 +254,7 @@ impl Store {
     }
 
     async fn forget_sessions(&self) -> Result<(), Error> {
-        self.query(&self.statements.session_forget, &[]).await?;
+        self.query(sql::SessionForget).await?;
         Ok(())
     }
 
@@ -252,8 +263,8 @@ impl Store {
         let started = Instant::now();
         let mut cancelled = 0;
         while started.elapsed() < STEP_LIMIT {
-            let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
-            let rows = self.query(&self.statements.deleted_cancel, params).await?;
+            let query = sql::DeletedCancel { jobs_max: &BATCH };
+            let rows = self.query(query).await?;
             cancelled += rows.first().map_or(Ok(0_i64), |row| row.try_get("cancelled"))?;
             if is_last(&rows)? {
                 break;

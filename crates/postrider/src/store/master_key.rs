@@ -8,6 +8,7 @@ use postrider_core::settings::{SEALED, holds_secret};
 use tokio_postgres::Row;
 
 use super::{PULL_VERSION, Store};
+use crate::sql;
 use crate::{Error, ErrorKind, MasterKeys};
 
 /// The ids of the master keys in use.
@@ -46,12 +47,12 @@ impl Store {
                 engines_without: row.try_get("engines_without")?,
             })
         };
-        let rows = self.query(&self.statements.doctor_master_keys, &[&PULL_VERSION]).await?;
+        let rows = self.query(sql::DoctorMasterKeys { pull_version: &PULL_VERSION }).await?;
         rows.iter().map(key).collect()
     }
 
     async fn master_keys_in_use(&self) -> Result<InUse, Error> {
-        let rows = self.query(&self.statements.master_keys_in_use, &[&PULL_VERSION]).await?;
+        let rows = self.query(sql::MasterKeysInUse { pull_version: &PULL_VERSION }).await?;
         let row =
             rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no row of master keys"))?;
         Ok(InUse {

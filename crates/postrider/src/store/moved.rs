@@ -2,6 +2,7 @@
 //! to other nodes; see `sql/functions/moved.sql`.
 
 use super::Store;
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 /// Something that a move or a load has left wrong.
@@ -25,7 +26,7 @@ impl Store {
     /// Everything that a move or a load has left wrong.
     pub(crate) async fn move_faults(&self) -> Result<Vec<MoveFault>, Error> {
         let mut faults = Vec::new();
-        for row in self.query(&self.statements.doctor_moved, &[]).await? {
+        for row in self.query(sql::DoctorMoved).await? {
             let names = row.try_get::<_, Vec<&str>>("names")?.join(", ");
             let fault = row.try_get("fault")?;
             let unlisted = |what: &str, command: &str| MoveFault {

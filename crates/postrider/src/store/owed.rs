@@ -4,6 +4,7 @@ use uuid::Uuid;
 
 use super::Store;
 use crate::Error;
+use crate::sql;
 
 /// The running transactions and the oldest owed event.
 #[derive(Debug, Clone)]
@@ -28,15 +29,15 @@ pub(crate) struct OwedRows {
 impl Store {
     /// The newest sequence number drawn so far.
     pub(crate) async fn newest_seq(&self) -> Result<i64, Error> {
-        let rows = self.query(&self.statements.watermark_probe, &[]).await?;
+        let rows = self.query(sql::WatermarkProbe).await?;
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("seq")?))
     }
 
     /// The running transactions and the oldest owed event above `watermark`.
     pub(crate) async fn watermark_snapshot(&self, watermark: i64) -> Result<Snapshot, Error> {
         let connection = self.connection().await?;
-        let rows =
-            self.query_on(&connection, &self.statements.watermark_snapshot, &[&watermark]).await?;
+        let query = sql::WatermarkSnapshot { watermark: &watermark };
+        let rows = self.query_on(&connection, query).await?;
         let row = rows.first().ok_or_else(|| {
             Error::new(crate::ErrorKind::Bug, "watermark_snapshot returned no row")
         })?;
@@ -50,7 +51,7 @@ impl Store {
 
     /// The newest sequence number and the last saved checkpoint.
     pub(crate) async fn load_checkpoint(&self) -> Result<(i64, Option<Vec<i64>>), Error> {
-        let rows = self.query(&self.statements.watermark_load, &[]).await?;
+        let rows = self.query(sql::WatermarkLoad).await?;
         let Some(row) = rows.first() else { return Ok((0, None)) };
         Ok((row.try_get("newest")?, row.try_get("numbers")?))
     }
@@ -61,7 +62,7 @@ impl Store {
         session: Uuid,
         checkpoint: &[i64],
     ) -> Result<(), Error> {
-        self.query(&self.statements.watermark_save, &[&session, &checkpoint]).await?;
+        self.query(sql::WatermarkSave { session: &session, checkpoint: &checkpoint }).await?;
         Ok(())
     }
 
@@ -71,7 +72,8 @@ impl Store {
         (from, to): (i64, i64),
         most: i64,
     ) -> Result<Option<OwedRows>, Error> {
-        let rows = self.query(&self.statements.watermark_search, &[&from, &to, &most]).await?;
+        let query = sql::WatermarkSearch { after_seq: &from, last_seq: &to, rows_max: &most };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         let first: Option<i64> = row.try_get("first")?;
         let last: Option<i64> = row.try_get("last")?;
@@ -85,8 +87,9 @@ impl Store {
         (page, end): (i64, i64),
         watermark: i64,
     ) -> Result<(Option<i64>, i64), Error> {
-        let rows =
-            self.query(&self.statements.watermark_table_scan, &[&page, &end, &watermark]).await?;
+        let query =
+            sql::WatermarkTableScan { first_page: &page, end_page: &end, watermark: &watermark };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok((None, 0)) };
         Ok((row.try_get("first")?, row.try_get("pages")?))
     }

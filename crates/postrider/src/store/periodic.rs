@@ -8,9 +8,10 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{Param, Store};
+use super::Store;
 use crate::model::periodic::PeriodicInfo;
 use crate::periodic::schedule::Plan;
+use crate::sql;
 use crate::{Error, ErrorKind, JobState, Periodic};
 
 /// A schedule whose next tick has come.
@@ -50,7 +51,7 @@ pub(crate) struct Put {
 impl Store {
     /// The database's time, including the test offset.
     pub(crate) async fn now(&self) -> Result<OffsetDateTime, Error> {
-        let rows = self.query(&self.statements.clock, &[&self.clock.shift()]).await?;
+        let rows = self.query(sql::Clock).await?;
         one(&rows)?.try_get("now").map_err(Into::into)
     }
 
@@ -63,20 +64,19 @@ impl Store {
         let priority = new.priority.map(postrider_core::Priority::number);
         let arguments = Json(&*new.arguments);
         let catch_up = new.catch_up.as_str();
-        let params: &[Param<'_>] = &[
-            &new.name,
-            &new.kind,
-            &new.cron,
-            &new.time_zone,
-            &arguments,
-            &priority,
-            &catch_up,
-            &new.catch_up_max,
-            &new.version,
-            &next,
-            &self.clock.shift(),
-        ];
-        let rows = self.query(&self.statements.periodic_put, params).await?;
+        let query = sql::PeriodicPut {
+            name: &new.name,
+            kind: &new.kind,
+            cron: &new.cron,
+            time_zone: &new.time_zone,
+            arguments: &arguments,
+            priority: &priority,
+            catch_up: &catch_up,
+            catch_up_max: &new.catch_up_max,
+            version: &new.version,
+            next_due_at: &next,
+        };
+        let rows = self.query(query).await?;
         let row = one(&rows)?;
         let bytes: i32 = row.try_get("arguments_bytes")?;
         let bytes_max: i32 = row.try_get("arguments_bytes_max")?;
@@ -92,7 +92,7 @@ impl Store {
 
     /// The schedules that are due, at most a hundred.
     pub(crate) async fn due_periodic(&self) -> Result<Vec<DuePeriodic>, Error> {
-        let rows = self.query(&self.statements.periodic_due, &[&self.clock.shift()]).await?;
+        let rows = self.query(sql::PeriodicDue).await?;
         let due = rows.iter().map(|row| {
             Ok(DuePeriodic {
                 id: row.try_get("id")?,
@@ -114,9 +114,13 @@ impl Store {
         due: &DuePeriodic,
         plan: &Plan,
     ) -> Result<Fired, Error> {
-        let params: &[Param<'_>] =
-            &[&due.id, &due.next_due_at, &plan.ticks, &plan.next, &self.clock.shift()];
-        let rows = self.query(&self.statements.periodic_fire, params).await?;
+        let query = sql::PeriodicFire {
+            id: &due.id,
+            expected_due_at: &due.next_due_at,
+            ticks: &plan.ticks,
+            next_due_at: &plan.next,
+        };
+        let rows = self.query(query).await?;
         Ok(match one(&rows)?.try_get("result")? {
             "fired" => Fired::Enqueued,
             "no_kind" => Fired::NoKind,
@@ -126,8 +130,8 @@ impl Store {
 
     /// Stores the result of each schedule's latest job.
     pub(crate) async fn note_periodic(&self) -> Result<(), Error> {
-        if !self.query(&self.statements.periodic_unnoted, &[]).await?.is_empty() {
-            self.query(&self.statements.periodic_note, &[]).await?;
+        if !self.query(sql::PeriodicUnnoted).await?.is_empty() {
+            self.query(sql::PeriodicNote).await?;
         }
         Ok(())
     }
@@ -135,13 +139,13 @@ impl Store {
     /// Enqueues a job outside the schedule. Returns `None` for an unknown periodic job, and
     /// `Some(None)` if its kind was deleted.
     pub(crate) async fn run_periodic(&self, name: &str) -> Result<Option<Option<i64>>, Error> {
-        let params: &[Param<'_>] = &[&name, &self.clock.shift()];
-        ran(&self.query(&self.statements.periodic_run, params).await?)
+        let query = sql::PeriodicRun { name: &name };
+        ran(&self.query(query).await?)
     }
 
     /// Pauses a periodic job. Returns whether it exists.
     pub(crate) async fn pause_periodic(&self, name: &str) -> Result<bool, Error> {
-        Ok(!self.query(&self.statements.periodic_pause, &[&name]).await?.is_empty())
+        Ok(!self.query(sql::PeriodicPause { name: &name }).await?.is_empty())
     }
 
     /// Resumes a periodic job at the tick `next`. Returns whether it exists.
@@ -150,20 +154,21 @@ impl Store {
         name: &str,
         next: Option<OffsetDateTime>,
     ) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&name, &next];
-        Ok(!self.query(&self.statements.periodic_resume, params).await?.is_empty())
+        let query = sql::PeriodicResume { name: &name, next_due_at: &next };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// Deletes a periodic job. Returns whether it existed.
     pub(crate) async fn delete_periodic(&self, name: &str) -> Result<bool, Error> {
-        Ok(!self.query(&self.statements.periodic_delete, &[&name]).await?.is_empty())
+        Ok(!self.query(sql::PeriodicDelete { name: &name }).await?.is_empty())
     }
 
     /// All periodic jobs ordered by name, or only the named job.
     pub(crate) async fn periodic(&self, name: Option<&str>) -> Result<Vec<PeriodicInfo>, Error> {
         let after: Option<&str> = None;
         let limit: Option<i64> = None;
-        let rows = self.query(&self.statements.periodic_list, &[&name, &after, &limit]).await?;
+        let query = sql::PeriodicList { name: &name, after_name: &after, rows_max: &limit };
+        let rows = self.query(query).await?;
         rows.iter().map(info).collect()
     }
 
@@ -175,7 +180,8 @@ impl Store {
     ) -> Result<Vec<PeriodicInfo>, Error> {
         let name: Option<&str> = None;
         let limit: Option<i64> = Some(limit);
-        let rows = self.query(&self.statements.periodic_list, &[&name, &after, &limit]).await?;
+        let query = sql::PeriodicList { name: &name, after_name: &after, rows_max: &limit };
+        let rows = self.query(query).await?;
         rows.iter().map(info).collect()
     }
 }

@@ -4,6 +4,7 @@
 //! can therefore run all its statements, unless a privilege is revoked later.
 
 use super::Store;
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 /// The privileges that a role lacks on one object.
@@ -25,7 +26,7 @@ impl Lacking {
 impl Store {
     /// The privileges that this kind of role needs and the current role lacks.
     pub(crate) async fn lacking(&self, kind: &str) -> Result<Vec<Lacking>, Error> {
-        let rows = self.query(&self.statements.privileges_missing, &[&kind]).await?;
+        let rows = self.query(sql::PrivilegesMissing { role_kind: &kind }).await?;
         rows.iter()
             .map(|row| {
                 Ok(Lacking {
@@ -51,7 +52,7 @@ impl Store {
 
     /// The schema's owner, if the schema exists.
     pub(crate) async fn schema_owner(&self) -> Result<Option<String>, Error> {
-        let rows = self.query(&self.statements.schema_owner, &[]).await?;
+        let rows = self.query(sql::SchemaOwner).await?;
         rows.first().map(|row| Ok(row.try_get("owner")?)).transpose()
     }
 
@@ -61,7 +62,7 @@ impl Store {
         kind: &str,
         name: &str,
     ) -> Result<Vec<String>, Error> {
-        let rows = self.query(&self.statements.role_statements, &[&kind, &name]).await?;
+        let rows = self.query(sql::RoleStatements { role_kind: &kind, role: &name }).await?;
         rows.iter().map(|row| Ok(row.try_get("statement")?)).collect()
     }
 

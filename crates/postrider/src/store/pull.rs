@@ -14,8 +14,9 @@ use uuid::Uuid;
 
 use super::job_claim::{AttemptBudget, policy};
 use super::lane::in_lane;
-use super::{Call, ClaimPolicy, InLane, Param, Store, micros};
+use super::{ClaimPolicy, InLane, Store, micros};
 use crate::model::scan_bounds::Since;
+use crate::sql::{self, Query};
 use crate::{Error, JobLease};
 
 /// The `version` that distinguishes pull sessions from engine sessions.
@@ -73,6 +74,47 @@ pub(crate) struct RetryState {
     pub(crate) takes_batches: bool,
 }
 
+/// The session of one pull, before it is opened.
+pub(crate) struct PullOpening {
+    session: Uuid,
+    name: String,
+    lease_us: i64,
+    worker: Option<Uuid>,
+}
+
+impl PullOpening {
+    /// Describes a session for the subscription `name`. Without a worker, the lease ends soon after
+    /// the jobs' timeout at the latest.
+    pub(crate) fn new(
+        session: Uuid,
+        name: &str,
+        found: &Pullable,
+        worker: Option<Uuid>,
+        lease: Duration,
+    ) -> Self {
+        let timeout = found.job_timeout.filter(|_| worker.is_none());
+        let lease = timeout.map_or(lease, |timeout| lease.min(timeout + TIMEOUT_GRACE));
+        let name = found.worker_name.clone().unwrap_or_else(|| format!("pull {name}"));
+
+        Self { session, name, lease_us: micros(lease), worker }
+    }
+
+    /// Returns the statement that opens the session.
+    pub(crate) fn query(&self) -> Query<'_> {
+        const NO_SUBSCRIPTIONS: &[i32] = &[];
+
+        Query::from(sql::PullOpen {
+            id: &self.session,
+            name: &self.name,
+            pull_version: &PULL_VERSION,
+            lease_us: &self.lease_us,
+            worker: &self.worker,
+            client: &None::<&str>,
+            subscription_ids: &NO_SUBSCRIPTIONS,
+        })
+    }
+}
+
 impl Store {
     /// Finds a subscription and checks whether it has due jobs, scanning from the bounds `from`.
     pub(crate) async fn find_pullable(
@@ -81,8 +123,8 @@ impl Store {
         from: &Since,
         worker: Option<Uuid>,
     ) -> Result<Option<Pullable>, Error> {
-        let params: &[Param<'_>] = &[&name, &self.clock.shift(), &from.as_slice(), &worker];
-        let rows = self.query(&self.statements.pull_check, params).await?;
+        let query = sql::PullCheck { name: &name, scan_bounds: &from.as_slice(), worker: &worker };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         let queue: &str = row.try_get("queue")?;
         let has_limit: bool = row.try_get("has_limit")?;
@@ -99,29 +141,6 @@ impl Store {
         }))
     }
 
-    /// The call that opens the session of a pull, which lives for `lease`.
-    pub(crate) fn pull_opening(
-        &self,
-        session: Uuid,
-        (name, found): (&str, &Pullable),
-        (worker, lease): (Option<Uuid>, Duration),
-    ) -> Call<'_> {
-        let timeout = found.job_timeout.filter(|_| worker.is_none());
-        let lease = timeout.map_or(lease, |timeout| lease.min(timeout + TIMEOUT_GRACE));
-        Call {
-            statement: &self.statements.pull_open,
-            values: vec![
-                Box::new(session),
-                Box::new(found.worker_name.clone().unwrap_or_else(|| format!("pull {name}"))),
-                Box::new(PULL_VERSION),
-                Box::new(micros(lease)),
-                Box::new(worker),
-                Box::new(None::<String>),
-                Box::new(Vec::<i32>::new()),
-            ],
-        }
-    }
-
     /// Opens the session of a worker that handles these subscriptions.
     pub(crate) async fn open_worker(
         &self,
@@ -130,14 +149,24 @@ impl Store {
         lease: Duration,
         handled: &[i32],
     ) -> Result<(), Error> {
-        let params: &[Param<'_>] =
-            &[&id, &name, &PULL_VERSION, &micros(lease), &id, &client, &handled];
-        self.query(&self.statements.pull_open, params).await.map(drop)
+        let query = sql::PullOpen {
+            id: &id,
+            name: &name,
+            pull_version: &PULL_VERSION,
+            lease_us: &micros(lease),
+            worker: &id,
+            client: &client,
+            subscription_ids: &handled,
+        };
+        self.query(query).await.map(drop)
     }
 
     /// Extends a worker's sessions to `lease` from now. Returns whether its own is alive.
     pub(crate) async fn renew_worker(&self, id: Uuid, lease: Duration) -> Result<bool, Error> {
-        Ok(!self.query(&self.statements.worker_renew, &[&id, &micros(lease)]).await?.is_empty())
+        Ok(!self
+            .query(sql::WorkerRenew { worker: &id, lease_us: &micros(lease) })
+            .await?
+            .is_empty())
     }
 
     /// The leases of a worker. They are old from the age `old`.
@@ -146,7 +175,8 @@ impl Store {
         id: Uuid,
         old: Duration,
     ) -> Result<Vec<WorkerLease>, Error> {
-        let rows = self.query(&self.statements.worker_leases, &[&id, &micros(old)]).await?;
+        let rows =
+            self.query(sql::WorkerLeases { worker: &id, old_after_us: &micros(old) }).await?;
         rows.iter()
             .map(|row| {
                 Ok(WorkerLease {
@@ -168,8 +198,13 @@ impl Store {
         let ids: Vec<i64> = named.iter().map(|(_, lease)| lease.job_id).collect();
         let tokens: Vec<i64> = named.iter().map(|(_, lease)| lease.token).collect();
         let sessions: Vec<Uuid> = named.iter().map(|(session, _)| *session).collect();
-        let params: &[Param<'_>] = &[&ids, &tokens, &sessions, &PULL_VERSION];
-        let rows = self.query(&self.statements.pull_held, params).await?;
+        let query = sql::PullHeld {
+            job_ids: &ids,
+            tokens: &tokens,
+            sessions: &sessions,
+            pull_version: &PULL_VERSION,
+        };
+        let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
                 let policy = policy(row)?;
@@ -196,7 +231,7 @@ impl Store {
     /// The ids of all jobs that were pulled under these tokens.
     pub(crate) async fn pulled_together(&self, tokens: &[i64]) -> Result<Vec<i64>, Error> {
         let mut jobs = Vec::new();
-        for row in self.query(&self.statements.pull_jobs_together, &[&tokens]).await? {
+        for row in self.query(sql::PullJobsTogether { tokens: &tokens }).await? {
             jobs.append(&mut row.try_get("job_ids")?);
         }
         Ok(jobs)
@@ -204,15 +239,19 @@ impl Store {
 
     /// Extends a pull's session to `lease` from now. Returns whether the session is alive.
     pub(crate) async fn renew_pull(&self, session: Uuid, lease: Duration) -> Result<bool, Error> {
-        let params: &[Param<'_>] =
-            &[&session, &PULL_VERSION, &micros(lease), &micros(TIMEOUT_GRACE)];
-        Ok(!self.query(&self.statements.pull_renew, params).await?.is_empty())
+        let query = sql::PullRenew {
+            session: &session,
+            pull_version: &PULL_VERSION,
+            lease_us: &micros(lease),
+            grace_us: &micros(TIMEOUT_GRACE),
+        };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// Releases the leases and sessions of settled pulls.
     pub(crate) async fn end_pulls(&self, sessions: &[Uuid], tokens: &[i64]) -> Result<(), Error> {
         self.release_leases(tokens).await?;
-        self.query(&self.statements.pull_end, &[&sessions]).await?;
+        self.query(sql::PullEnd { sessions: &sessions }).await?;
         Ok(())
     }
 }

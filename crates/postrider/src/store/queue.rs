@@ -11,9 +11,10 @@ use std::sync::Arc;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::{Param, Store};
+use super::Store;
 use crate::Error;
 use crate::model::count::{COUNT_MAX, Count};
+use crate::sql;
 
 /// A session's share of a limited or paused queue.
 #[derive(Debug, Clone, Copy)]
@@ -36,7 +37,7 @@ pub(crate) struct StoredQueue {
 impl Store {
     /// The number of running jobs in each queue that a subscription names.
     pub(crate) async fn running_by_queue(&self) -> Result<HashMap<String, Count>, Error> {
-        let rows = self.query(&self.statements.queue_running, &[&COUNT_MAX]).await?;
+        let rows = self.query(sql::QueueRunning { count_max: &COUNT_MAX }).await?;
         rows.iter()
             .map(|row| {
                 let jobs = Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?);
@@ -53,7 +54,9 @@ impl Store {
         open: &[i32],
         limited: &[&str],
     ) -> Result<(), Error> {
-        self.query(&self.statements.registration_sinks, &[&session, &open, &limited]).await?;
+        let query =
+            sql::RegistrationSinks { session: &session, subscription_ids: &open, queues: &limited };
+        self.query(query).await?;
         Ok(())
     }
 
@@ -68,7 +71,7 @@ impl Store {
         sinks: Option<&[i32]>,
     ) -> Result<HashMap<String, Share>, Error> {
         let names: Vec<&str> = queues.iter().map(|name| &**name).collect();
-        let known = self.query(&self.statements.queues_known, &[&names]).await?;
+        let known = self.query(sql::QueuesKnown { queues: &names }).await?;
         if known.is_empty() {
             return Ok(HashMap::new());
         }
@@ -77,11 +80,15 @@ impl Store {
                 known.iter().map(|row| row.try_get("name")).collect::<Result<_, _>>()?;
             self.register_sinks(session, sinks, &limited).await?;
         }
-        let lock = &self.statements.queues_lock;
-        let share = &self.statements.queues_share;
-        let params: &[Param<'_>] =
-            &[&session, &names, &taken, &self.clock.shift(), &super::PULL_VERSION];
-        let answers = self.together(&[(lock, &[&names]), (share, params)]).await?;
+
+        let lock = sql::QueuesLock { queues: &names };
+        let share = sql::QueuesShare {
+            session: &session,
+            queues: &names,
+            wanted: &taken,
+            pull_version: &super::PULL_VERSION,
+        };
+        let answers = self.together(&[lock.into(), share.into()]).await?;
         let rows = answers.into_iter().nth(1).unwrap_or_default();
         rows.iter()
             .map(|row| {
@@ -99,7 +106,7 @@ impl Store {
         queues: &[Arc<str>],
     ) -> Result<(), Error> {
         let names: Vec<&str> = queues.iter().map(|name| &**name).collect();
-        self.query(&self.statements.queue_leave, &[&session, &names]).await?;
+        self.query(sql::QueueLeave { session: &session, queues: &names }).await?;
         Ok(())
     }
 
@@ -112,14 +119,19 @@ impl Store {
     ) -> Result<(), Error> {
         let changes = running_max.is_some();
         let limit = running_max.flatten();
-        let params: &[Param<'_>] = &[&name, &changes, &limit, &pause];
-        self.query(&self.statements.queue_put, params).await?;
+        let query = sql::QueuePut {
+            name: &name,
+            changes_limit: &changes,
+            running_max: &limit,
+            pause: &pause,
+        };
+        self.query(query).await?;
         self.notify("changed").await
     }
 
     /// The queues, by name.
     pub(crate) async fn queues(&self) -> Result<Vec<StoredQueue>, Error> {
-        let rows = self.query(&self.statements.queue_list, &[]).await?;
+        let rows = self.query(sql::QueueList).await?;
         let queue = rows.iter().map(|row| {
             Ok(StoredQueue {
                 name: row.try_get("name")?,
@@ -139,8 +151,14 @@ impl Store {
         (seq, job): (i64, i64),
         most: i64,
     ) -> Result<(i64, i64), Error> {
-        let params: &[Param<'_>] = &[&subscription, &queue, &seq, &job, &most];
-        let rows = self.query(&self.statements.drain_left, params).await?;
+        let query = sql::DrainLeft {
+            subscription: &subscription,
+            queue: &queue,
+            last_seq: &seq,
+            last_job_id: &job,
+            count_max: &most,
+        };
+        let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok((0, 0)) };
         Ok((row.try_get("events")?, row.try_get("jobs")?))
     }

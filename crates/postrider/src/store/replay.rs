@@ -11,9 +11,10 @@ use time::format_description::well_known::Rfc3339;
 use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::Row;
 
-use super::{Claimed, Connection, Found, Param, PooledTransaction, Store};
+use super::{Claimed, Connection, Found, PooledTransaction, Store};
 use crate::model::event::EventRef;
 use crate::model::replay::{NewReplay, Replay, ReplayFilter, ReplayPreview, Since};
+use crate::sql;
 use crate::{Error, ErrorKind, Glob, Invalid};
 
 /// The number of jobs cancelled per transaction.
@@ -41,10 +42,10 @@ impl Store {
         let transaction = connection.begin().await?;
         let columns = self.replay_columns(&transaction, subscription, new, false).await?;
         self.lock_routing(&transaction).await?;
-        let rows = self.query_on(&transaction, &self.statements.replay_insert, &[&columns]).await?;
+        let rows = self.query_on(&transaction, sql::ReplayInsert { replay: &columns }).await?;
         let Some(row) = rows.first() else { return Ok(None) };
-        self.query_on(&transaction, &self.statements.routing_bump, &[]).await?;
-        self.query_on(&transaction, &self.statements.notify, &[&"replay"]).await?;
+        self.query_on(&transaction, sql::RoutingBump).await?;
+        self.query_on(&transaction, sql::Notify { payload: &"replay" }).await?;
         transaction.commit().await?;
         Ok(Some(row.try_get("id")?))
     }
@@ -57,8 +58,8 @@ impl Store {
         new: &NewReplay,
     ) -> Result<(), Error> {
         let columns = self.replay_columns(transaction, subscription, new, true).await?;
-        self.query_on(transaction, &self.statements.replay_insert, &[&columns]).await?;
-        self.query_on(transaction, &self.statements.notify, &[&"replay"]).await?;
+        self.query_on(transaction, sql::ReplayInsert { replay: &columns }).await?;
+        self.query_on(transaction, sql::Notify { payload: &"replay" }).await?;
         Ok(())
     }
 
@@ -74,7 +75,7 @@ impl Store {
         let mut state = self.replay_columns(&connection, subscription, new, false).await?;
         drop(connection);
         loop {
-            let row = self.only_row(&self.statements.replay_preview, &[&state]).await?;
+            let row = self.only_row(sql::ReplayPreview { replay: &state }).await?;
             let is_complete: bool = row.try_get("is_complete")?;
             if is_complete || started.elapsed() >= within {
                 return Ok(ReplayPreview {
@@ -108,7 +109,7 @@ impl Store {
                     EventRef::Id(id) => (Some(id), None),
                     EventRef::Seq(seq) => (None, Some(seq)),
                 };
-                let rows = self.query_on(client, &self.statements.event_find, &[&id, &seq]).await?;
+                let rows = self.query_on(client, sql::EventFind { id: &id, seq: &seq }).await?;
                 let row = rows.first().ok_or_else(|| {
                     let message = format!("{field}: event {event} does not exist or has expired");
                     Error::new(ErrorKind::NotFound, message)
@@ -131,8 +132,7 @@ impl Store {
 
     /// Runs one batch of the replay that has been due longest. With `yields`, it then rests.
     pub(crate) async fn advance_replay(&self, yields: bool) -> Result<Advanced, Error> {
-        let row =
-            self.only_row(&self.statements.replay_advance, &[&self.clock.shift(), &yields]).await?;
+        let row = self.only_row(sql::ReplayAdvance { yields: &yields }).await?;
         let wait_us: Option<i64> = row.try_get("wait_us")?;
         let wait = wait_us.map(|us| Duration::from_micros(us.unsigned_abs()));
         Ok(Advanced { wait, has_jobs: row.try_get("has_jobs")? })
@@ -145,29 +145,32 @@ impl Store {
         filter: &ReplayFilter,
     ) -> Result<Vec<Replay>, Error> {
         let limit = filter.limit + 1;
-        let shift = self.clock.shift();
-        let params: &[Param<'_>] =
-            &[&id, &filter.subscription, &filter.before, &filter.unfinished, &limit, &shift];
-        self.query(&self.statements.replay_list, params).await?.iter().map(replay).collect()
+        let query = sql::ReplayList {
+            id: &id,
+            subscription: &filter.subscription,
+            below_id: &filter.before,
+            only_unfinished: &filter.unfinished,
+            rows_max: &limit,
+        };
+        self.query(query).await?.iter().map(replay).collect()
     }
 
     /// Pauses or resumes a replay, unless it has finished.
     pub(crate) async fn pause_replay(&self, id: i64, pause: bool) -> Result<(), Error> {
-        self.query(&self.statements.replay_pause, &[&id, &pause, &self.clock.shift()]).await?;
+        self.query(sql::ReplayPause { id: &id, pause: &pause }).await?;
         self.notify("replay").await
     }
 
     /// Cancels a replay, and then its jobs. A repeated call finishes an interrupted one.
     pub(crate) async fn cancel_replay(&self, id: i64) -> Result<(), Error> {
-        let shift = self.clock.shift();
         let mut after = Some(0_i64);
-        self.query(&self.statements.replay_cancel, &[&id, &shift]).await?;
+        self.query(sql::ReplayCancel { id: &id }).await?;
         while after.is_some() {
             let mut connection = self.connection().await?;
             let transaction = connection.begin().await?;
-            let params: &[Param<'_>] = &[&id, &after, &CANCEL_BATCH, &shift];
-            let statement = &self.statements.replay_cancel_jobs;
-            let rows = self.query_on(&transaction, statement, params).await?;
+            let query =
+                sql::ReplayCancelJobs { replay_id: &id, after_id: &after, jobs_max: &CANCEL_BATCH };
+            let rows = self.query_on(&transaction, query).await?;
             let Some(row) = rows.first() else { break };
             let lanes: Vec<i64> = row.try_get("lanes")?;
             self.recheck_lanes(&transaction, &lanes).await?;
@@ -193,7 +196,7 @@ impl Store {
             return Ok(());
         }
         let mut replays: HashMap<i64, i64> = HashMap::new();
-        for row in self.query(&self.statements.replay_of_jobs, &[&ids, &seqs]).await? {
+        for row in self.query(sql::ReplayOfJobs { job_ids: &ids, event_seqs: &seqs }).await? {
             replays.insert(row.try_get("job_id")?, row.try_get("replay_id")?);
         }
         for job in jobs {

@@ -6,8 +6,9 @@
 
 use uuid::Uuid;
 
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::model::request_key::RequestKey;
+use crate::sql;
 use crate::{Enqueued, Error, ErrorKind};
 
 /// The stored result of a request.
@@ -26,13 +27,12 @@ impl Store {
     ) -> Result<Option<StoredResult>, Error> {
         let hash: &[u8] = &key.hash;
         let request: &[u8] = &key.request;
-        let params: &[Param<'_>] = &[&hash, &request, &self.clock.shift()];
-        if !self.query_on(transaction, &self.statements.request_key_take, params).await?.is_empty()
-        {
+        let query = sql::RequestKeyTake { key_hash: &hash, request_hash: &request };
+        if !self.query_on(transaction, query).await?.is_empty() {
             return Ok(None);
         }
-        let params: &[Param<'_>] = &[&hash, &request];
-        let rows = self.query_on(transaction, &self.statements.request_key_find, params).await?;
+        let query = sql::RequestKeyFind { key_hash: &hash, request_hash: &request };
+        let rows = self.query_on(transaction, query).await?;
         let Some(row) = rows.first() else {
             return Err(Error::new(ErrorKind::Busy, "the idempotency key has just expired"));
         };
@@ -62,15 +62,15 @@ impl Store {
         job_keys: &[[u8; 32]],
     ) -> Result<(Vec<i64>, Vec<i64>), Error> {
         let hashes: Vec<&[u8]> = job_keys.iter().map(|hash| &hash[..]).collect();
-        let params: &[Param<'_>] = &[&event_ids, &hashes];
-        let row = self.only_row(&self.statements.request_key_results, params).await?;
+        let query = sql::RequestKeyResults { event_ids: &event_ids, key_hashes: &hashes };
+        let row = self.only_row(query).await?;
         Ok((row.try_get("events")?, row.try_get("jobs")?))
     }
 
     /// Deletes a key left by an earlier token of the same name.
     pub(crate) async fn free_request_key(&self, key: &RequestKey, token: i32) -> Result<(), Error> {
         let hash: &[u8] = &key.hash;
-        self.query(&self.statements.token_key_free, &[&hash, &token]).await?;
+        self.query(sql::TokenKeyFree { key_hash: &hash, token_id: &token }).await?;
         Ok(())
     }
 
@@ -82,8 +82,9 @@ impl Store {
         by_token: &[Uuid],
         token: i32,
     ) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&by_name, &by_token, &token];
-        let rows = self.query(&self.statements.token_event_ids, params).await?;
+        let query =
+            sql::TokenEventIds { ids_by_name: &by_name, ids_by_token: &by_token, token_id: &token };
+        let rows = self.query(query).await?;
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("by_token")?))
     }
 
@@ -95,8 +96,8 @@ impl Store {
         result: Option<&str>,
     ) -> Result<(), Error> {
         let hash: &[u8] = &key.hash;
-        let params: &[Param<'_>] = &[&hash, &made, &result];
-        self.query_on(transaction, &self.statements.request_key_keep, params).await?;
+        let query = sql::RequestKeyKeep { key_hash: &hash, made: &made, result: &result };
+        self.query_on(transaction, query).await?;
         Ok(())
     }
 
@@ -136,8 +137,8 @@ impl Store {
         if let Some(made) = self.take_request_key(&transaction, key).await? {
             return Ok(Some(Some(made.id)));
         }
-        let params: &[Param<'_>] = &[&name, &self.clock.shift()];
-        let rows = self.query_on(&transaction, &self.statements.periodic_run, params).await?;
+        let query = sql::PeriodicRun { name: &name };
+        let rows = self.query_on(&transaction, query).await?;
         let ran = super::periodic::ran(&rows)?;
         // A failed request keeps no key, so it can be repeated.
         if let Some(Some(job)) = ran {

@@ -6,16 +6,16 @@
 use postrider_core::{Glob, TypeName};
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::Store;
 use crate::Error;
 use crate::model::retention::{Growth, RetentionRule, RetentionSet};
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 
 impl Store {
     /// The rules by glob, followed by the default, without estimates.
     pub(crate) async fn retention_rules(&self) -> Result<Vec<RetentionRule>, Error> {
         let mut rules = Vec::new();
-        for row in self.query(&self.statements.retention_list, &[]).await? {
+        for row in self.query(sql::RetentionList).await? {
             let glob = Glob::parse(row.try_get::<_, String>("glob")?)?;
             rules.push(RetentionRule::new(glob, row.try_get("retention_ms")?));
         }
@@ -29,8 +29,13 @@ impl Store {
         retention_ms: i64,
         rules_max: i64,
     ) -> Result<Option<RetentionSet>, Error> {
-        let params: &[Param<'_>] = &[&glob.as_str(), &glob.to_regex(), &retention_ms, &rules_max];
-        let rows = self.change_retention(&self.statements.retention_put, params).await?;
+        let query = sql::RetentionPut {
+            glob: &glob.as_str(),
+            pattern: &glob.to_regex(),
+            retention_ms: &retention_ms,
+            rules_max: &rules_max,
+        };
+        let rows = self.change_retention(query.into()).await?;
         let result: &str = rows.first().map_or(Ok("full"), |row| row.try_get("result"))?;
         Ok(match result {
             "created" => Some(RetentionSet::Created),
@@ -42,19 +47,15 @@ impl Store {
 
     /// Deletes a rule, and returns whether it existed.
     pub(crate) async fn delete_retention(&self, glob: &Glob) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&glob.as_str()];
-        Ok(!self.change_retention(&self.statements.retention_delete, params).await?.is_empty())
+        let query = sql::RetentionDelete { glob: &glob.as_str() };
+        Ok(!self.change_retention(query.into()).await?.is_empty())
     }
 
-    async fn change_retention(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<Vec<Row>, Error> {
+    async fn change_retention(&self, query: Query<'_>) -> Result<Vec<Row>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
-        let rows = self.query_on(&transaction, statement, params).await?;
+        let rows = self.query_on(&transaction, query).await?;
         transaction.commit().await?;
         Ok(rows)
     }
@@ -62,7 +63,7 @@ impl Store {
     /// Estimates the daily growth of each type that has recent events.
     pub(crate) async fn event_growth(&self) -> Result<Vec<Growth>, Error> {
         let mut growth = Vec::new();
-        for row in self.query(&self.statements.retention_growth, &[]).await? {
+        for row in self.query(sql::RetentionGrowth).await? {
             // A malformed type can only have been inserted by hand.
             if let Ok(event_type) = TypeName::parse(row.try_get::<_, String>("type")?) {
                 let events = row.try_get("events_per_day")?;
@@ -74,7 +75,7 @@ impl Store {
 
     /// The size of all events in bytes, and the inbox's retention in milliseconds if it is in use.
     pub(crate) async fn event_storage(&self) -> Result<(i64, Option<i64>), Error> {
-        let rows = self.query(&self.statements.retention_storage, &[]).await?;
+        let rows = self.query(sql::RetentionStorage).await?;
         let Some(row) = rows.first() else { return Ok((0, None)) };
         Ok((row.try_get("stored_bytes")?, row.try_get("inbox_ms")?))
     }

@@ -9,7 +9,8 @@ use postrider_core::{Glob, Globs};
 
 use super::event_type::{StoredType, stored_type};
 use super::subscription::StoredSubscription;
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 /// The approximate number of routes per statement; a subscription's routes stay together.
@@ -33,7 +34,7 @@ impl Change {
 impl Store {
     /// The version of the routing, which grows with every change of types and subscriptions.
     pub(crate) async fn routing_version(&self) -> Result<i64, Error> {
-        let rows = self.query(&self.statements.routing_version, &[]).await?;
+        let rows = self.query(sql::RoutingVersion).await?;
         let row = rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "routing has no row"))?;
         Ok(row.try_get("version")?)
     }
@@ -43,7 +44,7 @@ impl Store {
         &self,
         transaction: &PooledTransaction<'_>,
     ) -> Result<(), Error> {
-        let locked = self.query_on(transaction, &self.statements.routing_lock, &[]).await;
+        let locked = self.query_on(transaction, sql::RoutingLock).await;
         locked.map(|_| ()).map_err(|error| match error.sqlstate() {
             Some("55P03") => {
                 let message = "timed out waiting for the lock on types and subscriptions";
@@ -75,14 +76,14 @@ impl Store {
                 }
             }
             if names.len() >= CHUNK {
-                let params: &[Param<'_>] = &[&names, &ids];
-                self.query_on(transaction, &self.statements.route_insert, params).await?;
+                let query = sql::RouteInsert { types: &names, subscription_ids: &ids };
+                self.query_on(transaction, query).await?;
                 names.clear();
                 ids.clear();
             }
         }
-        let params: &[Param<'_>] = &[&names, &ids];
-        self.query_on(transaction, &self.statements.route_insert, params).await?;
+        let query = sql::RouteInsert { types: &names, subscription_ids: &ids };
+        self.query_on(transaction, query).await?;
         Ok(())
     }
 
@@ -92,16 +93,13 @@ impl Store {
         transaction: &PooledTransaction<'_>,
         mut change: Change,
     ) -> Result<(Vec<StoredType>, Vec<StoredSubscription>), Error> {
-        let rows = self.query_on(transaction, &self.statements.type_list, &[]).await?;
+        let rows = self.query_on(transaction, sql::TypeList).await?;
         let types = rows.iter().map(stored_type).collect::<Result<Vec<_>, _>>()?;
         let mut stored = self.subscriptions_on(transaction).await?;
         for subscription in &mut stored {
             let globs = subscription.declared.union_globs(&subscription.registered);
-            let params: &[Param<'_>] = &[&subscription.id, &globs.to_texts()];
-            let statement = &self.statements.subscription_globs;
-            if globs != subscription.globs
-                && !self.query_on(transaction, statement, params).await?.is_empty()
-            {
+            let query = sql::SubscriptionGlobs { id: &subscription.id, globs: &globs.to_texts() };
+            if globs != subscription.globs && !self.query_on(transaction, query).await?.is_empty() {
                 change.subscriptions.insert(subscription.id);
                 subscription.globs = globs;
             }
@@ -110,12 +108,12 @@ impl Store {
             return Ok((types, stored));
         }
         let changed: Vec<i32> = change.subscriptions.iter().copied().collect();
-        let params: &[Param<'_>] = &[&change.types, &changed];
-        self.query_on(transaction, &self.statements.route_clear, params).await?;
+        let query = sql::RouteClear { types: &change.types, subscription_ids: &changed };
+        self.query_on(transaction, query).await?;
         self.insert_routes(transaction, &change, &types, &stored).await?;
         self.add_types_to_endpoints(transaction, &change.types, &types).await?;
-        self.query_on(transaction, &self.statements.routing_bump, &[]).await?;
-        self.query_on(transaction, &self.statements.notify, &[&"changed"]).await?;
+        self.query_on(transaction, sql::RoutingBump).await?;
+        self.query_on(transaction, sql::Notify { payload: &"changed" }).await?;
         Ok((types, stored))
     }
 }

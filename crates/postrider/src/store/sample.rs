@@ -5,10 +5,11 @@ use std::time::Duration;
 use time::OffsetDateTime;
 
 use super::tally::WRITE_AFTER;
-use super::{Param, Store, micros};
+use super::{Store, micros};
 use crate::Error;
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::sample::{Sample, SubscriptionRate, Throughput};
+use crate::sql;
 
 /// The shortest time over which a rate is computed, because counts arrive seconds late.
 const RATE_SECONDS_MIN: f64 = 20.0;
@@ -20,12 +21,11 @@ impl Store {
         owed: Count,
         owed_age_ms: Option<i64>,
     ) -> Result<bool, Error> {
-        let shift = self.clock.shift();
         // Not exact: there are more than were counted.
         let counted = owed.at_least + i64::from(!owed.exact);
         let most = COUNT_MAX + 1;
-        let params: &[Param<'_>] = &[&shift, &counted, &owed_age_ms, &most];
-        Ok(!self.query(&self.statements.sample_take, params).await?.is_empty())
+        let query = sql::SampleTake { owed: &counted, owed_age_ms: &owed_age_ms, count_max: &most };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// The last sample of each `step` since a moment, in order.
@@ -34,7 +34,7 @@ impl Store {
         since: OffsetDateTime,
         step: Duration,
     ) -> Result<Vec<Sample>, Error> {
-        let rows = self.query(&self.statements.sample_list, &[&since, &micros(step)]).await?;
+        let rows = self.query(sql::SampleList { since: &since, step_us: &micros(step) }).await?;
         rows.iter()
             .map(|row| {
                 Ok(Sample {
@@ -54,8 +54,8 @@ impl Store {
 
     /// Stores the lag of the subscriptions, once a minute unless `always` is set.
     pub(crate) async fn sample_subscriptions(&self, always: bool) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &always];
-        self.query(&self.statements.subscription_sample_take, params).await?;
+        let query = sql::SubscriptionSampleTake { always: &always };
+        self.query(query).await?;
         Ok(())
     }
 
@@ -66,9 +66,13 @@ impl Store {
         steps: i64,
         step: Duration,
     ) -> Result<Vec<SubscriptionRate>, Error> {
-        let params: &[Param<'_>] =
-            &[&name, &steps, &micros(step), &self.clock.shift(), &micros(WRITE_AFTER / 2)];
-        let rows = self.query(&self.statements.subscription_sample_list, params).await?;
+        let query = sql::SubscriptionSampleList {
+            name: &name,
+            steps: &steps,
+            step_us: &micros(step),
+            delay_us: &micros(WRITE_AFTER / 2),
+        };
+        let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
                 let seconds: f64 = row.try_get("seconds")?;
@@ -94,8 +98,8 @@ impl Store {
 
     /// The current rates of the subscriptions that are not idle, by name.
     pub(crate) async fn throughput(&self) -> Result<Vec<Throughput>, Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &micros(WRITE_AFTER / 2)];
-        let rows = self.query(&self.statements.subscription_sample_recent, params).await?;
+        let query = sql::SubscriptionSampleRecent { delay_us: &micros(WRITE_AFTER / 2) };
+        let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
                 Ok(Throughput {
@@ -109,7 +113,7 @@ impl Store {
 
     /// Downsamples and expires old samples.
     pub(crate) async fn thin_samples(&self) -> Result<(), Error> {
-        self.query(&self.statements.sample_thin, &[&self.clock.shift()]).await?;
+        self.query(sql::SampleThin).await?;
         Ok(())
     }
 }

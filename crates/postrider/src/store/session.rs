@@ -8,11 +8,12 @@ use std::time::Duration;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::{Param, Store, micros};
+use super::{Store, micros};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::session::{
     ConnectedPeriod, NewSession, Renewal, RunningJob, SessionWork, Workload,
 };
+use crate::sql;
 use crate::{Error, ErrorKind};
 
 /// The limit of each list of names in a [`Workload`].
@@ -39,9 +40,18 @@ impl Store {
         let NewSession { name, host, runs_relay, is_piped, sinks, master_key_ids } = new;
         let version = env!("CARGO_PKG_VERSION");
         let lease = micros(lease);
-        let params: &[Param<'_>] =
-            &[&id, name, &version, runs_relay, &lease, master_key_ids, host, sinks, is_piped];
-        let rows = self.query(&self.statements.session_open, params).await?;
+        let query = sql::SessionOpen {
+            id: &id,
+            name,
+            version: &version,
+            runs_relay,
+            lease_us: &lease,
+            master_key_ids,
+            host,
+            sinks,
+            is_piped,
+        };
+        let rows = self.query(query).await?;
         renewal(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
     }
 
@@ -54,8 +64,8 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         for (id, globs) in subscriptions {
-            let params: &[Param<'_>] = &[&session, id, globs];
-            self.query_on(&transaction, &self.statements.registration_put, params).await?;
+            let query = sql::RegistrationPut { session: &session, subscription_id: id, globs };
+            self.query_on(&transaction, query).await?;
         }
         transaction.commit().await
     }
@@ -66,7 +76,7 @@ impl Store {
         id: Uuid,
         lease: Duration,
     ) -> Result<Option<Renewed>, Error> {
-        let rows = self.query(&self.statements.session_renew, &[&id, &micros(lease)]).await?;
+        let rows = self.query(sql::SessionRenew { session: &id, lease_us: &micros(lease) }).await?;
         let renewed = |row: &Row| {
             Ok(Renewed { cancelled: row.try_get("cancelled")?, renewal: renewal(row)? })
         };
@@ -75,7 +85,7 @@ impl Store {
 
     /// Whether a session has not ended.
     pub(crate) async fn session_is_live(&self, id: Uuid) -> Result<bool, Error> {
-        let rows = self.query(&self.statements.session_live, &[&id]).await?;
+        let rows = self.query(sql::SessionLive { session: &id }).await?;
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("live")?))
     }
 
@@ -84,14 +94,19 @@ impl Store {
         &self,
         ids: &[Uuid],
     ) -> Result<HashMap<Uuid, SessionWork>, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &ids, &NAMES_MAX, &JOBS_MAX];
-        let rows = self.query(&self.statements.session_work, params).await?;
+        let query = sql::SessionWork {
+            count_max: &COUNT_MAX,
+            sessions: &ids,
+            names_max: &NAMES_MAX,
+            jobs_max: &JOBS_MAX,
+        };
+        let rows = self.query(query).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, work(row)?))).collect()
     }
 
     /// Closes a session gracefully.
     pub(crate) async fn close_session(&self, id: Uuid) -> Result<(), Error> {
-        self.query(&self.statements.session_close, &[&id]).await?;
+        self.query(sql::SessionClose { session: &id }).await?;
         Ok(())
     }
 
@@ -105,15 +120,20 @@ impl Store {
         let last = connected.last.at;
         let lease = micros(connected.lease);
         let late = micros(connected.late);
-        let params: &[Param<'_>] = &[&since, &lease, &last, &late];
-        let rows = self.query(&self.statements.session_expire, params).await?;
+        let query = sql::SessionExpire {
+            renewing_since: &since,
+            renewing_min_us: &lease,
+            renewed_at: &last,
+            renewed_max_us: &late,
+        };
+        let rows = self.query(query).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("name")?))).collect()
     }
 
     /// Terminates the backends of `lost` sessions, and of stalled clients that block other
     /// sessions. Returns the number terminated.
     pub(crate) async fn end_silent(&self, lost: &[Uuid]) -> Result<i64, Error> {
-        let rows = self.query(&self.statements.silent_end, &[&lost]).await?;
+        let rows = self.query(sql::SilentEnd { lost_sessions: &lost }).await?;
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("ended")?))
     }
 
@@ -124,7 +144,8 @@ impl Store {
         id: Uuid,
         lease: Duration,
     ) -> Result<(bool, Vec<(Uuid, String)>), Error> {
-        let rows = self.query(&self.statements.session_others, &[&id, &micros(lease)]).await?;
+        let rows =
+            self.query(sql::SessionOthers { session: &id, lease_us: &micros(lease) }).await?;
         let Some(row) = rows.first() else { return Ok((false, Vec::new())) };
         let ids: Vec<Uuid> = row.try_get("neighbour_ids")?;
         let names: Vec<String> = row.try_get("neighbour_names")?;

@@ -9,11 +9,12 @@ use tokio_postgres::types::Json;
 use super::Store;
 use crate::Error;
 use crate::model::source::WebhookSource;
+use crate::sql;
 
 impl Store {
     /// One source or all, by name.
     pub(crate) async fn sources(&self, name: Option<&str>) -> Result<Vec<WebhookSource>, Error> {
-        self.query(&self.statements.source_list, &[&name]).await?.iter().map(source).collect()
+        self.query(sql::SourceList { name: &name }).await?.iter().map(source).collect()
     }
 }
 

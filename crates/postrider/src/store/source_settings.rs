@@ -7,9 +7,10 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
+use super::Store;
 use super::endpoint::place_of;
-use super::{Param, Store};
 use crate::fields::{SOURCE, Values};
+use crate::sql;
 use crate::webhook::Sealed;
 use crate::webhook::incoming::{Arrival, RequestOutcome};
 use crate::{Error, ErrorKind, MasterKeys};
@@ -51,7 +52,7 @@ impl Store {
         &self,
         name: Option<&str>,
     ) -> Result<Vec<StoredSource>, Error> {
-        self.query(&self.statements.source_read, &[&name]).await?.iter().map(stored).collect()
+        self.query(sql::SourceRead { name: &name }).await?.iter().map(stored).collect()
     }
 
     /// Creates a source. Returns false if its name is taken, or there are too many.
@@ -63,8 +64,14 @@ impl Store {
     ) -> Result<bool, Error> {
         let settings = values.to_public_json();
         let Sealed { key_id, bytes } = seal(values, None, keys);
-        let params: &[Param<'_>] = &[&settings, &key_id, &bytes, &plan_file, &SOURCES_MAX];
-        Ok(!self.query(&self.statements.source_put_new, params).await?.is_empty())
+        let query = sql::SourcePutNew {
+            settings: &settings,
+            key_id: &key_id,
+            sealed: &bytes,
+            plan_file: &plan_file,
+            sources_max: &SOURCES_MAX,
+        };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// Replaces the settings that were read as `before`. Returns false if they have changed since.
@@ -80,13 +87,19 @@ impl Store {
         let previous = secrets.get(usize::from(!is_rotated)).map(String::as_str);
         let settings = values.to_public_json();
         let Sealed { key_id, bytes } = seal(values, previous, keys);
-        let params: &[Param<'_>] = &[&settings, &key_id, &bytes, &before.revision, &is_rotated];
-        Ok(!self.query(&self.statements.source_put_change, params).await?.is_empty())
+        let query = sql::SourcePutChange {
+            settings: &settings,
+            key_id: &key_id,
+            sealed: &bytes,
+            revision: &before.revision,
+            is_new_secret: &is_rotated,
+        };
+        Ok(!self.query(query).await?.is_empty())
     }
 
     /// Deletes a source. Returns whether it existed.
     pub(crate) async fn delete_source(&self, name: &str) -> Result<bool, Error> {
-        Ok(!self.query(&self.statements.source_delete, &[&name]).await?.is_empty())
+        Ok(!self.query(sql::SourceDelete { name: &name }).await?.is_empty())
     }
 
     /// Records and commits a request's event. Returns `None` if the source has changed.
@@ -98,24 +111,24 @@ impl Store {
         let data = arrival.data.as_deref().and_then(|data| str::from_utf8(data).ok());
         let (body, content_type) =
             data.is_none().then_some((&arrival.body[..], &arrival.content_type)).unzip();
-        let params: &[Param<'_>] = &[
-            &source.name,
-            &source.revision,
-            &arrival.sender_id.as_bytes(),
-            &arrival.event_type,
-            &arrival.subject,
-            &data,
-            &body,
-            &content_type,
-            &Json(&arrival.headers),
-        ];
-        let row = self.only_row(&self.statements.source_record, params).await?;
+        let query = sql::SourceRecord {
+            source: &source.name,
+            revision: &source.revision,
+            sender_id: &arrival.sender_id.as_bytes(),
+            event_type: &arrival.event_type,
+            subject: &arrival.subject,
+            data: &data,
+            body: &body,
+            content_type: &content_type,
+            headers: &Json(&arrival.headers),
+        };
+        let row = self.only_row(query).await?;
         Ok(row.try_get::<_, Option<&str>>("outcome")?.and_then(RequestOutcome::from_name))
     }
 
     /// Adds to the counts of outcomes; see `source_count.sql`.
     pub(crate) async fn count_requests(&self, counts: &Value) -> Result<(), Error> {
-        self.query(&self.statements.source_count, &[counts]).await.map(drop)
+        self.query(sql::SourceCount { outcomes: counts }).await.map(drop)
     }
 }
 

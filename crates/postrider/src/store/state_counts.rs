@@ -6,6 +6,7 @@ use super::Store;
 use crate::Error;
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::event::EventState;
+use crate::sql;
 #[cfg(feature = "webhook")]
 use crate::{model::job_search::StateCount, webhook::Endpoint};
 
@@ -15,7 +16,7 @@ const SCAN_MAX: i64 = COUNT_MAX + 1;
 impl Store {
     /// The number of events in each state.
     pub(crate) async fn event_counts(&self) -> Result<Vec<(EventState, Count)>, Error> {
-        let rows = self.query(&self.statements.event_counts, &[&SCAN_MAX]).await?;
+        let rows = self.query(sql::EventCounts { count_max: &SCAN_MAX }).await?;
         rows.iter().map(|row| Ok((state(row)?.parse()?, count(row)?))).collect()
     }
 
@@ -25,8 +26,12 @@ impl Store {
         &self,
         endpoint: &Endpoint,
     ) -> Result<Vec<StateCount>, Error> {
-        let params: &[super::Param<'_>] = &[&endpoint.id, &endpoint.tenant, &SCAN_MAX];
-        let rows = self.query(&self.statements.delivery_counts, params).await?;
+        let query = sql::DeliveryCounts {
+            endpoint_id: &endpoint.id,
+            tenant: &endpoint.tenant,
+            count_max: &SCAN_MAX,
+        };
+        let rows = self.query(query).await?;
         rows.iter()
             .map(|row| Ok(StateCount { state: state(row)?.parse()?, jobs: count(row)? }))
             .collect()

@@ -15,10 +15,11 @@ use uuid::Uuid;
 use self::rows::{sink_columns, stored_subscription};
 use super::event_type::StoredType;
 use super::route::{Change, matched, matched_by};
-use super::{Param, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::model::count::{COUNT_MAX, Count, shared_max};
 use crate::model::replay::{NewReplay, Since};
 use crate::model::subscription::Lag;
+use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
 
 /// The maximum number of live subscriptions. An event that matches them all must still fit the job
@@ -82,7 +83,7 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
-        for row in self.query_on(&transaction, &self.statements.type_list, &[]).await? {
+        for row in self.query_on(&transaction, sql::TypeList).await? {
             let known: &str = row.try_get("type")?;
             types.retain(|new| new.name.as_str() != known);
         }
@@ -119,8 +120,9 @@ impl Store {
             }
             if let Some(session) = session {
                 let globs = subscription.globs.to_texts();
-                let params: &[Param<'_>] = &[&session, &id, &globs];
-                self.query_on(&transaction, &self.statements.registration_put, params).await?;
+                let query =
+                    sql::RegistrationPut { session: &session, subscription_id: &id, globs: &globs };
+                self.query_on(&transaction, query).await?;
             }
         }
         declared.changed_types.clone_from(&change.types);
@@ -166,8 +168,7 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
-        let rows =
-            self.query_on(&transaction, &self.statements.subscription_delete, &[&name]).await?;
+        let rows = self.query_on(&transaction, sql::SubscriptionDelete { name: &name }).await?;
         let Some(row) = rows.first() else { return Ok(false) };
         let change =
             Change { types: Vec::new(), subscriptions: [row.try_get("id")?].into(), created: 0 };
@@ -178,7 +179,7 @@ impl Store {
 
     /// Pauses or resumes a subscription. Returns whether it exists.
     pub(crate) async fn pause_subscription(&self, name: &str, pause: bool) -> Result<bool, Error> {
-        let rows = self.query(&self.statements.subscription_pause, &[&name, &pause]).await?;
+        let rows = self.query(sql::SubscriptionPause { name: &name, pause: &pause }).await?;
         Ok(!rows.is_empty())
     }
 
@@ -200,7 +201,7 @@ impl Store {
 
     /// The live subscriptions, by name.
     pub(crate) async fn subscriptions(&self) -> Result<Vec<StoredSubscription>, Error> {
-        let rows = self.query(&self.statements.subscription_list, &[]).await?;
+        let rows = self.query(sql::SubscriptionList).await?;
         self.stored_subscriptions(&rows)
     }
 
@@ -218,7 +219,7 @@ impl Store {
         &self,
         transaction: &PooledTransaction<'_>,
     ) -> Result<Vec<StoredSubscription>, Error> {
-        let rows = self.query_on(transaction, &self.statements.subscription_list, &[]).await?;
+        let rows = self.query_on(transaction, sql::SubscriptionList).await?;
         self.stored_subscriptions(&rows)
     }
 
@@ -244,46 +245,41 @@ impl Store {
         }
         let filter_before = known.and_then(|known| known.declared.filter.as_deref());
         self.check_filter(transaction, new.filter.as_deref(), filter_before).await?;
-        let globs = new.globs.to_texts();
+
         let (sink, custom_sink) = sink_columns(new.sink);
-        let backoff = Json(&new.policy.backoff);
         let policy = &new.policy;
-        let priority = policy.priority.number();
         let lanes = policy.lanes;
         let rate = lanes.and_then(|lanes| lanes.rate);
-        let settings = Json(self.seal(&new.name, &new.settings)?);
-        let statement = match known {
-            Some(_) => &self.statements.subscription_update,
-            None => &self.statements.subscription_insert,
+        let subscription_declaration = sql::SubscriptionDeclaration {
+            globs: &new.globs.to_texts(),
+            tenant: &new.tenant,
+            filter: &new.filter,
+            sink: &sink,
+            coalesces: &new.coalesce,
+            queue: &policy.queue,
+            max_attempts: &policy.max_attempts,
+            backoff: &Json(&policy.backoff),
+            timeout_ms: &policy.timeout_ms,
+            priority: &policy.priority.number(),
+            version: &new.version,
+            lane_by: &lanes.map(|lanes| lanes.by.as_str()),
+            lane_running_max: &lanes.map(|lanes| lanes.running_max),
+            lane_on_failure: &lanes.and_then(|lanes| lanes.in_order).map(OnFailure::as_str),
+            lane_rate_jobs: &rate.map(|rate| rate.jobs),
+            lane_rate_per_ms: &rate.map(|rate| rate.per_ms),
+            settings: &Json(self.seal(&new.name, &new.settings)?),
+            custom_sink: &custom_sink,
+            batch_max: &new.batch_max(),
+            discard_event: &new.discard_event_type(),
         };
-        let first: Param<'_> = match known {
-            Some(known) => &known.id,
-            None => &new.name,
+
+        let query: Query<'_> = match known {
+            Some(known) => {
+                sql::SubscriptionUpdate { id: &known.id, subscription_declaration }.into()
+            }
+            None => sql::SubscriptionInsert { name: &new.name, subscription_declaration }.into(),
         };
-        let params: &[Param<'_>] = &[
-            first,
-            &globs,
-            &new.tenant,
-            &new.filter,
-            &sink,
-            &new.coalesce,
-            &policy.queue,
-            &policy.max_attempts,
-            &backoff,
-            &policy.timeout_ms,
-            &priority,
-            &new.version,
-            &lanes.map(|lanes| lanes.by.as_str()),
-            &lanes.map(|lanes| lanes.running_max),
-            &lanes.and_then(|lanes| lanes.in_order).map(OnFailure::as_str),
-            &rate.map(|rate| rate.jobs),
-            &rate.map(|rate| rate.per_ms),
-            &settings,
-            &custom_sink,
-            &new.batch_max(),
-            &new.discard_event_type(),
-        ];
-        let rows = self.query_on(transaction, statement, params).await?;
+        let rows = self.query_on(transaction, query).await?;
         match (rows.first(), known) {
             (Some(row), _) => {
                 let id = row.try_get("id")?;
@@ -307,8 +303,8 @@ impl Store {
         let Some(filter) = filter else { return Ok(()) };
         let refused =
             |message: String| Error::new(ErrorKind::Invalid, message).with_field("filter");
-        let params: &[Param<'_>] = &[&filter, &before];
-        match self.query_on(transaction, &self.statements.filter_problem, params).await {
+        let query = sql::FilterProblem { filter: &filter, stored_filter: &before };
+        match self.query_on(transaction, query).await {
             Ok(rows) => {
                 let row = rows.first().map(|row| row.try_get::<_, Option<String>>("problem"));
                 match row.transpose()?.flatten() {
@@ -331,7 +327,7 @@ impl Store {
 
     /// Whether `filter` is a spelling of `stored`. A filter that PostgreSQL rejects is not.
     pub(crate) async fn is_same_filter(&self, filter: &str, stored: &str) -> Result<bool, Error> {
-        match self.query(&self.statements.filter_same, &[&filter, &stored]).await {
+        match self.query(sql::FilterSame { filter: &filter, stored_filter: &stored }).await {
             Ok(rows) => Ok(rows.first().map_or(Ok(false), |row| row.try_get("is_same"))?),
             Err(error) if error.sqlstate().is_some() && !error.is_transient() => Ok(false),
             Err(error) => Err(error),
@@ -341,8 +337,8 @@ impl Store {
     /// Whether the named subscriptions have no job that runs or is due. With `relays`, owed events
     /// and replays count too.
     pub(crate) async fn are_idle(&self, names: &[String], relays: bool) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&names, &relays, &self.clock.shift()];
-        Ok(self.only_row(&self.statements.subscription_idle, params).await?.try_get("is_idle")?)
+        let query = sql::SubscriptionIdle { names: &names, counts_owed: &relays };
+        Ok(self.only_row(query).await?.try_get("is_idle")?)
     }
 
     /// The backlog of these subscriptions by id. They share a budget, and what the short backlogs
@@ -363,8 +359,12 @@ impl Store {
     }
 
     async fn lags_up_to(&self, ids: &[i32], count_max: i64) -> Result<HashMap<i32, Lag>, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &self.clock.shift(), &ids, &count_max];
-        let rows = self.query(&self.statements.subscription_lag, params).await?;
+        let query = sql::SubscriptionLag {
+            leased_max: &COUNT_MAX,
+            subscriptions: &ids,
+            count_max: &count_max,
+        };
+        let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
                 let lag = Lag {

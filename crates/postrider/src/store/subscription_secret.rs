@@ -15,8 +15,9 @@ use postrider_core::Settings;
 use postrider_core::settings::{SEALED, holds_secret};
 use tokio_postgres::types::Json;
 
-use super::{Param, Store};
+use super::Store;
 use crate::master_keys::{MASTER_KEY_HINT, Sealed};
+use crate::sql;
 use crate::{Error, ErrorKind, MasterKeys};
 
 impl Store {
@@ -66,7 +67,7 @@ impl Store {
     pub(crate) async fn reseal_settings(&self, keys: &MasterKeys) -> Result<i64, Error> {
         let store = self.clone().with_keys(Some(keys.clone()));
         let mut changed = 0;
-        for row in self.query(&self.statements.subscription_list, &[]).await? {
+        for row in self.query(sql::SubscriptionList).await? {
             let id: i32 = row.try_get("id")?;
             let name: &str = row.try_get("name")?;
             let Json(before): Json<BTreeMap<String, String>> = row.try_get("settings")?;
@@ -80,8 +81,12 @@ impl Store {
             }
             let after = store.seal(name, &opened)?;
             if after != before {
-                let params: &[Param<'_>] = &[&id, &Json(before), &Json(after)];
-                changed += self.query(&self.statements.subscription_reseal, params).await?.len();
+                let query = sql::SubscriptionReseal {
+                    id: &id,
+                    old_settings: &Json(before),
+                    new_settings: &Json(after),
+                };
+                changed += self.query(query).await?.len();
             }
         }
         Ok(i64::try_from(changed).unwrap_or(i64::MAX))

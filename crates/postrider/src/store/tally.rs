@@ -13,8 +13,9 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::oneshot;
 
-use super::{Param, Store, micros};
+use super::{Store, micros};
 use crate::model::attempt::AttemptOutcome;
+use crate::sql;
 
 /// How long counts stay in memory.
 pub(super) const WRITE_AFTER: Duration = Duration::from_secs(5);
@@ -118,18 +119,18 @@ impl Store {
         let (ids, times): (Vec<i32>, Vec<i64>) =
             sums.keys().map(|(id, at)| (*id, at - now)).unzip();
         let column = |of: fn(&Sums) -> i64| Vec::from_iter(sums.values().map(of));
-        let params: &[Param<'_>] = &[
-            &ids,
-            &times,
-            &column(|sums| sums.completed),
-            &column(|sums| sums.failed),
-            &column(|sums| sums.discarded),
-            &column(|sums| sums.timed),
-            &column(|sums| sums.total_us),
-            &column(|sums| sums.longest_us),
-        ];
+        let query = sql::SubscriptionSampleAdd {
+            subscription_ids: &ids,
+            from_now_us: &times,
+            completed: &column(|sums| sums.completed),
+            failed: &column(|sums| sums.failed),
+            discarded: &column(|sums| sums.discarded),
+            timed: &column(|sums| sums.timed),
+            total_us: &column(|sums| sums.total_us),
+            longest_us: &column(|sums| sums.longest_us),
+        };
         let was_closed = self.source.pool.status().size == 0;
-        if let Err(error) = self.query(&self.statements.subscription_sample_add, params).await {
+        if let Err(error) = self.query(query).await {
             tracing::debug!(%error, "the counts of the last attempts could not be stored");
         }
         // A fleet that closed this pool has given its connections to other databases.

@@ -4,15 +4,16 @@ use std::sync::Arc;
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Row};
 use zeroize::Zeroizing;
 
 use super::endpoint::{one, place_of};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::stored_type;
-use super::{ConnectionPool, Param, PooledTransaction, Store};
+use super::{ConnectionPool, PooledTransaction, Store};
 use crate::master_keys::{MASTER_KEY_HINT, Sealed};
+use crate::sql;
+use crate::sql::calls::{self, Call};
 use crate::{Database, Error, ErrorKind, MasterKeys};
 
 /// A session in the main database that keeps other commands from the same move. It also moves the
@@ -21,18 +22,22 @@ pub(crate) struct MoveLock(Client);
 
 impl MoveLock {
     pub(crate) async fn try_take(&self, main: &Store, target: &str) -> Result<bool, Error> {
-        let key = main.schema.key(&format!("move to {target}"));
-        let params = [(&key as Param<'_>, Type::INT8)];
-        let taking = self.0.query_typed("select pg_try_advisory_lock($1)", &params);
+        let key = main.schema.key(&format!("move to {target}")).to_string();
+        let call = Call::from(calls::MoveLock { key: Some(&key) });
+        let params = call.typed();
+
+        let taking = self.0.query_typed(call.template(), &params);
         let rows = main.source.database.in_time(async { Ok(taking.await?) }).await?;
         Ok(one(&rows)?.try_get(0)?)
     }
 
     /// Has no time limit, because a large shard takes hours.
     pub(crate) async fn move_shard(&self, shard: i64, to: &str, mode: &str) -> Result<(), Error> {
-        let params = [(&shard as Param<'_>, Type::INT8), (&to, Type::TEXT)];
-        let text = include_str!("../../sql/citus/move_shard.sql").replace("{mode}", mode);
-        self.0.query_typed(&text, &params).await?;
+        let shard = shard.to_string();
+        let call = calls::CitusMoveShard { node: Some(to), shard: Some(&shard) };
+        let call = Call::from(call).with("{mode}", mode);
+
+        self.0.query_typed(call.template(), &call.typed()).await?;
         Ok(())
     }
 }
@@ -55,7 +60,7 @@ impl Store {
         step: &str,
         plan: &Value,
     ) -> Result<T, Error> {
-        parse(self.text_of(&call(step), &[Some(&plan.to_string())]).await?.as_deref())
+        parse(self.text_of(step_call(step, &plan.to_string())).await?.as_deref())
     }
 
     /// Checks that the secrets of the moving endpoints can be decrypted, and used in `target`.
@@ -65,10 +70,9 @@ impl Store {
         tenant: &str,
         shard: Option<i64>,
     ) -> Result<(), Error> {
-        let sealed = include_str!("../../sql/tenant_move/sealed.sql");
         let shard = shard.map(|shard| shard.to_string());
-        let params = [Some(tenant), shard.as_deref()];
-        let rows = self.rows_of(&self.connection().await?, sealed, &params).await?;
+        let sealed = calls::MoveSealed { tenant: Some(tenant), shard: shard.as_deref() };
+        let rows = self.rows_of(&self.connection().await?, sealed.into()).await?;
         rows.iter().try_for_each(|row| self.open_moving(row).map(drop))?;
         if rows.is_empty() { Ok(()) } else { target.check_master_key(self.moving_keys()?).await }
     }
@@ -78,10 +82,9 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         // Keeps types from being declared, and days from being dropped.
-        self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-        self.rows_of(&transaction, &call("import"), &[Some(export)]).await?;
-        let unbound = include_str!("../../sql/tenant_move/unbound.sql");
-        for row in self.rows_of(&transaction, unbound, &[]).await? {
+        self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
+        self.rows_of(&transaction, step_call("import", export)).await?;
+        for row in self.rows_of(&transaction, calls::MoveUnbound.into()).await? {
             self.bind(&transaction, &row).await?;
         }
         transaction.commit().await
@@ -94,17 +97,23 @@ impl Store {
         if let Some(plain) = self.open_moving(row)? {
             let new = self.moving_keys()?.seal(&place_of(kind, row.try_get("tenant")?, id), &plain);
             let old: &[u8] = row.try_get("sealed")?;
-            let params: &[Param<'_>] = &[&kind, &id, &old, &new.key_id, &new.bytes];
-            self.query_on(transaction, &self.statements.endpoint_rewrap, params).await?;
+            let query = sql::EndpointRewrap {
+                sort: &kind,
+                id: &id,
+                old_sealed: &old,
+                key_id: &new.key_id,
+                new_sealed: &new.bytes,
+            };
+            self.query_on(transaction, query).await?;
         }
         if kind == "secret" {
             return Ok(());
         }
-        let types = self.query_on(transaction, &self.statements.type_list, &[]).await?;
+        let types = self.query_on(transaction, sql::TypeList).await?;
         let types = types.iter().map(stored_type).collect::<Result<Vec<_>, _>>()?;
         let globs: Vec<String> = row.try_get("globs")?;
         self.put_endpoint_types(transaction, &globs, &Vec::from_iter(&types)).await?;
-        let locked = self.query_on(transaction, &self.statements.endpoint_lock, &[&id]).await?;
+        let locked = self.query_on(transaction, sql::EndpointLock { id: &id }).await?;
         let lane = EndpointLane::of(one(&locked)?)?;
         self.put_endpoint_lane(transaction, row.try_get("delivery_kind")?, &lane).await
     }
@@ -126,8 +135,8 @@ impl Store {
     }
 }
 
-fn call(step: &str) -> String {
-    format!("select {{schema}}.tenant_{step}($1::jsonb)::text")
+fn step_call<'a>(step: &str, input: &'a str) -> Call<'a> {
+    Call::from(calls::MoveStep { input: Some(input) }).with("{step}", step)
 }
 
 fn parse<T: DeserializeOwned>(answer: Option<&str>) -> Result<T, Error> {

@@ -8,9 +8,10 @@ use std::collections::HashMap;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::Store;
 use crate::model::event::EventDetail;
 use crate::model::trail::TrailJob;
+use crate::sql;
 use crate::{Error, Event, Globs, SinkKind, TypeName};
 
 /// The circumstances of an event's fan-out.
@@ -61,9 +62,12 @@ impl Store {
         event: &Event,
         detail: &EventDetail,
     ) -> Result<Routing, Error> {
-        let params: &[Param<'_>] =
-            &[&event.event_type, &detail.routing_version, &detail.fanned_out_at];
-        let row = self.only_row(&self.statements.trail_routing, params).await?;
+        let query = sql::TrailRouting {
+            event_type: &event.event_type,
+            routing_version: &detail.routing_version,
+            fanned_out_at: &detail.fanned_out_at,
+        };
+        let row = self.only_row(query).await?;
         Ok(Routing {
             was_internal: row.try_get("was_internal")?,
             is_internal: row.try_get("is_internal")?,
@@ -80,8 +84,12 @@ impl Store {
         event: &Event,
         version: Option<i64>,
     ) -> Result<Vec<Candidate>, Error> {
-        let params: &[Param<'_>] = &[&event.seq, &event.occurred_at, &version];
-        let rows = self.query(&self.statements.trail_subscriptions, params).await?;
+        let query = sql::TrailSubscriptions {
+            seq: &event.seq,
+            occurred_at: &event.occurred_at,
+            routing_version: &version,
+        };
+        let rows = self.query(query).await?;
         // An event may be poisoned precisely because its type is malformed.
         let event_type = TypeName::parse(event.event_type.as_str()).ok();
         rows.iter().map(|row| subscription(row, event_type.as_ref())).collect()
@@ -96,8 +104,14 @@ impl Store {
         only: Option<i64>,
         limit: i64,
     ) -> Result<Vec<Candidate>, Error> {
-        let params: &[Param<'_>] = &[&event.seq, &event.occurred_at, &at, &only, &limit];
-        self.query(&self.statements.trail_endpoints, params).await?.iter().map(endpoint).collect()
+        let query = sql::TrailEndpoints {
+            seq: &event.seq,
+            occurred_at: &event.occurred_at,
+            settings_at: &at,
+            endpoint_id: &only,
+            candidates_max: &limit,
+        };
+        self.query(query).await?.iter().map(endpoint).collect()
     }
 
     /// Reads the progress of jobs, omitting those that were deleted.
@@ -106,8 +120,8 @@ impl Store {
         if ids.is_empty() {
             return Ok(jobs);
         }
-        let params: &[Param<'_>] = &[&ids, &self.clock.shift()];
-        for row in self.query(&self.statements.trail_jobs, params).await? {
+        let query = sql::TrailJobs { job_ids: &ids };
+        for row in self.query(query).await? {
             let job = TrailJob {
                 id: row.try_get("id")?,
                 state: row.try_get::<_, &str>("shown")?.parse()?,

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use time::OffsetDateTime;
 
-use super::{Param, Store};
+use super::Store;
 use crate::Error;
+use crate::sql;
 
 impl Store {
     /// How long the receivers of running jobs have been unreachable. Omits jobs on their first
@@ -17,8 +18,8 @@ impl Store {
         &self,
         jobs: &[i64],
     ) -> Result<HashMap<i64, Duration>, Error> {
-        let params: &[Param<'_>] = &[&jobs, &self.clock.shift()];
-        let rows = self.query(&self.statements.unreached_since, params).await?;
+        let query = sql::UnreachedSince { ids: &jobs };
+        let rows = self.query(query).await?;
         let read = |row: &tokio_postgres::Row| {
             Ok((row.try_get("id")?, row.try_get("unreached_since")?, row.try_get("now")?))
         };
@@ -42,7 +43,7 @@ impl Store {
         if since.is_empty() {
             return Ok(HashMap::new());
         }
-        let rows = self.query(&self.statements.engine_downtime, &[&since]).await?;
+        let rows = self.query(sql::EngineDowntime { moments: &since }).await?;
         rows.iter()
             .map(|row| {
                 let rest_us: i64 = row.try_get("rest_us")?;

@@ -3,53 +3,60 @@
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{Param, Store};
+use super::Store;
 use crate::model::capture::Fault;
 use crate::model::watch::{Watch, WatchInfo, WatchReport, WatchSnapshot, WatchState};
-use crate::sql::Statement;
+use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
+
+/// Makes a statement that includes the part `watch_arguments` from that part's parameters.
+type OfWatch = for<'a> fn(sql::WatchArguments<'a>) -> Query<'a>;
 
 impl Store {
     /// Watches a table and returns the id of the watch.
     pub(crate) async fn watch(&self, watch: &Watch) -> Result<i32, Error> {
-        self.query_watch(&self.statements.watch_put, watch).await?.try_get("id").map_err(Into::into)
+        let put: OfWatch = |watch_arguments| sql::WatchPut { watch_arguments }.into();
+        Ok(self.query_watch(put, watch).await?.try_get("id")?)
     }
 
     /// Whether this role may create and remove watches.
     pub(crate) async fn may_watch(&self) -> Result<bool, Error> {
-        Ok(self.only_row(&self.statements.watch_allowed, &[]).await?.try_get("is_allowed")?)
+        Ok(self.only_row(sql::WatchAllowed).await?.try_get("is_allowed")?)
     }
 
     /// The statements that creating the watch would run.
     pub(crate) async fn watch_preview(&self, watch: &Watch) -> Result<Vec<String>, Error> {
-        let row = self.query_watch(&self.statements.watch_preview, watch).await?;
-        row.try_get("statements").map_err(Into::into)
+        let preview: OfWatch = |watch_arguments| sql::WatchPreview { watch_arguments }.into();
+        Ok(self.query_watch(preview, watch).await?.try_get("statements")?)
     }
 
-    async fn query_watch(&self, statement: &Statement, watch: &Watch) -> Result<Row, Error> {
-        let include = watch.include.as_str();
-        let params: &[Param<'_>] = &[
-            &watch.table,
-            &watch.event_type,
-            &watch.subject,
-            &watch.columns,
-            &include,
-            &watch.key,
-            &watch.tenant,
-            &watch.named_only,
-        ];
-        one(self.query(statement, params).await.map_err(|error| no_table(error, &watch.table))?)
+    async fn query_watch(&self, statement: OfWatch, watch: &Watch) -> Result<Row, Error> {
+        let arguments = sql::WatchArguments {
+            table: &watch.table,
+            event_type: &watch.event_type,
+            subject: &watch.subject,
+            columns: &watch.columns,
+            include: &watch.include.as_str(),
+            key: &watch.key,
+            tenant: &watch.tenant,
+            named_only: &watch.named_only,
+        };
+
+        one(self
+            .query(statement(arguments))
+            .await
+            .map_err(|error| no_table(error, &watch.table))?)
     }
 
     /// Removes a watch. Returns whether it existed.
     pub(crate) async fn unwatch(&self, table: &str, event_type: &str) -> Result<bool, Error> {
-        let rows = self.query(&self.statements.watch_end, &[&table, &event_type]).await?;
+        let rows = self.query(sql::WatchEnd { table: &table, event_type: &event_type }).await?;
         one(rows)?.try_get("ended").map_err(Into::into)
     }
 
     /// Recreates a table's triggers around a change to the table. Returns its number of watches.
     pub(crate) async fn rewatch(&self, table: &str, change: Option<&str>) -> Result<i32, Error> {
-        let rows = self.query(&self.statements.watch_again, &[&table, &change]).await;
+        let rows = self.query(sql::WatchAgain { table: &table, statement: &change }).await;
         let rows =
             rows.map_err(|error| if change.is_none() { no_table(error, table) } else { error })?;
         one(rows)?.try_get("watches").map_err(Into::into)
@@ -62,20 +69,23 @@ impl Store {
         table: &str,
         event_type: &str,
     ) -> Result<WatchSnapshot, Error> {
-        let row =
-            self.unaudited().only_row(&self.statements.watch_piece, &[&table, &event_type]).await;
+        let row = self
+            .unaudited()
+            .only_row(sql::WatchPiece { table: &table, event_type: &event_type })
+            .await;
         Ok(row.map_err(|error| no_table(error, table))?.try_get::<_, Json<_>>("progress")?.0)
     }
 
     /// Forgets a watch's snapshot, if it has one.
     pub(crate) async fn forget_snapshot(&self, table: &str, event_type: &str) -> Result<(), Error> {
-        let rows = self.query(&self.statements.watch_end_snapshot, &[&table, &event_type]).await;
+        let query = sql::WatchEndSnapshot { table: &table, event_type: &event_type };
+        let rows = self.query(query).await;
         rows.map(drop).map_err(|error| no_table(error, table))
     }
 
     /// Every watch, by table and type.
     pub(crate) async fn watches(&self) -> Result<Vec<WatchReport>, Error> {
-        self.query(&self.statements.watch_list, &[]).await?.iter().map(report).collect()
+        self.query(sql::WatchList).await?.iter().map(report).collect()
     }
 }
 

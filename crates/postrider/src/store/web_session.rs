@@ -2,16 +2,17 @@
 
 use time::OffsetDateTime;
 
+use super::Store;
 use super::access_token::holder;
-use super::{Param, Store};
 use crate::Error;
 use crate::model::access::Holder;
+use crate::sql;
 
 impl Store {
     /// The holder of the active session with this hash.
     pub(crate) async fn find_session(&self, hash: &[u8]) -> Result<Option<Holder>, Error> {
-        let params: &[Param<'_>] = &[&hash, &self.clock.shift()];
-        let rows = self.query(&self.statements.web_session_find, params).await?;
+        let query = sql::WebSessionFind { hash: &hash };
+        let rows = self.query(query).await?;
         rows.first().map(holder).transpose()
     }
 
@@ -22,14 +23,15 @@ impl Store {
         token_id: i32,
         lifetime_s: i64,
     ) -> Result<Option<OffsetDateTime>, Error> {
-        let params: &[Param<'_>] = &[&hash, &token_id, &lifetime_s, &self.clock.shift()];
-        let rows = self.query(&self.statements.web_session_sign_in, params).await?;
+        let query =
+            sql::WebSessionSignIn { hash: &hash, token_id: &token_id, lifetime_s: &lifetime_s };
+        let rows = self.query(query).await?;
         rows.first().map(|row| Ok(row.try_get("expires_at")?)).transpose()
     }
 
     /// Ends a session.
     pub(crate) async fn sign_out(&self, hash: &[u8]) -> Result<(), Error> {
-        self.query(&self.statements.web_session_sign_out, &[&hash]).await?;
+        self.query(sql::WebSessionSignOut { hash: &hash }).await?;
         Ok(())
     }
 }

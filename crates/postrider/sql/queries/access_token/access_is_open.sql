@@ -1,2 +1,4 @@
--- Whether no token has ever been created. Always one row. Index: the primary key, one probe.
+-- Tells whether access is open, which it is until the first token is created.
+--
+-- Index: the primary key, one probe. Always one row.
 select not exists (select from {schema}.access_token) as is_open

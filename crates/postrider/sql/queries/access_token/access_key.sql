@@ -1,2 +1,5 @@
--- The key of the hashes of tokens and sessions. Always one row.
-select k.key from {schema}.access_key k
+-- Reads the key with which tokens and web sessions are hashed.
+--
+-- Always one row.
+select k.key
+from {schema}.access_key k

@@ -1,3 +1,9 @@
--- The handlers that the workers of tokens may stand in for. $1 tokens. Index: the primary key.
--- No row: none of them names a handler.
-select t.id, t.handles from {schema}.access_token t where t.id = any($1) and t.handles <> '{}'
+-- Lists the handlers that the workers of each token may stand in for.
+--
+-- Parameters:
+--   :ids  integer[]  the tokens
+--
+-- Index: the primary key. No row: none of the tokens names a handler.
+select t.id, t.handles
+from {schema}.access_token t
+where t.id = any(:ids) and t.handles <> '{}'

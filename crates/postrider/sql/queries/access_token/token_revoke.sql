@@ -1,5 +1,10 @@
--- Revokes a token, which also ends its sessions. $1 name, $2 clock shift in microseconds.
+-- Revokes a token, which also ends its web sessions.
+--
+-- Parameters:
+--   :name  text
+--
 -- Index: token_name_is_unique. No row: no active token has that name.
-update {schema}.access_token t set revoked_at = clock_timestamp() + $2 * interval '1 microsecond'
-where t.name = $1 and t.revoked_at is null
+update {schema}.access_token t
+set revoked_at = clock_timestamp() + :clock_shift * interval '1 microsecond'
+where t.name = :name and t.revoked_at is null
 returning t.id

@@ -1,3 +1,9 @@
--- What adopting a table would do. $1 table, $2 the given part of the mapping. Always one row.
-select p.*, {schema}.adopt_plan_parts($1::text::regclass, $2) as parts
-from {schema}.adopt_plan($1::text::regclass, $2) p
+-- Tells what adopting a table would do.
+--
+-- Parameters:
+--   :table    text   the table's name
+--   :mapping  jsonb  the part of the mapping that the caller gave
+--
+-- Always one row.
+select p.*, {schema}.adopt_plan_parts(:table::text::regclass, :mapping) as parts
+from {schema}.adopt_plan(:table::text::regclass, :mapping) p

@@ -1,2 +1,8 @@
--- Takes one step of a takeover. $1 adoption, $2 whether to retry rows. Always one row.
-select {schema}.adopt_step($1, $2) as outcome
+-- Takes one step in the takeover of an adopted table's rows.
+--
+-- Parameters:
+--   :adoption_id  integer
+--   :retries      boolean  whether to retry the rows that were set aside
+--
+-- Always one row.
+select {schema}.adopt_step(:adoption_id, :retries) as outcome

@@ -1,2 +1,8 @@
--- Removes an adoption. $1 adoption, $2 whether to discard rows that are not events yet. Always one row.
-select {schema}.adopt_undo($1, $2) as outcome
+-- Removes an adoption and its triggers.
+--
+-- Parameters:
+--   :adoption_id  integer
+--   :discards     boolean  whether to discard the rows that are not events yet
+--
+-- Always one row.
+select {schema}.adopt_undo(:adoption_id, :discards) as outcome

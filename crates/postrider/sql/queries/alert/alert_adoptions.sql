@@ -1,4 +1,10 @@
--- Adoptions that need an operator. $1 count limit, $2 row limit, $3 clock shift in microseconds.
+-- Lists the adoptions that need an operator.
+--
+-- Parameters:
+--   :count_max  bigint   where the count of an adoption's rows stops
+--   :limit      integer  the maximum number of adoptions
+--
 -- Indexes: adoption_row_set_aside, adoption_row_waiting.
 select s.name, s.stall, s.events
-from {schema}.adopt_stalled(now() + $3 * interval '1 microsecond', $1) s order by s.name limit $2
+from {schema}.adopt_stalled({now}, :count_max) s
+order by s.name limit :limit

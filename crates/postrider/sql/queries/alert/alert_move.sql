@@ -1,5 +1,7 @@
--- The unfinished move of a tenant. $1 clock shift in microseconds. Index: one_move_at_a_time.
--- No row: there is none.
+-- Finds the unfinished move of a tenant.
+--
+-- Index: one_move_at_a_time. No row: there is none.
 select m.tenant, m.source, m.target,
-  (extract(epoch from now() + $1 * interval '1 microsecond' - m.started_at) * 1000)::bigint as lasts_ms
-from {schema}.tenant_move m where m.finished_at is null
+  (extract(epoch from {now} - m.started_at) * 1000)::bigint as lasts_ms
+from {schema}.tenant_move m
+where m.finished_at is null

@@ -1,7 +1,13 @@
--- Counts events kept beyond their retention: in the default partition, and in partitions that are a
--- day overdue because many of their events are pinned, or that stay for other types.
--- $1 count limit; the result is $1 + 1 if there are more.
-select count(*) as events from (
+-- Counts the events that are kept beyond their retention: those in the default partition, in
+-- partitions that are a day overdue because many of their events are pinned, and in partitions that
+-- stay for other types.
+--
+-- Parameters:
+--   :count_max  bigint  where the count stops; the result is one higher if there are more
+--
+-- Always one row.
+select count(*) as events
+from (
   select from {schema}.event_default
   union all
   select from {schema}.event e
@@ -9,6 +15,7 @@ select count(*) as events from (
       < now() - (select r.longest from {schema}.retention_range() r) - interval '2 days'
     and e.tableoid <> to_regclass('{schema_in_literal}.event_default')
   union all
-  select from {schema}.day_inventory i, generate_series(1, least(i.pinned, $1 + 1))
+  select from {schema}.day_inventory i, generate_series(1, least(i.pinned, :count_max + 1))
   where i.day in (select day from {schema}.partitions_of('event'))
-  limit $1 + 1) counted
+  limit :count_max + 1
+) counted

@@ -1,42 +1,109 @@
--- How long wake-ups have been overdue, and the unfinished groups whose jobs all ended over a minute ago.
--- $1 whether to include the closed groups without a call, and those that have been open for a day,
--- $2 maximum members to read in each group.
--- Of the oldest 1,000 closed groups and as many open ones, it reads 20 each that are not known to be busy.
--- Indexes: job_group_closed, job_group_unfinished, and the primary keys of the other tables. Always one row.
-with called as materialized (
-  select distinct coalesce(c.group_id, m.group_id) as id from {schema}.next_group_calls(1001, 0) c
+-- Tells how long wake-ups have been overdue, and lists the unfinished groups whose jobs all ended
+-- over a minute ago. Of the oldest 1,000 closed groups and as many open ones, it reads the members
+-- of 20 each that are not known to be busy.
+--
+-- Parameters:
+--   :includes_uncalled  boolean  whether to include the closed groups without a call, and the
+--                                groups that have been open for a day
+--   :members_max        bigint   the maximum number of members to read in each group
+--
+-- Indexes: job_group_closed, job_group_unfinished, and the primary keys of the other tables. Always
+-- one row.
+with
+-- The groups that have a call, unless the groups are scanned directly.
+called as materialized (
+  select distinct coalesce(c.group_id, m.group_id) as id
+  from {schema}.next_group_calls(1001, 0) c
   left join lateral (
-    select m.group_id from {schema}.group_member m where m.job_id = c.job_id and m.job_id > 0 limit 20) m on true
-  where not $1
-), unfinished as materialized (
-  select g.* from called c cross join lateral (select * from {schema}.job_group g where g.id = c.id limit 1) g
+    select m.group_id
+    from {schema}.group_member m
+    where m.job_id = c.job_id and m.job_id > 0
+    limit 20
+  ) m on true
+  where not :includes_uncalled
+),
+
+-- The unfinished groups to examine.
+unfinished as materialized (
+  select g.*
+  from called c
+  cross join lateral (select * from {schema}.job_group g where g.id = c.id limit 1) g
   where g.finished_at is null and g.closed_at is not null
   union all
-  (select * from {schema}.job_group g where $1 and g.finished_at is null and g.closed_at is not null order by g.id limit 1001)
+  (
+    select *
+    from {schema}.job_group g
+    where :includes_uncalled and g.finished_at is null and g.closed_at is not null
+    order by g.id limit 1001
+  )
   union all
-  (select * from {schema}.job_group g where $1 and g.finished_at is null and g.closed_at is null order by g.id limit 1001)
-), suspect as materialized (
-  select g.id, g.closed_at is not null as is_closed, g.awaited_job_id,
+  (
+    select *
+    from {schema}.job_group g
+    where :includes_uncalled and g.finished_at is null and g.closed_at is null
+    order by g.id limit 1001
+  )
+),
+
+-- The groups that are old enough to be stuck, and whose awaited job has ended.
+suspect as materialized (
+  select g.id,
+    g.closed_at is not null as is_closed,
+    g.awaited_job_id,
     row_number() over (partition by g.closed_at is null order by g.id) as place
   from unfinished g
   where coalesce(g.closed_at < now() - interval '1 minute', g.created_at < now() - interval '1 day')
     and (select true from {schema}.job j where j.id = g.awaited_job_id) is null
-), judged as materialized (
-  select g.id, g.is_closed, case when g.place > 20 then 'unknown'
-    when exists (
-      select from (select g.awaited_job_id as job_id union all
-        (select m.job_id from {schema}.group_member m where m.group_id = g.id order by m.job_id desc limit $2)) m
-      where coalesce((select true from {schema}.job j where j.id = m.job_id), (
-        select true from {schema}.job_history h
-        where h.id = m.job_id and h.finished_at > now() - interval '1 minute' limit 1))) then 'busy'
-    -- If a closed group had other work, an engine would be watching that by now.
-    when not g.is_closed and exists (select from {schema}.group_member m where m.group_id = g.id offset $2) then 'unknown'
-    else 'idle' end as verdict
+),
+
+-- A group is 'busy' if one of its jobs is unfinished or ended within the last minute.
+judged as materialized (
+  select g.id, g.is_closed,
+    case
+      when g.place > 20 then 'unknown'
+      when exists (
+        select
+        from (
+          select g.awaited_job_id as job_id
+          union all
+          (
+            select m.job_id
+            from {schema}.group_member m
+            where m.group_id = g.id
+            order by m.job_id desc limit :members_max
+          )
+        ) m
+        where coalesce(
+          (select true from {schema}.job j where j.id = m.job_id),
+          (
+            select true
+            from {schema}.job_history h
+            where h.id = m.job_id and h.finished_at > now() - interval '1 minute'
+            limit 1
+          )
+        )
+      ) then 'busy'
+      -- Unread members matter only in an open group: if a closed group had an unfinished member, an
+      -- engine would have made it the awaited job by now.
+      when not g.is_closed
+        and exists (select from {schema}.group_member m where m.group_id = g.id offset :members_max)
+        then 'unknown'
+      else 'idle'
+    end as verdict
   from suspect g
 )
-select (extract(epoch from now() - least(now(),
-    (select f.created_at from {schema}.next_wait_feeds(1) f),
-    (select min(c.due_at) from {schema}.next_wait_calls(100, now()) c))) * 1000)::bigint as overdue_ms,
+
+select
+  (
+    extract(
+      epoch from now() - least(
+        now(),
+        (select f.created_at from {schema}.next_wait_feeds(1) f),
+        (select min(c.due_at) from {schema}.next_wait_calls(100, now()) c)
+      )
+    ) * 1000
+  )::bigint as overdue_ms,
   array(select id from judged where verdict = 'idle' and is_closed order by id) as closed,
   array(select id from judged where verdict = 'idle' and not is_closed order by id) as open,
-  (select count(*) > 1000 from unfinished) or exists (select from judged where verdict = 'unknown') as is_partial
+  (select count(*) > 1000 from unfinished)
+    or exists (select from judged where verdict = 'unknown') as is_partial

@@ -1,27 +1,45 @@
 -- Records that a plan file created an object.
--- $1 file, $2 section, $3 name in the file, $4 id of an endpoint or watch; other objects are found
--- by name.
+--
+-- Parameters:
+--   :file     text
+--   :section  text
+--   :name     text    the object's name in the file
+--   :id       bigint  the id of an endpoint or a watch; other objects are found by name
+--
 -- Index: a_file_has_a_name_once. No row: the file already has an endpoint of this name, or the
--- object is gone or is a retention rule, which names its file itself.
+-- object is gone, or it is a retention rule, which stores the name of its file itself.
 with of_rule as (
-  update {schema}.retention_rule r set plan_file = $1 where $2 = 'retention' and r.glob = $3
+  update {schema}.retention_rule r
+  set plan_file = :file
+  where :section = 'retention' and r.glob = :name
 )
-insert into {schema}.applied as a
-  (file, section, name, subscription_id, periodic_id, endpoint_id, watch_id)
-select $1, $2, $3, m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id
+
+insert into {schema}.applied as a (
+  file, section, name, subscription_id, periodic_id, endpoint_id, watch_id
+)
+select :file, :section, :name, m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id
 from (
-  select case when $2 in ('subscriptions', 'kinds') then (
-      select s.id from {schema}.subscription s where s.name = $3 and s.deleted_at is null
-    ) end as subscription_id,
-    case when $2 = 'periodic' then (
-      select p.id from {schema}.periodic p where p.name = $3) end as periodic_id,
-    case when $2 = 'endpoints' then $4 end as endpoint_id,
-    case when $2 = 'watches' then $4::integer end as watch_id
+  select
+    case
+      when :section in ('subscriptions', 'kinds')
+        then (
+          select s.id
+          from {schema}.subscription s
+          where s.name = :name and s.deleted_at is null
+        )
+    end as subscription_id,
+    case
+      when :section = 'periodic' then (select p.id from {schema}.periodic p where p.name = :name)
+    end as periodic_id,
+    case when :section = 'endpoints' then :id end as endpoint_id,
+    case when :section = 'watches' then :id::integer end as watch_id
 ) m
 where num_nonnulls(m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id) = 1
 on conflict (file, section, name) do update
-  set subscription_id = excluded.subscription_id, periodic_id = excluded.periodic_id,
-    watch_id = excluded.watch_id, applied_at = excluded.applied_at
-  -- Deleting an endpoint also deletes its row here.
-  where a.endpoint_id is null
+set subscription_id = excluded.subscription_id,
+  periodic_id = excluded.periodic_id,
+  watch_id = excluded.watch_id,
+  applied_at = excluded.applied_at
+-- An endpoint's row is never replaced: deleting the endpoint deletes the row too.
+where a.endpoint_id is null
 returning a.name

@@ -1,5 +1,11 @@
--- Lists the backlog limits, of which there are at most 1,000. No row: backpressure is off.
+-- Lists the backlog limits, of which there are at most 1,000.
+--
+-- No row: backpressure is off.
 select l.scope, l.name, l.backlog_max, l.backlog, l.measured_at,
-  case when {schema}.is_unmeasured(l.due_at) then 'unmeasured'
-    when l.is_refusing then 'refusing' else 'accepting' end as state
-from {schema}.backlog_limit l order by l.scope, l.name
+  case
+    when {schema}.is_unmeasured(l.due_at) then 'unmeasured'
+    when l.is_refusing then 'refusing'
+    else 'accepting'
+  end as state
+from {schema}.backlog_limit l
+order by l.scope, l.name

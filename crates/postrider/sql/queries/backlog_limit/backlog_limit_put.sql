@@ -1,2 +1,9 @@
--- Sets or removes a limit. $1 scope, $2 name, $3 the limit or null. Always one row.
-select {schema}.limit_backlog($1, $2, $3) as result
+-- Sets or removes a backlog limit.
+--
+-- Parameters:
+--   :scope        text
+--   :name         text
+--   :backlog_max  integer  the limit, or null to remove it
+--
+-- Always one row.
+select {schema}.limit_backlog(:scope, :name, :backlog_max) as result

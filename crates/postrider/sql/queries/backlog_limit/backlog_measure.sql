@@ -1,2 +1,9 @@
--- Measures the limited backlogs. $1 whether to do so before it is due. Always one row.
-select {schema}.measure_backlogs(case when $1 then 'infinity' else clock_timestamp() end) as has_limits
+-- Measures the backlogs that have a limit.
+--
+-- Parameters:
+--   :always  boolean  whether to measure even before that is due
+--
+-- Always one row.
+select {schema}.measure_backlogs(
+  case when :always then 'infinity' else clock_timestamp() end
+) as has_limits

@@ -1,28 +1,61 @@
--- The number of an endpoint's pending, running, completed and discarded deliveries. At most $3 rows
--- are read for each, and `is_cut` says that there may be more. $1 endpoint, $2 its tenant.
+-- Counts an endpoint's pending, running, completed and discarded deliveries. The limits are
+-- subqueries, because a planner that expects fewer rows than a known limit reads and sorts them
+-- all.
+--
+-- Parameters:
+--   :endpoint_id  bigint
+--   :tenant       text    the endpoint's tenant
+--   :count_max    bigint  the most rows to read per state; `is_cut` says that there may be more
+--
 -- Indexes: job_of_endpoint, job_history_of_endpoint, lane_pkey, job_pkey. One row per state.
--- The limits are subqueries: a planner that expects fewer rows than a known limit reads and sorts them all.
 with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text, false) as lane_id from {schema}.subscription d
+  select d.id, {schema}.lane_of(d.id, d.lane_by, :tenant, :endpoint_id::text, false) as lane_id
+  from {schema}.subscription d
   where d.name = 'webhook.delivery' and d.deleted_at is null
 )
-select 'pending' as state, count(*) filter (where j.state = 'pending') as counted, count(*) = $3 as is_cut
+
+select 'pending' as state,
+  count(*) filter (where j.state = 'pending') as counted,
+  count(*) = :count_max as is_cut
 from (
-  select j.state from {schema}.job j
-  where j.lane_id = (select lane_id from stage) and j.key is not null and j.event_seq is not null
-  order by j.event_seq desc, j.id desc limit (select $3)) j
+  select j.state
+  from {schema}.job j
+  where j.lane_id = (select lane_id from stage)
+    and j.key is not null
+    and j.event_seq is not null
+  order by j.event_seq desc, j.id desc limit (select :count_max)
+) j
+
 union all
-select 'running', count(*), false from {schema}.lane l cross join unnest(l.running) u(id)
-where l.id = (select lane_id from stage) and (select j.state from {schema}.job j where j.id = u.id) = 'running'
+
+select 'running', count(*), false
+from {schema}.lane l
+cross join unnest(l.running) u(id)
+where l.id = (select lane_id from stage)
+  and (select j.state from {schema}.job j where j.id = u.id) = 'running'
+
 union all
-select 'completed', count(*) filter (where h.subscription_id = (select id from stage)), count(*) = $3
+
+select 'completed',
+  count(*) filter (where h.subscription_id = (select id from stage)),
+  count(*) = :count_max
 from (
-  select h.subscription_id from {schema}.job_history h
-  where h.state = 'completed' and h.key = $1::text and h.event_seq is not null
-  order by h.event_seq desc limit (select $3)) h
+  select h.subscription_id
+  from {schema}.job_history h
+  where h.state = 'completed'
+    and h.key = :endpoint_id::text
+    and h.event_seq is not null
+  order by h.event_seq desc limit (select :count_max)
+) h
+
 union all
-select 'discarded', count(*) filter (where h.state = 'discarded' and h.subscription_id = (select id from stage)),
-  count(*) = $3
+
+select 'discarded',
+  count(*) filter (where h.state = 'discarded' and h.subscription_id = (select id from stage)),
+  count(*) = :count_max
 from (
-  select h.state, h.subscription_id from {schema}.job_discarded h
-  where h.key = $1::text and h.event_seq is not null order by h.event_seq desc limit (select $3)) h
+  select h.state, h.subscription_id
+  from {schema}.job_discarded h
+  where h.key = :endpoint_id::text and h.event_seq is not null
+  order by h.event_seq desc limit (select :count_max)
+) h

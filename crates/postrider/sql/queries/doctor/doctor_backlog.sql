@@ -1,15 +1,40 @@
--- Last part: counts owed and failing events. A count is $1 + 1 if there are more.
--- $1 count limit, $2 clock shift in microseconds.
--- Indexes: owed_pkey from the watermark; fanout_failure is small.
+-- Counts the owed, failing and poisoned events, and reads the age of the first owed one.
+--
+-- Parameters:
+--   :count_max  bigint  where a count stops; it is one higher if there are more
+--
+-- Indexes: owed_pkey from the watermark; fanout_failure is small. Always one row.
+with {watermark_checkpoint},
+
 owed as materialized (
-  select o.seq, o.occurred_at from {schema}.owed o where o.seq > (select seq from watermark)
-  order by o.seq limit $1 + 1
+  select o.seq, o.occurred_at
+  from {schema}.owed o
+  where o.seq > (select seq from watermark)
+  order by o.seq limit :count_max + 1
 )
-select
-  (select count(*) from owed) as owed,
-  (select (extract(epoch from clock_timestamp() + $2 * interval '1 microsecond' - first.occurred_at) * 1000)::bigint
-   from (select o.occurred_at from owed o order by o.seq limit 1) first) as oldest_age_ms,
-  (select count(*) from (
-    select from {schema}.fanout_failure x where x.poisoned_at is null limit $1 + 1) counted) as failing,
-  (select count(*) from (
-    select from {schema}.fanout_failure x where x.poisoned_at is not null limit $1 + 1) counted) as poisoned
+
+select (select count(*) from owed) as owed,
+  (
+    select (
+      extract(
+        epoch from clock_timestamp() + :clock_shift * interval '1 microsecond' - first.occurred_at
+      ) * 1000
+    )::bigint
+    from (select o.occurred_at from owed o order by o.seq limit 1) first
+  ) as oldest_age_ms,
+  (
+    select count(*)
+    from (
+      select from {schema}.fanout_failure x
+      where x.poisoned_at is null
+      limit :count_max + 1
+    ) counted
+  ) as failing,
+  (
+    select count(*)
+    from (
+      select from {schema}.fanout_failure x
+      where x.poisoned_at is not null
+      limit :count_max + 1
+    ) counted
+  ) as poisoned

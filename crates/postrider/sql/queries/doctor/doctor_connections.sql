@@ -1,27 +1,43 @@
--- Connection counts and limits of the server, the role and the database, and Postrider's own
--- connections by purpose. $1 prefix of Postrider's application names. Always one row.
+-- Reads the connection counts and limits of the server, the role and the database, and counts
+-- Postrider's own connections by purpose.
+--
+-- Parameters:
+--   :name_prefix  text  what Postrider's application names begin with
+--
+-- Always one row.
 select current_setting('max_connections')::bigint
     - current_setting('superuser_reserved_connections')::bigint
-    - case when may.use_reserved then 0
-      else coalesce(current_setting('reserved_connections', true)::bigint, 0) end as most,
+    - case
+      when may.use_reserved then 0
+      else coalesce(current_setting('reserved_connections', true)::bigint, 0)
+    end as most,
   count(*) as used,
   count(*) filter (where own.purpose = '') as working,
   count(*) filter (where own.purpose = ' listen') as listening,
   count(*) filter (where own.purpose = ' locks') as locking,
-  count(*) filter (where a.usesysid = may.role) as role_used, may.role_most,
-  count(*) filter (where a.datname = current_database()) as database_used, may.database_most
+  count(*) filter (where a.usesysid = may.role) as role_used,
+  may.role_most,
+  count(*) filter (where a.datname = current_database()) as database_used,
+  may.database_most
 from pg_stat_activity a
 cross join lateral (
-  select case when starts_with(a.application_name, $1) and a.datname = current_database()
-    then substr(a.application_name, length($1) + 1) end as purpose) own
+  select case
+    when starts_with(a.application_name, :name_prefix) and a.datname = current_database()
+      then substr(a.application_name, length(:name_prefix) + 1)
+  end as purpose
+) own
 cross join (
   select r.oid as role,
     case when r.rolconnlimit >= 0 and not r.rolsuper then r.rolconnlimit::bigint end as role_most,
-    case when d.datconnlimit >= 0 and not r.rolsuper
-      then d.datconnlimit::bigint end as database_most,
-    exists (select from pg_roles g where g.rolname = 'pg_use_reserved_connections'
-      and pg_has_role(g.oid, 'usage')) as use_reserved
+    case
+      when d.datconnlimit >= 0 and not r.rolsuper then d.datconnlimit::bigint
+    end as database_most,
+    exists (
+      select from pg_roles g
+      where g.rolname = 'pg_use_reserved_connections' and pg_has_role(g.oid, 'usage')
+    ) as use_reserved
   from pg_roles r, pg_database d
-  where r.rolname = current_user and d.datname = current_database()) may
+  where r.rolname = current_user and d.datname = current_database()
+) may
 where a.backend_type = 'client backend'
 group by may.role, may.role_most, may.database_most, may.use_reserved

@@ -1,10 +1,14 @@
--- The locks needed to plan a statement over all event partitions, and the size of the server's lock
--- table. Reads only the catalog. Always one row.
-select (
+-- Reads the number of locks needed to plan a statement over all event partitions, and the size of
+-- the server's lock table.
+--
+-- Reads only the catalog. Always one row.
+select
+  (
     select (1 + (select count(*) from pg_inherits i where i.inhparent = t.id))
       * (1 + (select count(*) from pg_index x where x.indrelid = t.id))
     from to_regclass('{schema_in_literal}.event') t(id)
   ) as of_statement,
   current_setting('max_locks_per_transaction')::bigint * (
     current_setting('max_connections')::bigint
-    + current_setting('max_prepared_transactions')::bigint) as capacity
+      + current_setting('max_prepared_transactions')::bigint
+  ) as capacity

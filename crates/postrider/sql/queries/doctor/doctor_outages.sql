@@ -1,21 +1,39 @@
--- Subscriptions whose sink is unreachable, with the error and a lower bound on the duration. The
--- most recently tried jobs are due last, so a few entries suffice. Until an alert is raised, it reads
--- back only an hour, because an old snapshot keeps the entries of all finished jobs.
--- $1 clock shift in microseconds, $2 maximum rows, $3 subscription or null for all.
+-- Lists the subscriptions whose sink is unreachable, with the error and a lower bound on the
+-- outage's duration. The most recently tried jobs are due last, so a few index entries suffice.
+-- Until an alert is raised, the scan goes back only an hour, because an open snapshot keeps the
+-- entries of all finished jobs.
+--
+-- Parameters:
+--   :limit         bigint
+--   :subscription  text    one subscription's name, or null for all
+--
 -- Index: job_next, at most 100 entries per sink subscription and priority.
-select s.name, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
+select s.name,
+  coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   (array_agg(j.last_error order by j.unreached_since))[1] as error,
-  (extract(epoch from now() + $1 * interval '1 microsecond' - min(j.unreached_since))
-    * 1000)::bigint as lasts_ms
-from {schema}.subscription s cross join generate_series(1, 4) p(priority)
+  (extract(epoch from {now} - min(j.unreached_since)) * 1000)::bigint as lasts_ms
+from {schema}.subscription s
+cross join generate_series(1, 4) p(priority)
 cross join lateral (
-  select j.unreached_since, j.last_error from {schema}.job j
-  where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
-    and j.due_at >= coalesce((
-      select '-infinity'::timestamptz from {schema}.alert a
-      where a.cause = 'failing_endpoint' and a.about = s.name and a.cleared_at is null), now() - interval '1 hour')
-  order by j.due_at desc, j.id desc limit 100) j
-where s.deleted_at is null and ($3 is null or s.name = $3)
-  and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) not in ('handler', 'pull', 'webhook')
+  select j.unreached_since, j.last_error
+  from {schema}.job j
+  where j.subscription_id = s.id
+    and j.priority = p.priority
+    and j.state = 'pending'
+    and j.due_at >= coalesce(
+      (
+        select '-infinity'::timestamptz
+        from {schema}.alert a
+        where a.cause = 'failing_endpoint' and a.about = s.name and a.cleared_at is null
+      ),
+      now() - interval '1 hour'
+    )
+  order by j.due_at desc, j.id desc limit 100
+) j
+where s.deleted_at is null
+  and (:subscription is null or s.name = :subscription)
+  and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink)
+    not in ('handler', 'pull', 'webhook')
   and j.unreached_since is not null
-group by s.id order by min(j.unreached_since) limit $2
+group by s.id
+order by min(j.unreached_since) limit :limit

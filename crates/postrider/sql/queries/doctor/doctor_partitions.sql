@@ -1,26 +1,57 @@
--- Per table, the days of future partitions and the rows in the default partition, not counting
--- events pinned by a retryable or suspended job. $1 count limit. A table without partitions has no row.
-with again as (
-  select h.event_seq as seq, h.event_occurred_at as occurred_at from {schema}.job_discarded h
+-- Reads, for each partitioned table, how many days ahead it has partitions and how many rows are in
+-- its default partition. Events that a retryable or suspended job pins are not counted.
+--
+-- Parameters:
+--   :count_max  bigint  where a count stops; it is one higher if there are more
+--
+-- One row per table. `days_ahead` is -1 for a table without daily partitions.
+with
+-- The events that a discarded or suspended job may need again.
+again as (
+  select h.event_seq as seq, h.event_occurred_at as occurred_at
+  from {schema}.job_discarded h
   where h.event_seq is not null
   union all
-  select j.event_seq, j.event_occurred_at from {schema}.job_step s join {schema}.job j on j.id = s.job_id
+  select j.event_seq, j.event_occurred_at
+  from {schema}.job_step s
+  join {schema}.job j on j.id = s.job_id
   where s.finished_at is null and exists (select from {schema}.event_default)
 )
-select p.parent, coalesce(max(d.day) - (clock_timestamp() at time zone 'UTC')::date, -1) as days_ahead,
+
+select p.parent,
+  coalesce(max(d.day) - (clock_timestamp() at time zone 'UTC')::date, -1) as days_ahead,
   max(p.in_default) as in_default
-from (values
-  ('event', (select count(*) from (
-    select from {schema}.event_default e
-    where not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
-    limit $1 + 1) counted)),
-  ('fanout', (select count(*) from (
-    select from {schema}.fanout_default e
-    where not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
-    limit $1 + 1) counted)),
-  ('job_completed', (select count(*) from (select from {schema}.job_completed_default limit $1 + 1) counted)),
-  ('job_discarded', (select count(*) from (select from {schema}.job_discarded_default limit $1 + 1) counted)),
-  ('job_attempt', (select count(*) from (select from {schema}.job_attempt_default limit $1 + 1) counted))
+from (
+  values (
+    'event',
+    (
+      select count(*)
+      from (
+        select from {schema}.event_default e
+        where not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
+        limit :count_max + 1
+      ) counted
+    )
+  ), (
+    'fanout',
+    (
+      select count(*)
+      from (
+        select from {schema}.fanout_default e
+        where not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
+        limit :count_max + 1
+      ) counted
+    )
+  ), (
+    'job_completed',
+    (select count(*) from (select from {schema}.job_completed_default limit :count_max + 1) counted)
+  ), (
+    'job_discarded',
+    (select count(*) from (select from {schema}.job_discarded_default limit :count_max + 1) counted)
+  ), (
+    'job_attempt',
+    (select count(*) from (select from {schema}.job_attempt_default limit :count_max + 1) counted)
+  )
 ) p(parent, in_default)
 left join lateral {schema}.partitions_of(p.parent) d on true
 group by p.parent

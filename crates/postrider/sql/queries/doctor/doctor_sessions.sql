@@ -1,19 +1,31 @@
--- Sessions that are live, overdue, ended but still holding leases, or lost within the last hour.
+-- Lists the sessions that are live, are overdue, have ended but still have leases, or were lost
+-- within the last hour.
+--
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
-select * from (
-  select s.id, s.name, coalesce(s.client, s.version) as version, s.version <> 'pull' as is_engine, s.runs_relay, s.started_at,
+select *
+from (
+  select s.id, s.name,
+    coalesce(s.client, s.version) as version,
+    s.version <> 'pull' as is_engine, s.runs_relay, s.started_at,
     case
       when s.ended_at is null and s.expires_at >= clock_timestamp() then 'lives'
       when s.ended_at is null then 'late'
       when exists (select from {schema}.lease l where l.session_id = s.id) then 'holds'
       when s.end_reason = 'lost' and s.ended_at > clock_timestamp() - interval '1 hour' then 'lost'
     end as state,
-    (extract(epoch from clock_timestamp() - coalesce(s.ended_at, s.expires_at)) * 1000)::bigint as over_ms
+    (extract(epoch from clock_timestamp() - coalesce(s.ended_at, s.expires_at)) * 1000)::bigint
+      as over_ms
   from {schema}.session s
   where (s.worker_id is null or s.worker_id = s.id)
-    -- The lease on a database of a fleet stands for its process while that runs no engine there.
-    and not (s.id in (select l.session_id from {schema}.fleet_lease l) and exists (
-      select from {schema}.session o where o.ended_at is null and o.name = s.name and o.id <> s.id))) known
+    -- Lists a fleet process once: the session by which it owns the database is shown only while the
+    -- process has no other session here.
+    and not (
+      s.id in (select l.session_id from {schema}.fleet_lease l)
+        and exists (
+          select from {schema}.session o
+          where o.ended_at is null and o.name = s.name and o.id <> s.id
+        )
+    )
+) known
 where known.state is not null
-order by known.state = 'lost', known.started_at desc
-limit 1000
+order by known.state = 'lost', known.started_at desc limit 1000

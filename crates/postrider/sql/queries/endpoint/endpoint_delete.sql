@@ -1,15 +1,33 @@
--- Deletes an endpoint and its secrets. Clears its lane's limits and hold, so the lane is deleted
--- once empty. Must follow endpoint_lock in the same transaction, or it might miss the lane.
--- $1 endpoint, $2 tenant or null for any, $3 clock shift in microseconds.
--- Indexes: endpoint_pkey, lane_pkey. No row: not found.
+-- Deletes an endpoint and its secrets. Clears its lane's limits and hold, so that the lane is
+-- deleted once it is empty. Must follow endpoint_lock in the same transaction, or it might miss the
+-- lane.
+--
+-- Parameters:
+--   :id      bigint
+--   :tenant  text    the tenant that it must belong to, or null for any
+--
+-- Indexes: endpoint_pkey, lane_pkey. No row: no such endpoint.
 with gone as (
-  delete from {schema}.endpoint n where n.id = $1 and ($2 is null or n.tenant = $2) returning n.id, n.tenant
+  delete from {schema}.endpoint n
+  where n.id = :id and (:tenant is null or n.tenant = :tenant)
+  returning n.id, n.tenant
 ), freed as (
   update {schema}.lane l
-  set running_max = null, rate_jobs = null, rate_per_ms = null, token_at = null, bucket_full_at = null,
-    held = null, held_reason = null, held_until = null, held_at = null, held_job_id = null,
-    next_due_at = now() + $3 * interval '1 microsecond', version = l.version + 1
-  from gone g join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
+  set running_max = null,
+    rate_jobs = null,
+    rate_per_ms = null,
+    token_at = null,
+    bucket_full_at = null,
+    held = null,
+    held_reason = null,
+    held_until = null,
+    held_at = null,
+    held_job_id = null,
+    next_due_at = {now},
+    version = l.version + 1
+  from gone g
+  join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
   where l.id = {schema}.lane_of(s.id, s.lane_by, g.tenant, g.id::text, false)
 )
-select g.id from gone g
+select g.id
+from gone g

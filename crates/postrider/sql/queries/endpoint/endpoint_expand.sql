@@ -1,119 +1,233 @@
--- Second stage of the webhook fan-out: completes jobs of `webhook.fanout` and creates one delivery
--- per matching endpoint. Safe to run in several processes at once.
--- $1 maximum events, $2 maximum endpoints per event (with more, the job stays and continues next
--- time), $3 clock shift in microseconds, $4 scan bound per priority.
--- Indexes: job_next from $4, which skips the entries of finished jobs; an_endpoint_has_a_glob_once,
--- one range per matching glob; endpoint_pkey.
+-- Runs the second stage of the webhook fan-out: completes jobs of `webhook.fanout`, and creates one
+-- delivery per matching endpoint. Safe to run in several processes at once.
+--
+-- Parameters:
+--   :events_max     bigint
+--   :endpoints_max  bigint         per event; with more, the job stays and continues next time
+--   :scan_from      timestamptz[]  for each priority, the due time at which the scan starts
+--
+-- Indexes: job_next from the scan's start, which skips the entries of finished jobs;
+-- an_endpoint_has_a_glob_once, one range per matching glob; endpoint_pkey.
 -- Always one row: the events scanned, the deliveries created, whether an event has more endpoints,
 -- the first event's priority and due time, and the subscription of each completed job.
 with moment as materialized (
-  select now() + $3 * interval '1 microsecond' as at
-), stage as materialized (
+  select {now} as at
+),
+
+-- The subscriptions of both stages. Empty while the fan-out is paused.
+stage as materialized (
   select f.id as fanout_id, d.id as delivery_id, d.lane_by
   from {schema}.subscription f, {schema}.subscription d
-  where f.name = 'webhook.fanout' and f.sink = 'webhook' and f.deleted_at is null and f.paused_at is null
-    and d.name = 'webhook.delivery' and d.deleted_at is null
-), taken as materialized (
-  -- One priority after the other, until there are enough.
-  select j.* from generate_series(1, 4) p(priority) cross join lateral (
-    select j.id, j.ctid as version, j.event_seq, j.event_occurred_at, j.priority, j.origin, j.created_at,
-      j.due_at
+  where f.name = 'webhook.fanout'
+    and f.sink = 'webhook'
+    and f.deleted_at is null
+    and f.paused_at is null
+    and d.name = 'webhook.delivery'
+    and d.deleted_at is null
+),
+
+-- Locks due fan-out jobs, one priority after the other, until there are enough.
+taken as materialized (
+  select j.*
+  from generate_series(1, 4) p(priority)
+  cross join lateral (
+    select j.id, j.ctid as version, j.event_seq, j.event_occurred_at, j.priority, j.origin,
+      j.created_at, j.due_at
     from {schema}.job j
-    where j.subscription_id = (select fanout_id from stage) and j.priority = p.priority
-      and j.state = 'pending' and j.due_at >= $4[p.priority] and j.due_at <= (select at from moment)
-    order by j.due_at, j.id limit $1 for no key update skip locked) j
-  limit $1
-), picked as materialized (
-  -- The lock gets the job's newest version, but progress is read from this statement's snapshot. If
-  -- the versions differ, skip the job, or another process's deliveries would be repeated.
-  select t.* from taken t cross join lateral (
-    select j.id from {schema}.job j where j.ctid = t.version limit 1) j
-), fact as materialized (
-  select p.*, e.tenant, e.type, e.subject, coalesce(x.after_endpoint_id, 0) as after_id,
+    where j.subscription_id = (select fanout_id from stage)
+      and j.priority = p.priority
+      and j.state = 'pending'
+      and j.due_at >= :scan_from[p.priority]
+      and j.due_at <= (select at from moment)
+    order by j.due_at, j.id limit :events_max
+    for no key update skip locked
+  ) j
+  limit :events_max
+),
+
+-- Skips a job that changed after this statement's snapshot. The lock gets the job's newest version,
+-- but its progress is read from the snapshot, so another process's deliveries would be repeated.
+picked as materialized (
+  select t.*
+  from taken t
+  cross join lateral (select j.id from {schema}.job j where j.ctid = t.version limit 1) j
+),
+
+-- Each job's event, and the last endpoint that an earlier run has served.
+fact as materialized (
+  select p.*, e.tenant, e.type, e.subject,
+    coalesce(x.after_endpoint_id, 0) as after_id,
     case when pg_column_size(e.data) > 65536 then e.data end as large_data
   from picked p
   left join {schema}.endpoint_fanout x on x.job_id = p.id
   cross join {schema}.event_at(p.event_seq, p.event_occurred_at) e
-), found as materialized (
+),
+
+-- The next matching endpoints of each event. One row beyond the limit shows that more remain.
+found as materialized (
   select f.id as stage_job_id, f.event_seq, f.event_occurred_at, f.priority, f.origin, f.tenant,
-    n.id as endpoint_id, n.filter, row_number() over (partition by f.id order by n.id) as place
-  from fact f cross join lateral (
+    n.id as endpoint_id, n.filter,
+    row_number() over (partition by f.id order by n.id) as place
+  from fact f
+  cross join lateral (
     select distinct on (n.id) n.id, n.filter
-    from {schema}.endpoint_type t cross join lateral (
-      select n.id, n.filter from {schema}.endpoint_glob g
+    from {schema}.endpoint_type t
+    cross join lateral (
+      select n.id, n.filter
+      from {schema}.endpoint_glob g
       join {schema}.endpoint n on n.id = g.endpoint_id
-      where g.tenant = f.tenant and g.glob = t.glob and g.endpoint_id > f.after_id
+      where g.tenant = f.tenant
+        and g.glob = t.glob
+        and g.endpoint_id > f.after_id
         and n.disabled_at is null
         and (n.subject_patterns is null or f.subject like any (n.subject_patterns))
-      order by g.endpoint_id limit $2 + 1) n
+      order by g.endpoint_id limit :endpoints_max + 1
+    ) n
     where t.type = f.type
-    order by n.id limit $2 + 1) n
-), reduced as materialized (
-  -- Each filter gets a copy of the data, so a large payload is first cut down to what they name.
-  select f.id as stage_job_id, {schema}.data_for_filters(f.large_data, array(
-    select w.filter from found w where w.stage_job_id = f.id and w.filter is not null)) as data
-  from fact f where f.large_data is not null
-), wanted as materialized (
-  select w.*, nextval('{schema_in_literal}.job_id_seq') as job_id,
-    case when w.filter is not null then (
-      select {schema}.filter_verdict(w.filter, jsonb_build_object('id', e.id, 'type', e.type,
-        'tenant', e.tenant, 'subject', e.subject, 'key', e.key, 'occurred_at', e.occurred_at,
-        'data', case when pg_column_size(e.data) <= 65536 then e.data
-          else (select r.data from reduced r where r.stage_job_id = w.stage_job_id) end,
-        'headers', coalesce(e.headers, '{}')))
-      from {schema}.event_at(w.event_seq, w.event_occurred_at) e) end as failure
-  from found w where w.place <= $2
-), delivery as materialized (
-  select w.*, {schema}.lane_of(s.delivery_id, s.lane_by, w.tenant, w.endpoint_id::text, false) as lane_id
-  from wanted w cross join stage s
+    order by n.id limit :endpoints_max + 1
+  ) n
+),
+
+-- Cuts a large payload down to what the filters name, because each filter gets a copy of the data.
+reduced as materialized (
+  select f.id as stage_job_id,
+    {schema}.data_for_filters(
+      f.large_data,
+      array(select w.filter from found w where w.stage_job_id = f.id and w.filter is not null)
+    ) as data
+  from fact f
+  where f.large_data is not null
+),
+
+-- Applies each endpoint's filter. `failure` is null for a match, 'no' for a mismatch, and otherwise
+-- the filter's error.
+wanted as materialized (
+  select w.*,
+    nextval('{schema_in_literal}.job_id_seq') as job_id,
+    case
+      when w.filter is not null
+        then (
+          select {schema}.filter_verdict(
+            w.filter,
+            jsonb_build_object(
+              'id', e.id,
+              'type', e.type,
+              'tenant', e.tenant,
+              'subject', e.subject,
+              'key', e.key,
+              'occurred_at', e.occurred_at,
+              'data', case
+                when pg_column_size(e.data) <= 65536 then e.data
+                else (select r.data from reduced r where r.stage_job_id = w.stage_job_id)
+              end,
+              'headers', coalesce(e.headers, '{}')
+            )
+          )
+          from {schema}.event_at(w.event_seq, w.event_occurred_at) e
+        )
+    end as failure
+  from found w
+  where w.place <= :endpoints_max
+),
+
+-- The deliveries whose filter matched or failed, with their lanes.
+delivery as materialized (
+  select w.*,
+    {schema}.lane_of(s.delivery_id, s.lane_by, w.tenant, w.endpoint_id::text, false) as lane_id
+  from wanted w
+  cross join stage s
   where w.failure is distinct from 'no'
-), jobs as (
-  insert into {schema}.job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
-    origin, priority, tenant, key, lane_id)
-  select d.job_id, d.event_seq, d.event_occurred_at, (select at from moment), (select at from moment),
-    (select delivery_id from stage), d.origin, d.priority, d.tenant, d.endpoint_id::text, d.lane_id
-  from delivery d where d.failure is null
+),
+
+jobs as (
+  insert into {schema}.job (
+    id, event_seq, event_occurred_at, due_at, created_at, subscription_id, origin, priority, tenant,
+    key, lane_id
+  )
+  select d.job_id, d.event_seq, d.event_occurred_at, (select at from moment),
+    (select at from moment), (select delivery_id from stage), d.origin, d.priority, d.tenant,
+    d.endpoint_id::text, d.lane_id
+  from delivery d
+  where d.failure is null
   returning 1
-), called as (
+),
+
+-- Tells each endpoint's lane that it has a due job.
+called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
   select distinct (select delivery_id from stage), d.lane_id, (select at from moment)
-  from delivery d where d.failure is null
-), failed_filters as (
-  insert into {schema}.job_history (id, event_seq, event_occurred_at, finished_at, created_at,
-    subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error, key)
-  select d.job_id, d.event_seq, d.event_occurred_at, (select at from moment), (select at from moment),
-    (select delivery_id from stage), 0, 0, 'discarded', d.origin, d.priority, d.tenant, d.failure,
-    d.endpoint_id::text
-  from delivery d where d.failure is not null
-), cut as materialized (
-  select w.stage_job_id, max(w.endpoint_id) filter (where w.place <= $2) as after_id
-  from found w group by w.stage_job_id having max(w.place) > $2
-), kept_place as (
+  from delivery d
+  where d.failure is null
+),
+
+-- Records a discarded delivery for each filter that failed.
+failed_filters as (
+  insert into {schema}.job_history (
+    id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
+    extra_attempts, state, origin, priority, tenant, last_error, key
+  )
+  select d.job_id, d.event_seq, d.event_occurred_at, (select at from moment),
+    (select at from moment), (select delivery_id from stage), 0, 0, 'discarded', d.origin,
+    d.priority, d.tenant, d.failure, d.endpoint_id::text
+  from delivery d
+  where d.failure is not null
+),
+
+-- The fan-out jobs with more endpoints to serve, and the last endpoint served.
+cut as materialized (
+  select w.stage_job_id, max(w.endpoint_id) filter (where w.place <= :endpoints_max) as after_id
+  from found w
+  group by w.stage_job_id
+  having max(w.place) > :endpoints_max
+),
+
+-- Saves the progress of these jobs.
+kept_place as (
   insert into {schema}.endpoint_fanout as x (job_id, after_endpoint_id)
-  select c.stage_job_id, c.after_id from cut c
-  on conflict (job_id) do update set after_endpoint_id = excluded.after_endpoint_id
-), moved_on as (
-  -- Rewrites the job, so that concurrent statements notice the progress.
-  update {schema}.job j set last_error = null
+  select c.stage_job_id, c.after_id
+  from cut c
+  on conflict (job_id) do update
+  set after_endpoint_id = excluded.after_endpoint_id
+),
+
+-- Rewrites these jobs, so that `picked` of a concurrent statement notices their progress.
+moved_on as (
+  update {schema}.job j
+  set last_error = null
   where j.id = any(array(select stage_job_id from cut))
-), gone_place as (
+),
+
+-- Deletes the saved progress of the jobs that are complete.
+gone_place as (
   delete from {schema}.endpoint_fanout x
   where x.job_id = any(array(select f.id from fact f where f.after_id > 0))
     and x.job_id not in (select stage_job_id from cut)
-), gone as (
+),
+
+-- Moves the complete fan-out jobs to the history, together with `kept`.
+gone as (
   delete from {schema}.job j
-  where j.id = any(array(select p.id from picked p where p.id not in (select stage_job_id from cut)))
+  where j.id = any(
+    array(select p.id from picked p where p.id not in (select stage_job_id from cut))
+  )
   returning j.*
-), kept as (
-  insert into {schema}.job_history
-    (id, event_seq, event_occurred_at, finished_at, started_at, created_at, subscription_id, attempt,
-     extra_attempts, state, origin, priority, tenant)
+),
+
+kept as (
+  insert into {schema}.job_history (
+    id, event_seq, event_occurred_at, finished_at, started_at, created_at, subscription_id, attempt,
+    extra_attempts, state, origin, priority, tenant
+  )
   select g.id, g.event_seq, g.event_occurred_at, (select at from moment), (select at from moment),
-    g.created_at, g.subscription_id, 1, g.extra_attempts, 'completed', g.origin, g.priority, g.tenant
+    g.created_at, g.subscription_id, 1, g.extra_attempts, 'completed', g.origin, g.priority,
+    g.tenant
   from gone g
 )
-select (select count(*) from taken) as events, (select count(*) from jobs) as deliveries,
-  exists (select from cut) as has_more, h.priority as head_priority, h.due_at as head_due_at,
+
+select (select count(*) from taken) as events,
+  (select count(*) from jobs) as deliveries,
+  exists (select from cut) as has_more,
+  h.priority as head_priority, h.due_at as head_due_at,
   array(select g.subscription_id from gone g) as completed
-from moment left join (
-  select t.priority, t.due_at from taken t order by t.priority, t.due_at limit 1) h on true
+from moment
+left join (select t.priority, t.due_at from taken t order by t.priority, t.due_at limit 1) h on true

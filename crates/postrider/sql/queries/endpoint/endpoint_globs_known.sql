@@ -1,2 +1,3 @@
--- Every glob that any endpoint uses. Read when a type is declared.
-select distinct g.glob from {schema}.endpoint_glob g
+-- Lists every glob that any endpoint uses, to match them with a type that is being declared.
+select distinct g.glob
+from {schema}.endpoint_glob g

@@ -1,17 +1,35 @@
--- An endpoint's failures, its waiting deliveries, and when the first of them may start.
--- $1 endpoint, $2 count limit. Indexes: endpoint_pkey, lane_pkey, job_due_in_lane. No row: not found.
+-- Reads an endpoint's failures, the number of its waiting deliveries, and when the first of them
+-- may start.
+--
+-- Parameters:
+--   :id         bigint
+--   :count_max  bigint  where the count stops; it is higher if there are more
+--
+-- Indexes: endpoint_pkey, lane_pkey, job_due_in_lane. No row: no such endpoint.
 select n.failures, w.waiting,
-  case when w.waiting > 0 and s.paused_at is null and q.paused_at is null
-    then nullif(greatest(w.due_at, l.held_until, l.token_at), 'infinity') end as next_attempt_at
+  case
+    when w.waiting > 0 and s.paused_at is null and q.paused_at is null
+      then nullif(greatest(w.due_at, l.held_until, l.token_at), 'infinity')
+  end as next_attempt_at
 from {schema}.endpoint n
 left join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
 left join {schema}.queue q on q.name = s.queue collate "C"
-cross join lateral (select {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text, false) as id offset 0) own
+cross join lateral (
+  select {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text, false) as id
+  offset 0
+) own
 left join lateral (select * from {schema}.lane l where l.id = own.id limit 1) l on true
 cross join lateral (
   select count(*) as waiting, min(j.due_at) as due_at
-  from generate_series(1, 4) p(priority) cross join lateral (
-    select j.due_at from {schema}.job j
-    where j.lane_id = own.id and j.place is null and j.priority = p.priority and j.state = 'pending'
-    order by j.due_at, j.id limit $2 + 1) j) w
-where n.id = $1
+  from generate_series(1, 4) p(priority)
+  cross join lateral (
+    select j.due_at
+    from {schema}.job j
+    where j.lane_id = own.id
+      and j.place is null
+      and j.priority = p.priority
+      and j.state = 'pending'
+    order by j.due_at, j.id limit :count_max + 1
+  ) j
+) w
+where n.id = :id

@@ -1,27 +1,54 @@
--- Discards the pending deliveries of a disabled or deleted endpoint.
--- $1 endpoint, $2 its tenant, $3 reason, $4 maximum jobs, $5 clock shift in microseconds.
+-- Discards a chunk of the pending deliveries of a disabled or deleted endpoint.
+--
+-- Parameters:
+--   :endpoint_id  bigint
+--   :tenant       text    the endpoint's tenant
+--   :reason       text    the error that their history will show
+--   :limit        bigint
+--
 -- Index: job_due_in_lane. Always one row: the number discarded.
-with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text, false) as lane_id from {schema}.subscription d
+with
+-- The job kind of deliveries, and the endpoint's lane.
+stage as materialized (
+  select d.id, {schema}.lane_of(d.id, d.lane_by, :tenant, :endpoint_id::text, false) as lane_id
+  from {schema}.subscription d
   where d.name = 'webhook.delivery' and d.deleted_at is null
-), doomed as materialized (
-  select j.id from {schema}.job j
-  where j.lane_id = (select lane_id from stage) and j.place is null and j.state = 'pending'
-    and j.key = $1::text
-  limit $4 for no key update skip locked
-), gone as (
-  delete from {schema}.job j where j.id = any(array(select id from doomed)) returning j.*
-), called as (
+),
+
+doomed as materialized (
+  select j.id
+  from {schema}.job j
+  where j.lane_id = (select lane_id from stage)
+    and j.place is null
+    and j.state = 'pending'
+    and j.key = :endpoint_id::text
+  limit :limit
+  for no key update skip locked
+),
+
+gone as (
+  delete from {schema}.job j
+  where j.id = any(array(select id from doomed))
+  returning j.*
+),
+
+-- Tells the lane that its jobs have changed.
+called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select s.id, s.lane_id, now() + $5 * interval '1 microsecond' from stage s
+  select s.id, s.lane_id, {now}
+  from stage s
   where exists (select from gone)
-), kept as (
-  insert into {schema}.job_history
-    (id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
-     extra_attempts, attempts_before, state, origin, priority, tenant, last_error, key)
-  select g.id, g.event_seq, g.event_occurred_at, now() + $5 * interval '1 microsecond', g.created_at,
-    g.subscription_id, g.attempt, g.extra_attempts, g.attempts_before, 'discarded', g.origin, g.priority, g.tenant, $3,
-    g.key
+),
+
+kept as (
+  insert into {schema}.job_history (
+    id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
+    extra_attempts, attempts_before, state, origin, priority, tenant, last_error, key
+  )
+  select g.id, g.event_seq, g.event_occurred_at, {now}, g.created_at, g.subscription_id, g.attempt,
+    g.extra_attempts, g.attempts_before, 'discarded', g.origin, g.priority, g.tenant, :reason, g.key
   from gone g
 )
-select count(*) as ended from gone
+
+select count(*) as ended
+from gone

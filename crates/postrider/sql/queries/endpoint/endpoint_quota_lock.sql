@@ -1,2 +1,7 @@
--- Serializes the creation of endpoints in a tenant's portal. $1 tenant. One row.
-select pg_advisory_xact_lock(hashtextextended({schema_literal} || ' endpoints of ' || $1, 13))
+-- Serializes the creation of endpoints in a tenant's portal.
+--
+-- Parameters:
+--   :tenant  text
+--
+-- Always one row.
+select pg_advisory_xact_lock(hashtextextended({schema_literal} || ' endpoints of ' || :tenant, 13))

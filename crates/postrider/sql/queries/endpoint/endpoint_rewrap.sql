@@ -1,14 +1,35 @@
 -- Replaces a sealed value with its rewrapped form, unless it has changed meanwhile.
--- $1 'secret', 'headers' or 'source', $2 id, $3 old value, $4 master key, $5 new value.
--- Indexes: the primary keys.
+--
+-- Parameters:
+--   :sort        text    'secret', 'headers' or 'source'
+--   :id          bigint  the secret or the endpoint; a source is found by its value
+--   :old_sealed  bytea
+--   :key_id      text    the master key of the new value
+--   :new_sealed  bytea
+--
+-- Indexes: the primary keys. Always one row: the number of values replaced.
 with secret as (
-  update {schema}.endpoint_secret s set key_id = $4, sealed = $5
-  where $1 = 'secret' and s.id = $2 and s.sealed = $3 returning 1
-), headers as (
-  update {schema}.endpoint n set headers_key_id = $4, headers_sealed = $5
-  where $1 = 'headers' and n.id = $2 and n.headers_sealed = $3 returning 1
-), source as (
-  update {schema}.source s set key_id = $4, sealed = $5, revision = default
-  where $1 = 'source' and s.sealed = $3 returning 1
+  update {schema}.endpoint_secret s
+  set key_id = :key_id, sealed = :new_sealed
+  where :sort = 'secret' and s.id = :id and s.sealed = :old_sealed
+  returning 1
+),
+
+headers as (
+  update {schema}.endpoint n
+  set headers_key_id = :key_id, headers_sealed = :new_sealed
+  where :sort = 'headers' and n.id = :id and n.headers_sealed = :old_sealed
+  returning 1
+),
+
+source as (
+  update {schema}.source s
+  set key_id = :key_id,
+    sealed = :new_sealed,
+    revision = default
+  where :sort = 'source' and s.sealed = :old_sealed
+  returning 1
 )
-select (select count(*) from secret) + (select count(*) from headers) + (select count(*) from source) as changed
+
+select (select count(*) from secret) + (select count(*) from headers)
+  + (select count(*) from source) as changed

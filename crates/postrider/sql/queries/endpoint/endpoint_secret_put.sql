@@ -1,19 +1,35 @@
--- Gives a locked endpoint a new secret; the previous secret keeps signing for a while.
+-- Gives a locked endpoint a new secret. The previous secret keeps signing during the overlap.
 -- Without an overlap, the secrets of earlier rotations stop signing too.
--- $1 secret id, $2 endpoint, $3 master key, $4 sealed secret, $5 public key, $6 overlap in
--- microseconds, $7 clock shift in microseconds. Index: endpoint_secret_of_endpoint.
+--
+-- Parameters:
+--   :secret_id    bigint
+--   :endpoint_id  bigint
+--   :key_id       text    the master key that sealed the secret
+--   :sealed       bytea
+--   :public_key   text
+--   :overlap_us   bigint
+--
+-- Index: endpoint_secret_of_endpoint. Always one row.
 with moment as materialized (
-  select now() + $7 * interval '1 microsecond' as at
-), over as (
+  select {now} as at
+),
+
+-- Deletes the older secrets that have expired, or all of them if there is no overlap.
+over as (
   delete from {schema}.endpoint_secret s
-  where s.endpoint_id = $2 and s.expires_at <= case when $6 = 0 then 'infinity' else (select at from moment) end
-), old as (
+  where s.endpoint_id = :endpoint_id
+    and s.expires_at <= case when :overlap_us = 0 then 'infinity' else (select at from moment) end
+),
+
+old as (
   update {schema}.endpoint_secret s
-  set expires_at = (select at from moment) + $6 * interval '1 microsecond'
-  where s.endpoint_id = $2 and s.expires_at is null
+  set expires_at = (select at from moment) + :overlap_us * interval '1 microsecond'
+  where s.endpoint_id = :endpoint_id and s.expires_at is null
   returning s.id
 )
--- Update the old secret first, because only one secret may be current.
+
+-- Counting `old` makes its update run first, because only one secret may be current.
 insert into {schema}.endpoint_secret (id, endpoint_id, key_id, sealed, public_key, created_at)
-select $1, $2, $3, $4, $5, (select at from moment) where (select count(*) from old) >= 0
+select :secret_id, :endpoint_id, :key_id, :sealed, :public_key, (select at from moment)
+where (select count(*) from old) >= 0
 returning id

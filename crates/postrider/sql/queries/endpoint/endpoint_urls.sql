@@ -1,2 +1,9 @@
--- The URLs of endpoints. $1 ids. Index: endpoint_pkey. No row for a deleted endpoint.
-select n.id, n.url from {schema}.endpoint n where n.id = any($1)
+-- Reads the URLs of endpoints.
+--
+-- Parameters:
+--   :ids  bigint[]
+--
+-- Index: endpoint_pkey. A deleted endpoint has no row.
+select n.id, n.url
+from {schema}.endpoint n
+where n.id = any(:ids)

@@ -1,5 +1,8 @@
--- Lists up to 100 unfinished erasures that nobody has continued for between ten minutes and 30 days.
--- $1 clock shift in microseconds. The table is small. No row: there are none.
-select concat(e.id, ' (' || e.reference || ')') as name from {schema}.erasure e
-where now() + $1 * interval '1 microsecond' - e.continued_at between interval '10 minutes' and interval '30 days'
+-- Lists up to 100 unfinished erasures that nobody has continued for between ten minutes and 30
+-- days.
+--
+-- The table is small. No row: there are none.
+select concat(e.id, ' (' || e.reference || ')') as name
+from {schema}.erasure e
+where {now} - e.continued_at between interval '10 minutes' and interval '30 days'
 order by e.id limit 100

@@ -1,5 +1,13 @@
--- The lowest seq to scan for a page whose filter has no index; null if all events are scanned.
--- $1 below this seq or null, $2 maximum events to scan.
--- Index: event_is_one of each partition, backwards.
-select (select e.seq from {schema}.event e where ($1 is null or e.seq < $1)
-  order by e.seq desc offset $2 limit 1) as down_to
+-- Finds the lowest seq to scan for a page of events whose filter has no index.
+--
+-- Parameters:
+--   :before    bigint  only events with a lower seq, or null for all
+--   :scan_max  bigint  the maximum number of events to scan
+--
+-- Index: event_is_one of each partition, backwards. Always one row: null if all events are scanned.
+select (
+  select e.seq
+  from {schema}.event e
+  where (:before is null or e.seq < :before)
+  order by e.seq desc offset :scan_max limit 1
+) as down_to

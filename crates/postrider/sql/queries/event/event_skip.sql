@@ -1,13 +1,19 @@
 -- Marks a failing or poisoned event as fanned out, without jobs. The caller holds the routing lock
--- in share mode, as for a fan-out. $1 seq, $2 clock shift in microseconds.
--- Index: fanout_failure_pkey. No row: the event is neither failing nor poisoned, or is held for its tenant's move.
+-- in share mode, as for a fan-out.
+--
+-- Parameters:
+--   :seq  bigint
+--
+-- Index: fanout_failure_pkey.
+-- No row: the event is neither failing nor poisoned, or is held for its tenant's move.
 with gone as (
-  delete from {schema}.fanout_failure x where x.seq = $1 and (x.is_behind or x.retry_at is distinct from 'infinity')
+  delete from {schema}.fanout_failure x
+  where x.seq = :seq and (x.is_behind or x.retry_at is distinct from 'infinity')
   returning x.seq, x.occurred_at
 )
-insert into {schema}.fanout (seq, occurred_at, fanned_out_at, routing_version, skipped,
-  subscription_ids, job_ids)
-select g.seq, g.occurred_at, now() + $2 * interval '1 microsecond',
-  (select version from {schema}.routing), true, '{}', '{}'
+insert into {schema}.fanout (
+  seq, occurred_at, fanned_out_at, routing_version, skipped, subscription_ids, job_ids
+)
+select g.seq, g.occurred_at, {now}, (select version from {schema}.routing), true, '{}', '{}'
 from gone g
 returning seq

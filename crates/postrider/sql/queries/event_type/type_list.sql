@@ -1,4 +1,5 @@
--- Every declared type, by name.
-select t.type, t.description, t.exposure::text as exposure, t.version, t.declared_at,
-  t.schema, t.schema_check
-from {schema}.event_type t order by t.type
+-- Lists all declared event types, by name.
+select t.type, t.description, t.exposure::text as exposure, t.version, t.declared_at, t.schema,
+  t.schema_check
+from {schema}.event_type t
+order by t.type

@@ -1,5 +1,12 @@
--- A page of the declared types, by name. $1 only those after this name, or null, $2 maximum rows.
+-- Lists a page of the declared event types, by name.
+--
+-- Parameters:
+--   :after  text    only types whose name sorts after this one, or null
+--   :limit  bigint
+--
 -- Index: event_type_pkey.
-select t.type, t.description, t.exposure::text as exposure, t.version, t.declared_at,
-  t.schema, t.schema_check
-from {schema}.event_type t where $1 is null or t.type > $1 order by t.type limit $2
+select t.type, t.description, t.exposure::text as exposure, t.version, t.declared_at, t.schema,
+  t.schema_check
+from {schema}.event_type t
+where :after is null or t.type > :after
+order by t.type limit :limit

@@ -1,17 +1,70 @@
--- Fan-out, third part, for the common case that no subscription filters, coalesces, or has lanes or batches.
--- Otherwise it raises an error, and the caller retries with the special statement. Job ids are
--- drawn here, so that the `fanout` row needs no join with the jobs.
-kept as materialized (
-  select f.seq, f.seq as leader, nextval('{schema_in_literal}.job_id_seq') as job_id, f.occurred_at,
-    f.at, f.tenant, i.subscription_id, i.priority, i.is_paused, null::text as failure
-  from fact f
-  join interest i on i.type = f.type
-  where (i.tenant is null or i.tenant = f.tenant)
-    and (select {schema}.refuse('PR090', 'subscription',
-      'a subscription filters, coalesces, or has lanes or batches: the relay will retry')::text
-      from interest s where s.is_special or s.batch_max is not null limit 1) is null
-  -- Ids are drawn after the sort. Without it, a hash join would reverse the order of the events.
-  order by f.seq
-), loose as not materialized (
-  select * from kept
+-- Fans out the oldest owed events if none of their subscriptions filters, coalesces, or has lanes
+-- or batches. Otherwise it changes nothing, and its row says which it met; `fanout_general` takes
+-- the events then. The caller holds the routing lock in share mode.
+--
+-- Parameters:
+--   :above       bigint   a seq below which the relay does not look
+--   :events_max  integer
+--
+-- Always one row, that of the part `fanout_summary`.
+with locked as materialized (
+  {lock_owed(above => :above, events_max => :events_max)}
 ),
+
+{read_events(chosen => locked)},
+
+decision as materialized (
+  select not exists (select from candidates c where c.is_special or c.is_batched) as is_plain
+),
+
+-- Deleting an owed row in the statement that creates its jobs makes the fan-out happen once.
+taken as (
+  delete from {schema}.owed o
+  where o.ctid = any(array(select address from locked)) and (select is_plain from decision)
+  returning o.seq, o.occurred_at
+),
+
+-- A row for each event and each subscription that gets it. Job ids are drawn here, so that the
+-- `fanout` rows need no join with the jobs.
+deliveries as materialized (
+  select nextval('{schema_in_literal}.job_id_seq') as job_id,
+    e.seq, e.occurred_at, e.at, e.tenant, c.subscription_id, c.priority
+  from events e
+  join candidates c on c.type = e.type
+  where {serves_tenant(own => c.tenant, tenant => e.tenant)} and (select is_plain from decision)
+  -- Ids are drawn after this sort. Without it, a hash join would reverse the order of the events.
+  order by e.seq
+),
+
+inserted as (
+  {insert_jobs(
+    source => deliveries d,
+    id => d.job_id,
+    subscription_id => d.subscription_id,
+    origin => 'fanout',
+    priority => d.priority,
+    tenant => d.tenant,
+    created_at => d.at,
+    event_seq => d.seq,
+    event_occurred_at => d.occurred_at)}
+),
+
+-- Writes a `fanout` row for each event, also for one that nobody gets.
+recorded as (
+  insert into {schema}.fanout (
+    seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids)
+  select t.seq, t.occurred_at, {now}, (select version from {schema}.routing),
+    coalesce(array_agg(d.subscription_id) filter (where d.job_id is not null), '{}'),
+    coalesce(array_agg(d.job_id) filter (where d.job_id is not null), '{}')
+  from taken t
+  left join deliveries d on d.seq = t.seq
+  group by t.seq, t.occurred_at
+)
+
+{fanout_summary(
+  taken => taken,
+  deferred => (select null::bigint as seq where false),
+  events => events,
+  types => types,
+  candidates => candidates,
+  jobs => (select count(*) from deliveries))}

@@ -1,77 +1,114 @@
--- Fans out the single event that woke the relay, in its own transaction and with minimal latency.
+-- Fans out the single event that woke the relay, in a transaction of its own and with the least
+-- latency. Jobs that the relay's own worker can run at once are inserted as running.
 --
 -- Handles only the common case. It changes nothing and returns no row if nothing is owed, the type
 -- is undeclared, a subscription filters, coalesces or has lanes, the routing is changing, or the
--- event is over an hour old. The caller then runs a batch.
+-- event is over an hour old. The relay then runs another fan-out.
 --
--- $1 lower bound of seq, $2 clock shift in microseconds, $3 session, $4 subscriptions for which the
--- session is idle and has slots.
+-- Parameters:
+--   :above          bigint     a seq below which the relay does not look
+--   :session        uuid       that of the relay's worker
+--   :subscriptions  integer[]  those for which that worker is idle and has slots
 --
 -- Returns the started jobs in the columns of `lease_jobs`, or one row without a job. A backend
 -- buffers 8 kB of output until the commit, and nothing may be sent under locks, so for larger jobs
--- only the lease is returned. Other processes are notified afterwards: notifying here would slow
--- the commit, and this process would get the notification before the response.
+-- only the lease is returned. The relay notifies other processes afterwards: notifying here would
+-- slow the commit, and this process would get the notification before the response.
 --
 -- Indexes: owed_pkey, event_is_one of the day's partition, event_type_pkey, a_type_routes_once,
 -- subscription_pkey.
-with fact as materialized (
-  select o.place, e.*, now() + $2 * interval '1 microsecond' as at
+with event as materialized (
+  select o.address, e.*, {now} as at
   from (
-    select o.ctid as place, o.seq, o.occurred_at from {schema}.owed o
-    where o.seq > $1 and (select {schema}.share_routing(r.version) from {schema}.routing r)
-    order by o.seq limit 1
+    select o.ctid as address, o.seq, o.occurred_at
+    from {schema}.owed o
+    -- Takes the routing lock. That fails if the routing has changed since this snapshot.
+    where o.seq > :above and (select {schema}.share_routing(r.version) from {schema}.routing r)
+    order by o.seq
+    limit 1
     for no key update skip locked) o
   cross join lateral (
     -- The time range prunes all but one or two partitions. `recent_event` would lock `event` after
     -- `fanout`, the reverse of retention's order, and the routing lock is not held yet.
-    select * from {schema}.event e
+    select *
+    from {schema}.event e
     where e.seq = o.seq and e.occurred_at = o.occurred_at
       and e.occurred_at >= {schema}.planning_day(-7) and e.occurred_at < {schema}.planning_day(3)
       and e.occurred_at between now() - interval '1 hour' and now() + interval '1 hour'
     limit 1) e
   where (select true from {schema}.event_type t where t.type = e.type)
-), wanted as materialized (
+),
+
+-- A row for each subscription that gets the event. Its job `is_started` if the worker takes it.
+deliveries as materialized (
   select nextval('{schema_in_literal}.job_id_seq') as job_id, s.id as subscription_id, s.priority,
-    s.paused_at is null and s.id = any($4)
-      and (select true from {schema}.session o where o.id = $3 and o.ended_at is null) is true as is_started,
+    s.paused_at is null and s.id = any(:subscriptions)
+      and (select true from {schema}.session o where o.id = :session and o.ended_at is null) is true
+      as is_started,
     s.coalesces or s.filter is not null or s.lane_by is not null as is_special,
     s.max_attempts, s.backoff, s.timeout_ms
-  from {schema}.route r cross join lateral (
-    -- Forces one probe per row, however small the table was at planning time.
+  from {schema}.route r
+  cross join lateral (
+    -- `offset 0` forces one probe for each row, however small the table was at planning time.
     select * from {schema}.subscription s where s.id = r.subscription_id offset 0) s
-  where r.type = (select type from fact) and s.deleted_at is null
-    and (s.tenant is null or s.tenant = (select tenant from fact))
-), taken as (
-  -- An owed row is never updated and is locked here, so its ctid is stable.
+  where r.type = (select type from event) and s.deleted_at is null
+    and {serves_tenant(own => s.tenant, tenant => (select tenant from event))}
+),
+
+-- Every write below depends on this row. An owed row is never updated and is locked here, so its
+-- address is stable.
+taken as (
   delete from {schema}.owed o
-  where o.ctid = (select place from fact) and not exists (select from wanted w where w.is_special)
+  where o.ctid = (select address from event)
+    and not exists (select from deliveries d where d.is_special)
   returning 1
-), leased as (
+),
+
+leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at)
-  select $3, array(select w.job_id from wanted w where w.is_started), now() from taken
-  where exists (select from wanted w where w.is_started)
+  select :session, array(select d.job_id from deliveries d where d.is_started), now()
+  from taken
+  where exists (select from deliveries d where d.is_started)
   returning token
-), jobs as (
-  insert into {schema}.job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
-    origin, priority, tenant, state, attempt, lease_token, started_at)
-  select w.job_id, f.seq, f.occurred_at, f.at, f.at, w.subscription_id, 'fanout', w.priority, f.tenant,
-    case when w.is_started then 'running' else 'pending' end::{schema}.job_state, w.is_started::integer,
-    case when w.is_started then (select token from leased) end, case when w.is_started then f.at end
-  from taken, fact f, wanted w
-), recorded as (
-  insert into {schema}.fanout (seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids)
-  select f.seq, f.occurred_at, f.at, (select version from {schema}.routing),
-    array(select w.subscription_id from wanted w), array(select w.job_id from wanted w)
-  from taken, fact f
+),
+
+inserted as (
+  {insert_jobs(
+    source => taken, event e, deliveries d,
+    id => d.job_id,
+    subscription_id => d.subscription_id,
+    origin => 'fanout',
+    priority => d.priority,
+    tenant => e.tenant,
+    created_at => e.at,
+    event_seq => e.seq,
+    event_occurred_at => e.occurred_at,
+    state => case when d.is_started then 'running' else 'pending' end::{schema}.job_state,
+    attempt => d.is_started::integer,
+    lease_token => case when d.is_started then (select token from leased) end,
+    started_at => case when d.is_started then e.at end)}
+),
+
+recorded as (
+  insert into {schema}.fanout (
+    seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids)
+  select e.seq, e.occurred_at, e.at, (select version from {schema}.routing),
+    array(select d.subscription_id from deliveries d), array(select d.job_id from deliveries d)
+  from taken, event e
   returning cardinality(job_ids) as jobs
 )
-select r.jobs, (select seq from fact) as last_seq, (select token from leased) as lease_token,
-  w.job_id as id, w.subscription_id, 1 as attempt, 0 as extra_attempts, null::integer as attempts_before, 'fanout' as origin, w.priority,
-  f.at as due_at, f.id as event_id, f.seq, f.tenant, f.type, f.subject, f.key, f.occurred_at, f.data, f.body,
-  f.content_type, f.headers, null::jsonb as arguments, null::timestamptz as tick_at,
-  null::smallint as crashes, null::uuid as idempotency_key, w.max_attempts, w.backoff, w.timeout_ms
-from recorded r left join (fact f join wanted w on w.is_started
-  -- A value that is large on disk is not even read for measuring.
-  and case when coalesce(pg_column_size(f.data), pg_column_size(f.body)) <= 8000 then (
-    select sum(400 + octet_length(concat(f.tenant, f.type, f.subject, f.key, f.data, f.body, f.headers, s.backoff)))
-    from wanted s where s.is_started) <= 8000 end) on true
+
+select r.jobs, (select seq from event) as last_seq, (select token from leased) as lease_token,
+  d.job_id as id, d.subscription_id, 1 as attempt, 0 as extra_attempts,
+  null::integer as attempts_before, 'fanout' as origin, d.priority, e.at as due_at,
+  e.id as event_id, e.seq, e.tenant, e.type, e.subject, e.key, e.occurred_at, e.data, e.body,
+  e.content_type, e.headers, null::jsonb as arguments, null::timestamptz as tick_at,
+  null::smallint as crashes, null::uuid as idempotency_key, d.max_attempts, d.backoff, d.timeout_ms
+from recorded r
+left join (event e join deliveries d on d.is_started
+  -- Adds the jobs only if all fit in 8 kB. A value that is large on disk is not even measured.
+  and case when coalesce(pg_column_size(e.data), pg_column_size(e.body)) <= 8000 then (
+    select sum(400 + octet_length(
+      concat(e.tenant, e.type, e.subject, e.key, e.data, e.body, e.headers, s.backoff)))
+    from deliveries s
+    where s.is_started) <= 8000 end) on true

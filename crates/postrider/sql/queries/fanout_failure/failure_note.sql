@@ -1,9 +1,16 @@
--- Records an attempt's error, and poisons the event after its last attempt.
--- $1 seq, $2 attempt (the fence), $3 error, $4 maximum attempts, $5 clock shift in microseconds.
--- Index: fanout_failure_pkey. Returns whether the event is poisoned. No row: the attempt is stale.
+-- Records the error of an attempt to fan out an event, and poisons the event after its last
+-- attempt. Returns whether the event is poisoned.
+--
+-- Parameters:
+--   :seq           bigint
+--   :attempt       integer  the attempt's number, which fences off a stale attempt
+--   :error         text
+--   :attempts_max  integer
+--
+-- Index: fanout_failure_pkey. No row: the attempt is stale.
 update {schema}.fanout_failure f
-set last_error = $3,
-  retry_at = case when f.attempts >= $4 then null else f.retry_at end,
-  poisoned_at = case when f.attempts >= $4 then now() + $5 * interval '1 microsecond' end
-where f.seq = $1 and f.attempts = $2 and f.poisoned_at is null
+set last_error = :error,
+  retry_at = case when f.attempts >= :attempts_max then null else f.retry_at end,
+  poisoned_at = case when f.attempts >= :attempts_max then {now} end
+where f.seq = :seq and f.attempts = :attempt and f.poisoned_at is null
 returning f.poisoned_at is not null as poisoned

@@ -1,16 +1,49 @@
--- Renews a process of a fleet, and lists the other live ones. A process that is gone keeps its row until
--- the others have had time to report its databases, so that none disappears from the overview.
--- $1 id, $2 service, $3 name, $4 lifetime in microseconds, or 0 to leave, $5 hash of its list, $6 what is
--- wrong with the list, $7 reports, or null if unchanged, $8 the databases that it cannot serve.
--- The table is small. The caller's own row is listed if it was live before.
+-- Renews a process of a fleet, and lists the live processes. The caller is among them if it was
+-- live before.
+--
+-- Parameters:
+--   :id            uuid
+--   :service       text
+--   :name          text
+--   :lifetime_us   bigint  how long the renewal lasts, or 0 to leave the fleet
+--   :list_hash     bigint  the hash of its list of databases
+--   :list_problem  text    what is wrong with that list, or null
+--   :reports       jsonb   its reports on databases, or null if they are unchanged
+--   :failing       text[]  the databases that it cannot serve
+--
+-- The table is small.
 with renewed as (
-  insert into {schema}.fleet_process as p (id, service, name, expires_at, list, list_problem, reports, failing)
-  values ($1, $2, left($3, 255), now() + $4 * interval '1 microsecond', $5, left($6, 1000), coalesce($7, '[]'), $8)
-  on conflict (id) do update set expires_at = excluded.expires_at, list = excluded.list,
-    list_problem = excluded.list_problem, reports = coalesce($7, p.reports), failing = excluded.failing
-), forgotten as (
-  delete from {schema}.fleet_process where id in (
-    select p.id from {schema}.fleet_process p
-    where $4 > 0 and p.id <> $1 and p.expires_at < now() - $4 * interval '1 microsecond' for update skip locked)
+  insert into {schema}.fleet_process as p (
+    id, service, name, expires_at, list, list_problem, reports, failing
+  )
+  values (
+    :id, :service, left(:name, 255),
+    now() + :lifetime_us * interval '1 microsecond',
+    :list_hash, left(:list_problem, 1000), coalesce(:reports, '[]'), :failing
+  )
+  on conflict (id) do update
+  set expires_at = excluded.expires_at,
+    list = excluded.list,
+    list_problem = excluded.list_problem,
+    reports = coalesce(:reports, p.reports),
+    failing = excluded.failing
+),
+
+-- Deletes the processes that expired a lifetime ago. Until then the others have time to report such
+-- a process's databases, so that none disappears from the overview.
+forgotten as (
+  delete from {schema}.fleet_process
+  where id in (
+    select p.id
+    from {schema}.fleet_process p
+    where :lifetime_us > 0
+      and p.id <> :id
+      and p.expires_at < now() - :lifetime_us * interval '1 microsecond'
+    for update skip locked
+  )
 )
-select p.id, p.service, p.list, p.failing from {schema}.fleet_process p where p.expires_at > now() order by p.id
+
+select p.id, p.service, p.list, p.failing
+from {schema}.fleet_process p
+where p.expires_at > now()
+order by p.id

@@ -1,45 +1,81 @@
--- A hash of each declaration's settings, to compare databases. It covers the whole row except what is local, so a new
--- column counts. The encrypted secrets of sinks come separately, because their text depends on the master key.
--- Alert thresholds are left out, since they suit one database's load. The tables are small.
+-- Hashes the settings of each declaration, to compare databases. A hash covers the whole row except
+-- what is local to a database, so a new column counts. The encrypted secrets of sinks are returned
+-- separately, because their text depends on the master key. Alert thresholds are left out, because
+-- they suit one database's load.
+--
+-- The tables are small.
 with declared(sort, name, settings) as (
   select 'type', t.type collate "default",
     to_jsonb(t) - '{description, declared_at, broken, texts, rules, is_limited}'::text[]
-  from {schema}.event_type t where t.type not like 'postrider.%'
+  from {schema}.event_type t
+  where t.type not like 'postrider.%'
+
   union all
-  select case s.source when 'enqueue' then 'job kind' else 'subscription' end, s.name collate "default",
-    to_jsonb(s) - '{id, globs, created_at, created_routing_version, paused_at, filter_error, filter_error_at,
+
+  select case s.source when 'enqueue' then 'job kind' else 'subscription' end,
+    s.name collate "default",
+    to_jsonb(s)
+      - '{id, globs, created_at, created_routing_version, paused_at, filter_error, filter_error_at,
       lanes_change_up_to}'::text[]
   from {schema}.subscription s
-  where s.deleted_at is null and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
+  where s.deleted_at is null
+    and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
+
   union all
-  select 'periodic job', p.name collate "default", (
-    select jsonb_object_agg(c.key, c.value)
-    from jsonb_each(to_jsonb(p) - '{id, declared_at, paused_at, next_due_at}'::text[]) c
-    where not starts_with(c.key, 'last_'))
+
+  select 'periodic job', p.name collate "default",
+    (
+      select jsonb_object_agg(c.key, c.value)
+      from jsonb_each(to_jsonb(p) - '{id, declared_at, paused_at, next_due_at}'::text[]) c
+      where not starts_with(c.key, 'last_')
+    )
   from {schema}.periodic p
+
   union all
-  select 'queue limit', q.name collate "default", to_jsonb(q) - '{paused_at, pull_waited_at}'::text[]
-  from {schema}.queue q where q.running_max is not null
+
+  select 'queue limit', q.name collate "default",
+    to_jsonb(q) - '{paused_at, pull_waited_at}'::text[]
+  from {schema}.queue q
+  where q.running_max is not null
+
   union all
+
   select 'retention rule', r.glob collate "default", to_jsonb(extract(epoch from r.retention))
   from {schema}.retention_rule r
+
   union all
-  select 'retention rule', '**', to_jsonb(extract(epoch from s.event_retention)) from {schema}.setting s
+
+  select 'retention rule', '**', to_jsonb(extract(epoch from s.event_retention))
+  from {schema}.setting s
+
   union all
-  -- Equal intervals may be spelled differently.
+
+  -- Compares an interval by its seconds, because equal intervals may be spelled differently.
   select 'setting', c.key,
-    case when a.atttypid = 'interval'::regtype then to_jsonb(extract(epoch from c.value::interval))
-      else to_jsonb(c.value) end
+    case
+      when a.atttypid = 'interval'::regtype then to_jsonb(extract(epoch from c.value::interval))
+      else to_jsonb(c.value)
+    end
   from {schema}.setting s
   cross join jsonb_each_text(to_jsonb(s) - '{only_row, event_retention}'::text[]) c
   join pg_attribute a on a.attrelid = s.tableoid and a.attname = c.key
   where not starts_with(c.key, 'alert_')
+
   union all
-  select 'watch', format('%I.%I %s', w.schema_name, w.table_name, w.type collate "default"),
+
+  select 'watch',
+    format('%I.%I %s', w.schema_name, w.table_name, w.type collate "default"),
     to_jsonb(w) - '{id, watched_at, bound, all_columns}'::text[]
   from {schema}.watch w
 )
+
 select d.sort, d.name,
-  sha256(convert_to(regexp_replace(coalesce(d.settings::text, ''), sealed.pattern, '"sealed"', 'g'), 'UTF8')) as hash,
+  sha256(
+    convert_to(
+      regexp_replace(coalesce(d.settings::text, ''), sealed.pattern, '"sealed"', 'g'),
+      'UTF8'
+    )
+  ) as hash,
   array(select m[1] from regexp_matches(d.settings::text, sealed.pattern, 'g') m) as secrets
-from declared d cross join (values ('"sealed:([0-9a-f]{8}:[^"]*)"')) sealed(pattern)
+from declared d
+cross join (values ('"sealed:([0-9a-f]{8}:[^"]*)"')) sealed(pattern)

@@ -1,3 +1,11 @@
--- How many rows were ever inserted into each of the databases $1 of this server, by its statistics. Always one row.
-select array(select pg_stat_get_db_tuples_inserted(d.oid) from unnest($1) with ordinality d(oid, place) order by d.place)
-  as inserts
+-- Reads from the server's statistics how many rows were ever inserted into each of some databases.
+--
+-- Parameters:
+--   :database_oids  oid[]
+--
+-- Always one row: an array in the order of the databases.
+select array(
+  select pg_stat_get_db_tuples_inserted(d.oid)
+  from unnest(:database_oids) with ordinality d(oid, place)
+  order by d.place
+) as inserts

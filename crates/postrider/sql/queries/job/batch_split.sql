@@ -1,4 +1,9 @@
 -- Takes jobs out of their batches, before a statement of the same transaction changes them.
--- $1 job ids, $2 their tokens or null for any, $3 whether those of one batch stay together.
+--
+-- Parameters:
+--   :ids       bigint[]  the jobs
+--   :tokens    bigint[]  the lease of each, or null for any
+--   :together  boolean   whether those of one batch stay together in a row
+--
 -- Index: job_batches. Always one row: the jobs that were in a batch, which are now locked.
-select {schema}.split_off($1, $2, $3, true) as ids
+select {schema}.split_off(:ids, :tokens, :together, true) as ids

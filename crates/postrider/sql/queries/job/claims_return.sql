@@ -1,31 +1,63 @@
 -- Makes the jobs of a claim whose response was lost pending again, without using an attempt. The
 -- worker runs this before its next claim. A job that was asked to stop is cancelled instead.
--- $1 session, $2 tokens known to the process, $3 clock shift in microseconds.
--- Indexes: lease_of_session, job_pkey. Always one row: the tokens to release and the job count.
-with lost as materialized (
-  select l.token, l.job_ids from {schema}.lease l where l.session_id = $1 and l.token <> all($2)
-), held as materialized (
-  select j.id, j.cancel_requested_at is not null as is_cancelled from {schema}.job j
+--
+-- Parameters:
+--   :session       uuid
+--   :known_tokens  bigint[]  the leases that the process knows of
+--
+-- Indexes: lease_of_session, job_pkey. Always one row: the tokens to release and the number of jobs
+-- made pending.
+with
+-- The session's leases that the process never heard of.
+lost as materialized (
+  select l.token, l.job_ids
+  from {schema}.lease l
+  where l.session_id = :session and l.token <> all(:known_tokens)
+),
+
+-- Locks their jobs.
+held as materialized (
+  select j.id, j.cancel_requested_at is not null as is_cancelled
+  from {schema}.job j
   where j.id = any(array(select unnest(job_ids) from lost))
     and j.lease_token = any(array(select token from lost))
-  order by j.id for no key update
-), back as (
+  order by j.id
+  for no key update
+),
+
+-- Makes the jobs pending, and gives the attempt back.
+back as (
   update {schema}.job j
-  set state = 'pending', lease_token = null, started_at = null, cancel_requested_at = null,
-    due_at = now() + $3 * interval '1 microsecond', attempt = j.attempt - 1
+  set state = 'pending',
+    lease_token = null,
+    started_at = null,
+    cancel_requested_at = null,
+    due_at = {now},
+    attempt = j.attempt - 1
   where j.id = any(array(select id from held where not is_cancelled))
   returning coalesce(j.batch_size, 1) as jobs
-), gone as (
-  delete from {schema}.job j where j.id = any(array(select id from held where is_cancelled))
+),
+
+-- Deletes the jobs that were asked to stop.
+gone as (
+  delete from {schema}.job j
+  where j.id = any(array(select id from held where is_cancelled))
   returning j.*
-), kept as (
-  insert into {schema}.job_history
-    (id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt, extra_attempts,
-     attempts_before, state, origin, priority, tenant, last_error, arguments, key, tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, now() + $3 * interval '1 microsecond', g.created_at,
-    g.subscription_id, g.attempt - 1, g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority,
-    g.tenant, g.last_error, g.arguments, g.key, g.tick_at
+),
+
+-- Writes those to the history as cancelled.
+kept as (
+  insert into {schema}.job_history (
+    id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
+    extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments, key,
+    tick_at)
+  select g.id, g.event_seq, g.event_occurred_at, {now}, g.created_at, g.subscription_id,
+    g.attempt - 1, g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
+    g.last_error, g.arguments, g.key, g.tick_at
   from gone g
 )
+
 select array(select token from lost) as tokens,
-  (select coalesce(sum(jobs), 0) from back) as jobs, {schema}.keep_batches_whole(true)
+  (select coalesce(sum(jobs), 0) from back) as jobs,
+  -- `keep_batches_whole` lets `back` update a batch without splitting it.
+  {schema}.keep_batches_whole(true)

@@ -1,12 +1,26 @@
--- The arguments of enqueued jobs, for a list. $1 job ids, $2 maximum size of their text in bytes.
--- Indexes: the primary keys of job and job_history, one probe per job. No row: no arguments, or larger ones.
+-- Reads the arguments of enqueued jobs, for a list.
+--
+-- Parameters:
+--   :ids        bigint[]  the jobs
+--   :bytes_max  integer   the largest size of one job's arguments as text
+--
+-- Indexes: the primary keys of job and job_history, one probe per job.
+--
+-- No row for a job without arguments, or with larger ones.
 select n.id, j.arguments
-from unnest($1) n(id) cross join lateral (
-  select j.arguments from {schema}.job j where j.id = n.id
+from unnest(:ids) n(id)
+cross join lateral (
+  select j.arguments
+  from {schema}.job j
+  where j.id = n.id
   union all
-  select h.arguments from {schema}.job_history h where h.id = n.id
+  select h.arguments
+  from {schema}.job_history h
+  where h.id = n.id
   limit 1) j
--- The cheapest size first: stored, decompressed, as text.
-where case when pg_column_size(j.arguments) > $2 / 2 then false
-  when pg_column_size(j.arguments #> '{}') > $2 then false
-  else octet_length(j.arguments::text) <= $2 end
+-- Checks the sizes that are cheapest to know first: stored, then decompressed, then as text.
+where case
+  when pg_column_size(j.arguments) > :bytes_max / 2 then false
+  when pg_column_size(j.arguments #> '{}') > :bytes_max then false
+  else octet_length(j.arguments::text) <= :bytes_max
+end

@@ -1,63 +1,142 @@
--- Last part: the number of jobs in displayed states. At most $1 + 1 rows are read for each. Where no
--- index separates two states or finds a subscription's jobs, $6 are, and `is_cut` says that there may be more.
--- $2 clock shift in microseconds; $3 subscription, $4 queue and $5 states, each null for any.
+-- Counts the jobs in each displayed state. `is_cut` says that a scan reached its limit, so that
+-- there may be more.
+--
+-- Parameters:
+--   :count_max     bigint  at most one row more than this is read for a state
+--   :subscription  text    a name, or null for any
+--   :queue         text    a name, or null for any
+--   :states        text[]  the displayed states to count, or null for all
+--   :scan_max      bigint  the rows to read where no index separates two states or finds a
+--                          subscription's jobs
+--
 -- Indexes: job_next, job_discarded_of_subscription, the primary key of job_history.
+--
 -- One row per state.
+with {lease_running(ids_max => :count_max)},
+
+{job_countable(leased => leased, ids_max => :count_max)},
+
+-- The subscriptions whose jobs are counted.
 interest as materialized (
-  select s.id from {schema}.subscription s
-  where ($3 is null or s.name = $3) and ($4 is null or s.queue = $4)
-), later as materialized (
-  select count(*) as jobs, count(*) filter (where j.was_tried) as tried from (
-    select j.was_tried from interest s cross join generate_series(1, 4) p(priority) cross join lateral (
-      select (j.attempt > 0 or j.last_error is not null) and ((select max(x.job_id) from {schema}.job_step x) is null
-        or (select true from {schema}.job_step x where x.job_id = j.id and x.finished_at is null
-          and x.due_at between now() + $2 * interval '1 microsecond' and j.due_at + interval '1 second' limit 1) is null) as was_tried
+  select s.id
+  from {schema}.subscription s
+  where (:subscription is null or s.name = :subscription)
+    and (:queue is null or s.queue = :queue)
+),
+
+-- The pending jobs that are not due yet. Those that were tried are retryable, unless a step has
+-- suspended them; the others are scheduled.
+later as materialized (
+  select count(*) as jobs, count(*) filter (where j.was_tried) as tried
+  from (
+    select j.was_tried
+    from interest s
+    cross join generate_series(1, 4) p(priority)
+    cross join lateral (
+      select (j.attempt > 0 or j.last_error is not null)
+        and ((select max(x.job_id) from {schema}.job_step x) is null
+          or (
+            select true
+            from {schema}.job_step x
+            where x.job_id = j.id
+              and x.finished_at is null
+              and x.due_at between {now} and j.due_at + interval '1 second'
+            limit 1) is null) as was_tried
       from {schema}.job j
-      where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
-        and j.due_at > now() + $2 * interval '1 microsecond'
-      order by j.due_at, j.id limit (select $6)) j
-    limit $6) j
-), started as materialized (
-  select coalesce(sum(r.jobs), 0) as jobs, count(*) filter (where r.due_at <= now() + $2 * interval '1 microsecond') as due
-  from running r where r.subscription_id in (select id from interest)
-), indexed as materialized (
-  select count(*) - (select due from started) as jobs from (
-    select from interest s cross join generate_series(1, 4) p(priority) cross join lateral (
+      where j.subscription_id = s.id
+        and j.priority = p.priority
+        and j.state = 'pending'
+        and j.due_at > {now}
+      order by j.due_at, j.id
+      limit (select :scan_max)) j
+    limit :scan_max) j
+),
+
+-- The running jobs, and how many of their rows are among the due entries of job_next.
+started as materialized (
+  select coalesce(sum(r.jobs), 0) as jobs, count(*) filter (where r.due_at <= {now}) as due
+  from running r
+  where r.subscription_id in (select id from interest)
+),
+
+-- The due jobs that wait, counted from the index alone.
+indexed as materialized (
+  select count(*) - (select due from started) as jobs
+  from (
+    select from interest s
+    cross join generate_series(1, 4) p(priority)
+    cross join lateral (
       select from {schema}.job j
-      where j.subscription_id = s.id and j.priority = p.priority and j.due_at <= now() + $2 * interval '1 microsecond'
-      order by j.due_at desc limit (select $1 + 1 + due from started)) j
-    limit (select $1 + 1 + due from started)) j
+      where j.subscription_id = s.id
+        and j.priority = p.priority
+        and j.due_at <= {now}
+      order by j.due_at desc
+      limit (select :count_max + 1 + due from started)) j
+    limit (select :count_max + 1 + due from started)) j
 )
-select * from (
-  select 'pending' as state, case when b.is_exact or b.is_bound and indexed.jobs > $1 then indexed.jobs else (
-      select coalesce(sum(coalesce(j.batch_size, 1)), 0) from (
-        select j.batch_size from interest s cross join generate_series(1, 4) p(priority) cross join lateral (
-          select j.batch_size from {schema}.job j
-          where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
-            and j.due_at <= now() + $2 * interval '1 microsecond'
-          order by j.due_at desc, j.id desc limit (select $1 + 1)) j
-        limit $1 + 1) j) end as jobs, false as is_cut
+
+select *
+from (
+  select 'pending' as state,
+    case
+      when b.is_exact or b.is_bound and indexed.jobs > :count_max then indexed.jobs
+      else (
+        select coalesce(sum(coalesce(j.batch_size, 1)), 0)
+        from (
+          select j.batch_size
+          from interest s
+          cross join generate_series(1, 4) p(priority)
+          cross join lateral (
+            select j.batch_size
+            from {schema}.job j
+            where j.subscription_id = s.id
+              and j.priority = p.priority
+              and j.state = 'pending'
+              and j.due_at <= {now}
+            order by j.due_at desc, j.id desc
+            limit (select :count_max + 1)) j
+          limit :count_max + 1) j)
+    end as jobs,
+    false as is_cut
   from by_index b, indexed
   union all
-  select 'scheduled', jobs - tried, jobs = $6 from later
+  select 'scheduled', jobs - tried, jobs = :scan_max
+  from later
   union all
-  select 'retryable', tried, jobs = $6 from later
+  select 'retryable', tried, jobs = :scan_max
+  from later
   union all
-  select 'running', jobs, (select count(*) > $1 from leased) from started
+  select 'running', jobs, (select count(*) > :count_max from leased)
+  from started
   union all
-  select 'completed', coalesce(sum(h.jobs) filter (where h.subscription_id in (select id from interest)), 0), count(*) = $6 from (
-    select h.subscription_id, coalesce(h.batch_size, 1) as jobs from {schema}.job_history h
-    where h.state = 'completed' order by h.id desc limit (select $6)) h
+  select 'completed',
+    coalesce(sum(h.jobs) filter (where h.subscription_id in (select id from interest)), 0),
+    count(*) = :scan_max
+  from (
+    select h.subscription_id, coalesce(h.batch_size, 1) as jobs
+    from {schema}.job_history h
+    where h.state = 'completed'
+    order by h.id desc
+    limit (select :scan_max)) h
   union all
-  select 'discarded', count(*), false from (
-    select from interest s cross join lateral (
+  select 'discarded', count(*), false
+  from (
+    select from interest s
+    cross join lateral (
       select from {schema}.job_discarded h
-      -- A range, so that only job_discarded_of_subscription has this order.
+      -- Compares with a range, so that only job_discarded_of_subscription has this order.
       where h.subscription_id between s.id and s.id and h.state = 'discarded'
-      order by h.subscription_id, h.id limit (select $1 + 1)) h
-    limit $1 + 1) h
+      order by h.subscription_id, h.id
+      limit (select :count_max + 1)) h
+    limit :count_max + 1) h
   union all
-  select 'cancelled', count(*) filter (where h.state = 'cancelled' and h.subscription_id in (select id from interest)),
-    count(*) = $6
-  from (select h.state, h.subscription_id from {schema}.job_discarded h order by h.id desc limit (select $6)) h) counted
-where $5 is null or counted.state = any($5)
+  select 'cancelled',
+    count(*) filter (
+      where h.state = 'cancelled' and h.subscription_id in (select id from interest)),
+    count(*) = :scan_max
+  from (
+    select h.state, h.subscription_id
+    from {schema}.job_discarded h
+    order by h.id desc
+    limit (select :scan_max)) h) counted
+where :states is null or counted.state = any(:states)

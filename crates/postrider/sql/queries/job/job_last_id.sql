@@ -1,2 +1,5 @@
--- The largest id of a job so far. Always one row.
-select last_value as id from {schema}.job_id_seq
+-- Reads the largest id that a job has been given so far.
+--
+-- Always one row.
+select last_value as id
+from {schema}.job_id_seq

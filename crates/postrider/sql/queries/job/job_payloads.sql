@@ -1,66 +1,103 @@
--- Every JSON document that the errors and results of jobs could quote: their payloads, the events that they
--- have waited for, their results, and the other jobs of the calls in which they failed.
--- $1 job ids, $2 maximum size of a document's text in bytes, $3 maximum neighbours.
--- Indexes: the primary keys of job, job_history, job_step, subscription and event, and job_attempt_of_job,
--- one probe per job. No row: a payload or step is too large, not JSON, or gone.
+-- Reads every JSON document that the errors and results of jobs could quote: their payloads, the
+-- events that they have waited for, and their results. Also lists their neighbours, the other jobs
+-- of the calls in which they failed. `is_complete` is false if something that they could quote is
+-- unknown.
+--
+-- Parameters:
+--   :ids             bigint[]  the jobs
+--   :bytes_max       integer   the largest size of a document as text
+--   :neighbours_max  integer   the most neighbours to list for a job
+--
+-- Indexes: the primary keys of job, job_history, job_step, subscription and event, and
+-- job_attempt_of_job, one probe per job.
+--
+-- No row for a job of which a payload or step is too large, not JSON, or gone.
 select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
   array(
-    select s.output -> 'data' from {schema}.job_step s
+    select s.output -> 'data'
+    from {schema}.job_step s
     where s.job_id = w.id and s.event_seq is not null) as data_of_waits,
   array(
-    select s.output -> 'headers' from {schema}.job_step s
+    select s.output -> 'headers'
+    from {schema}.job_step s
     where s.job_id = w.id and s.event_seq is not null) as headers_of_waits,
   array(
-    select s.output from {schema}.job_step s
-    where s.job_id = w.id and s.name <> '' and s.event_seq is null) as of_steps,
+    select s.output
+    from {schema}.job_step s
+    where s.job_id = w.id
+      and s.name <> ''
+      and s.event_seq is null) as of_steps,
   (select s.output from {schema}.job_step s where s.job_id = w.id and s.name = '') as progress,
   case when not o.is_large then w.output end as output,
   n.neighbours,
-  (o.is_large or cardinality(n.neighbours) > $3 or e.headers ? 'postrider-erased' or a.has_forgotten_steps
+  (o.is_large
+    or cardinality(n.neighbours) > :neighbours_max
+    or e.headers ? 'postrider-erased'
+    or a.has_forgotten_steps
     -- A sink that is unreachable gives one error to all jobs of its call, and lists no neighbours.
-    or a.was_unreached or a.attempts > 1000
+    or a.was_unreached
+    or a.attempts > 1000
     -- The attempt that would name the neighbours has expired, or stayed behind in a move.
     or w.attempt > 0 and w.last_error is not null and a.attempts = 0
-    -- Nothing says with which others a job of a batch succeeded, or failed under an older program.
+    -- Nothing records with which others a job of a batch succeeded, or failed under an older
+    -- program.
     or (select u.batch_max from {schema}.subscription u where u.id = w.subscription_id) is not null
-      and (a.has_unlisted_failure or w.output is not null
-        or (select true from {schema}.job_step s where s.job_id = w.id limit 1))
-  ) is not true as is_complete
+      and (a.has_unlisted_failure
+        or w.output is not null
+        or (select true from {schema}.job_step s where s.job_id = w.id limit 1)))
+    is not true as is_complete
 from (
   select n.id, j.subscription_id, j.attempt, j.last_error, j.output, j.arguments, j.headers,
     coalesce(m.event_seq, j.event_seq) as event_seq,
     coalesce(m.event_occurred_at, j.event_occurred_at) as event_occurred_at
-  from (select distinct unnest($1) as id) n cross join {schema}.row_of(n.id) r(id) cross join lateral (
-    select j.subscription_id, j.attempt, j.last_error, null::jsonb as output, j.event_seq, j.event_occurred_at,
-      j.arguments, j.headers, j.batch
-    from {schema}.job j where j.id = r.id
+  from (select distinct unnest(:ids) as id) n
+  cross join {schema}.row_of(n.id) r(id)
+  cross join lateral (
+    select j.subscription_id, j.attempt, j.last_error, null::jsonb as output, j.event_seq,
+      j.event_occurred_at, j.arguments, j.headers, j.batch
+    from {schema}.job j
+    where j.id = r.id
     union all
     select h.subscription_id, h.attempt, h.last_error, h.output, h.event_seq, h.event_occurred_at,
       h.arguments, h.headers, h.batch
-    from {schema}.job_history h where h.id = r.id
+    from {schema}.job_history h
+    where h.id = r.id
     limit 1) j
   left join {schema}.members(j.batch) m on m.id = n.id) w
 left join {schema}.event_at(w.event_seq, w.event_occurred_at) e on true
 cross join lateral (
-  select case when pg_column_size(w.output) > $2 then true else octet_length(w.output::text) > $2 end is true
-) o(is_large)
+  select case
+    when pg_column_size(w.output) > :bytes_max then true
+    else octet_length(w.output::text) > :bytes_max
+  end is true) o(is_large)
 cross join lateral (
-  select count(*) as attempts, bool_or(t.report ? 'forgotten_steps') as has_forgotten_steps,
-    bool_or(t.outcome in ('retry', 'discarded') and t.report -> 'neighbours' is null) as has_unlisted_failure,
+  select count(*) as attempts,
+    bool_or(t.report ? 'forgotten_steps') as has_forgotten_steps,
+    bool_or(t.outcome in ('retry', 'discarded') and t.report -> 'neighbours' is null)
+      as has_unlisted_failure,
     bool_or(t.outcome = 'snoozed' and t.error is not null and t.report is null) as was_unreached,
     array_agg(distinct t.report -> 'neighbours') filter (where t.report ? 'neighbours') as calls
   from (select * from {schema}.job_attempt t where t.job_id = w.id limit 1001) t) a
 cross join lateral (
   select array(
-    select i from (
+    select i
+    from (
       select generate_series((run ->> 0)::bigint, (run ->> 1)::bigint) as i
-      from unnest(a.calls) runs cross join jsonb_array_elements(runs) run) listed
-    where i <> w.id limit $3 + 1)
-) n(neighbours)
+      from unnest(a.calls) runs
+      cross join jsonb_array_elements(runs) run) listed
+    where i <> w.id
+    limit :neighbours_max + 1)) n(neighbours)
 where (w.event_seq is null or e.seq is not null and e.body is null)
-  and (select sum(s.bytes) > $2
-      or bool_or(s.event_seq is not null and (s.output ? 'body' or s.output -> 'headers' ? 'postrider-erased'))
-    from {schema}.job_step s where s.job_id = w.id) is not true
-  -- The stored size is cheap to know, but may be that of a compressed value.
-  and case when coalesce(pg_column_size(w.arguments), 0) + coalesce(pg_column_size(e.data), 0) <= $2
-    then octet_length(concat(w.arguments, e.data)) <= $2 end
+  and (
+    select sum(s.bytes) > :bytes_max
+      or bool_or(s.event_seq is not null
+        and (s.output ? 'body' or s.output -> 'headers' ? 'postrider-erased'))
+    from {schema}.job_step s
+    where s.job_id = w.id) is not true
+  -- Checks the stored size first because it is cheap to know, and then the text, because the stored
+  -- value may be compressed.
+  and case
+    when coalesce(pg_column_size(w.arguments), 0)
+      + coalesce(pg_column_size(e.data), 0) <= :bytes_max
+      then octet_length(concat(w.arguments, e.data)) <= :bytes_max
+  end

@@ -1,15 +1,31 @@
--- Makes a pending job due now. $1 id, $2 clock shift in microseconds. Index: job_pkey.
--- `was_due` is true if the job was already due. No row: the job is not pending.
+-- Makes a pending job due now. `was_due` is true if it was already due.
+--
+-- Parameters:
+--   :id  bigint  the job
+--
+-- Index: job_pkey. No row: the job is not pending.
 with held as materialized (
-  select j.id, j.due_at <= now() + $2 * interval '1 microsecond' as was_due from {schema}.job j
-  where j.id = $1 and j.state = 'pending' for no key update
-), made_due as (
-  update {schema}.job j set due_at = least(j.due_at, now() + $2 * interval '1 microsecond')
-  from held h where j.id = h.id and j.state = 'pending'
+  select j.id, j.due_at <= {now} as was_due
+  from {schema}.job j
+  where j.id = :id and j.state = 'pending'
+  for no key update
+),
+
+made_due as (
+  update {schema}.job j
+  set due_at = least(j.due_at, {now})
+  from held h
+  where j.id = h.id and j.state = 'pending'
   returning h.was_due, j.subscription_id, j.lane_id
-), called as (
+),
+
+-- Calls the job's lane, so that it gets a turn.
+called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select distinct h.subscription_id, h.lane_id, now() + $2 * interval '1 microsecond' from made_due h
+  select distinct h.subscription_id, h.lane_id, {now}
+  from made_due h
   where h.lane_id is not null
 )
-select was_due from made_due
+
+select was_due
+from made_due

@@ -1,27 +1,54 @@
--- The lowest id to scan for a page whose filter has no index; null if all jobs are scanned.
--- $1 below this id, $2 stored states or null for any, $3 maximum rows, and jobs in batches, per table.
--- Batches are counted apart, so that other rows need only their index entries.
+-- Finds the lowest id to scan for a page of jobs whose filter has no index. Batches are counted
+-- apart, so that other rows need only their index entries.
+--
+-- Parameters:
+--   :before_id  bigint  the scan starts below this id; null for the newest job
+--   :states     text[]  stored states, or null for any
+--   :rows_max   bigint  the most rows, and the most jobs in batches, to scan in each table
+--
 -- Indexes: the primary keys of job and job_history, job_batches and job_history_batches, backwards.
+--
+-- Always one row. `down_to` is null if all jobs can be scanned.
 with finished as materialized (
-  select h.id from {schema}.job_history h
-  where ($1 is null or h.id < $1) and ($2 is null
-    or h.state = 'completed' and 'completed' = any($2)
-    or h.state = 'discarded' and 'discarded' = any($2)
-    or h.state = 'cancelled' and 'cancelled' = any($2))
-  order by h.id desc offset $3 limit 1
+  select h.id
+  from {schema}.job_history h
+  where (:before_id is null or h.id < :before_id)
+    and (:states is null
+      or h.state = 'completed' and 'completed' = any(:states)
+      or h.state = 'discarded' and 'discarded' = any(:states)
+      or h.state = 'cancelled' and 'cancelled' = any(:states))
+  order by h.id desc
+  offset :rows_max
+  limit 1
 )
+
 select greatest(
   (select id from finished),
-  (select j.id from {schema}.job j
-   where ($1 is null or j.id < $1) and ($2 is null or 'pending' = any($2) or 'running' = any($2))
-     -- An older backlog cannot raise the bound.
+  (select j.id
+   from {schema}.job j
+   where (:before_id is null or j.id < :before_id)
+     and (:states is null or 'pending' = any(:states) or 'running' = any(:states))
+     -- Stops at the history's bound, because unfinished jobs below it cannot raise the result.
      and j.id > coalesce((select id from finished), 0)
-   order by j.id desc offset $3 limit 1),
-  (select j.id from {schema}.job j cross join lateral (select generate_series(1, j.batch_size)) n
+   order by j.id desc
+   offset :rows_max
+   limit 1),
+  (select j.id
+   from {schema}.job j
+   cross join lateral (select generate_series(1, j.batch_size)) n
    where j.batch_size is not null
-     and ($1 is null or j.id < $1) and ($2 is null or 'pending' = any($2) or 'running' = any($2))
-   order by j.id desc offset $3 limit 1),
-  (select h.id from {schema}.job_history h cross join lateral (select generate_series(1, h.batch_size)) n
-   where h.batch_size is not null and h.state = 'completed'
-     and ($1 is null or h.id < $1) and ($2 is null or 'completed' = any($2))
-   order by h.id desc offset $3 limit 1)) as down_to
+     and (:before_id is null or j.id < :before_id)
+     and (:states is null or 'pending' = any(:states) or 'running' = any(:states))
+   order by j.id desc
+   offset :rows_max
+   limit 1),
+  (select h.id
+   from {schema}.job_history h
+   cross join lateral (select generate_series(1, h.batch_size)) n
+   where h.batch_size is not null
+     and h.state = 'completed'
+     and (:before_id is null or h.id < :before_id)
+     and (:states is null or 'completed' = any(:states))
+   order by h.id desc
+   offset :rows_max
+   limit 1)) as down_to

@@ -1,39 +1,78 @@
--- Last part: everything that can keep the given pending jobs from starting; `model/waiting.rs` picks
--- the reason. $1 job ids, $2 clock shift in microseconds.
--- Indexes: job_pkey, lane_pkey, job_place_in_lane and a_step_is_stored_once, one probe each per job. Running jobs are
--- counted through their leases, and only for a queue with a limit. No row for a job that is not
--- pending.
+-- Reads everything that can keep pending jobs from starting. `model/waiting.rs` picks the reason.
+--
+-- Parameters:
+--   :ids  bigint[]  the jobs
+--
+-- Indexes: job_pkey, lane_pkey, job_place_in_lane and a_step_is_stored_once, one probe each per
+-- job.
+--
+-- No row for a job that is not pending.
+with {subscription_handled},
+
+-- The running jobs of each queue, counted through their leases. It is evaluated only if a job's
+-- queue has a limit.
 busy as materialized (
   select s.queue, sum(coalesce(j.batch_size, 1)) as jobs
-  from {schema}.lease l cross join unnest(l.job_ids) u(id)
+  from {schema}.lease l
+  cross join unnest(l.job_ids) u(id)
   cross join lateral (
-    select j.subscription_id, j.batch_size from {schema}.job j where j.id = u.id and j.lease_token = l.token limit 1) j
+    select j.subscription_id, j.batch_size
+    from {schema}.job j
+    where j.id = u.id and j.lease_token = l.token
+    limit 1) j
   join {schema}.subscription s on s.id = j.subscription_id
   group by s.queue
 )
-select w.id, now() + $2 * interval '1 microsecond' as now, j.due_at,
-  j.attempt > 0 or j.last_error is not null as was_tried, j.unreached_since is not null as is_unreached,
-  s.name as subscription, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
-  s.queue, s.lane_by, s.deleted_at is not null as is_deleted,
-  s.paused_at is not null as is_paused, q.paused_at is not null as is_queue_paused,
-  (select r.id from {schema}.replay r
-    where s.paused_at is not null and r.subscription_id = s.id and r.is_backfill and r.finished_at is null) as backfill,
+
+select w.id, {now} as now, j.due_at,
+  j.attempt > 0 or j.last_error is not null as was_tried,
+  j.unreached_since is not null as is_unreached,
+  s.name as subscription,
+  coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
+  s.queue, s.lane_by, s.deleted_at is not null as is_deleted, s.paused_at is not null as is_paused,
+  q.paused_at is not null as is_queue_paused,
+  (select r.id
+   from {schema}.replay r
+   where s.paused_at is not null
+     and r.subscription_id = s.id
+     and r.is_backfill
+     and r.finished_at is null) as backfill,
   s.id in (select h.id from handled h) as is_handled,
-  case when q.running_max is not null and q.running_max <= (select b.jobs from busy b where b.queue = s.queue)
-    then q.running_max end as full_queue,
+  case
+    when q.running_max is not null
+      and q.running_max <= (select b.jobs from busy b where b.queue = s.queue)
+      then q.running_max
+  end as full_queue,
   case when l.is_full then coalesce(l.running_max, s.lane_running_max) end as full_lane,
-  l.held::text as held, nullif(l.held_until, 'infinity') as held_until,
-  nullif(l.held_job_id, j.id) as held_by, l.token_at, x.name as step, x.type as awaited_type, x.due_at as deadline,
-  case when j.place is not null then nullif((
-    select h.id from {schema}.job h where h.lane_id = j.lane_id and h.place is not null
-    order by h.place, h.id limit 1), j.id) end as head
-from unnest($1::bigint[]) w(id)
+  l.held::text as held,
+  nullif(l.held_until, 'infinity') as held_until,
+  nullif(l.held_job_id, j.id) as held_by, l.token_at, x.name as step, x.type as awaited_type,
+  x.due_at as deadline,
+  case
+    when j.place is not null
+      then nullif(
+        (select h.id
+         from {schema}.job h
+         where h.lane_id = j.lane_id and h.place is not null
+         order by h.place, h.id
+         limit 1),
+        j.id)
+  end as head
+from unnest(:ids::bigint[]) w(id)
 cross join {schema}.unfinished_row_of(w.id) r(id)
-cross join lateral (select * from {schema}.job j where j.id = r.id and j.state = 'pending' limit 1) j
+cross join lateral (
+  select *
+  from {schema}.job j
+  where j.id = r.id and j.state = 'pending'
+  limit 1) j
 join {schema}.subscription s on s.id = j.subscription_id
 left join {schema}.queue q on q.name = s.queue collate "C"
 left join lateral (select * from {schema}.lane l where l.id = j.lane_id limit 1) l on true
 left join lateral (
-  select x.name, x.type, x.due_at from {schema}.job_step x
-  where x.job_id = j.id and x.finished_at is null and x.due_at <= j.due_at + interval '1 second'
-  order by x.due_at desc limit 1) x on true
+  select x.name, x.type, x.due_at
+  from {schema}.job_step x
+  where x.job_id = j.id
+    and x.finished_at is null
+    and x.due_at <= j.due_at + interval '1 second'
+  order by x.due_at desc
+  limit 1) x on true

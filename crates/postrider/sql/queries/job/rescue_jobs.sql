@@ -1,111 +1,196 @@
 -- Rescues the running jobs of ended sessions: they become pending, or discarded if the lost attempt
 -- was their last. Jobs that are being settled are skipped.
 --
--- Any job of an application's handler may have crashed the process. If several were running, each is
--- excused: it gets an extra attempt for the lost one. After two crashes an engine runs it alone, so ten
--- excuses are more than enough. Due times are spread over one second, or five after a repeated crash.
--- In an ordered lane only the first job had started; prefetched jobs return unchanged.
+-- Any job of an application's handler is a suspect: it may have crashed the process. If several
+-- were running, each is excused: it gets an extra attempt for the lost one. After two crashes an
+-- engine runs it alone, so ten excuses are more than enough. In an ordered lane only the first job
+-- had started; the prefetched jobs behind it return unchanged.
 --
--- Jobs of a batched subscription that were claimed together for their first attempt are spared: it
--- does not count, and they are next claimed alone. A batch is split, and the caller repeats this for its other jobs.
+-- Jobs of a batched subscription that were claimed together for their first attempt are spared: the
+-- attempt does not count, and they are next claimed alone. A batch is split, and the caller repeats
+-- this for its other jobs.
 --
--- $1 maximum leases, $2 clock shift in microseconds, $3 maximum time since a session ended, in
--- microseconds, because an old snapshot keeps the dead lease entries of past sessions in the index.
--- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined, the job count, and the
--- subscription of each failed attempt.
-with ended as materialized (
-  select l.token, l.job_ids, l.session_id, s.name, row_number() over (order by l.token) > $1 as is_for_later
-  from {schema}.session s cross join lateral (select * from {schema}.lease l where l.session_id = s.id offset 0) l
-  where s.ended_at > clock_timestamp() - $3 * interval '1 microsecond'
-), dead as materialized (
-  -- A session's last lease is not left for later, when its job would seem to have run alone.
-  select * from (
-    select *, count(*) filter (where is_for_later) over (partition by session_id) as left_over from ended) e
+-- Parameters:
+--   :leases_max       integer  the most leases to examine
+--   :ended_within_us  bigint   the longest time since a session ended; limited because an old
+--                              snapshot keeps the dead lease entries of past sessions in the index
+--
+-- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined, the number of jobs, and
+-- the subscription of each failed attempt.
+with
+-- All leases of the sessions that ended lately.
+ended as materialized (
+  select l.token, l.job_ids, l.session_id, s.name,
+    row_number() over (order by l.token) > :leases_max as is_for_later
+  from {schema}.session s
+  cross join lateral (select * from {schema}.lease l where l.session_id = s.id offset 0) l
+  where s.ended_at > clock_timestamp() - :ended_within_us * interval '1 microsecond'
+),
+
+-- The leases to rescue now. A session's last lease is never left for later, because its job would
+-- then seem to have run alone.
+dead as materialized (
+  select *
+  from (
+    select *, count(*) filter (where is_for_later) over (partition by session_id) as left_over
+    from ended) e
   where not e.is_for_later or e.left_over = 1
   order by e.token
-), handled as not materialized (
-  select s.id from {schema}.subscription s
-  where s.sink = 'handler' and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
-), crowded as materialized (
-  -- The sessions in which more than one handler was running. An ordered lane runs one job at a time.
-  select e.session_id from ended e
+),
+
+-- The subscriptions and kinds that run an application's handler.
+handled as not materialized (
+  select s.id
+  from {schema}.subscription s
+  where s.sink = 'handler'
+    and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
+),
+
+-- The sessions in which more than one handler was running. An ordered lane counts once, because it
+-- runs one job at a time.
+crowded as materialized (
+  select e.session_id
+  from ended e
   cross join unnest(e.job_ids) h(id)
   cross join lateral (
     select case when j.place is null then j.id else -j.lane_id end as runner, j.subscription_id
-    from {schema}.job j where j.id = h.id and j.lease_token = e.token limit 1) j
+    from {schema}.job j
+    where j.id = h.id and j.lease_token = e.token
+    limit 1) j
   where e.session_id in (select session_id from dead)
     and (select true from handled s where s.id = j.subscription_id)
-  group by e.session_id having count(distinct j.runner) > 1
-), held as materialized (
-  select j.*, d.session_id, d.name, cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others from dead d
+  group by e.session_id
+  having count(distinct j.runner) > 1
+),
+
+-- Locks the jobs that are still leased under these tokens.
+held as materialized (
+  select j.*, d.session_id, d.name,
+    cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others
+  from dead d
   cross join unnest(d.job_ids) h(id)
   cross join lateral (
-    select j.id, j.attempt, j.extra_attempts, j.started_at, j.subscription_id, j.cancel_requested_at,
-      j.lane_id, j.place, j.lease_token, j.event_seq, j.event_occurred_at, j.tenant, j.key,
-      j.last_error, j.batch_size, j.crashes
-    from {schema}.job j where j.id = h.id and j.lease_token = d.token
-    limit 1 for no key update skip locked) j
-), judged as materialized (
+    select j.id, j.attempt, j.extra_attempts, j.started_at, j.subscription_id,
+      j.cancel_requested_at, j.lane_id, j.place, j.lease_token, j.event_seq, j.event_occurred_at,
+      j.tenant, j.key, j.last_error, j.batch_size, j.crashes
+    from {schema}.job j
+    where j.id = h.id and j.lease_token = d.token
+    limit 1
+    for no key update skip locked) j
+),
+
+-- Decides about each job. `final_state` is null if the job becomes pending again.
+judged as materialized (
   select h.id, h.session_id, h.attempt, h.started_at, h.subscription_id,
-    case when h.cancel_requested_at is not null then 'cancelled'
-         when s.lane_on_failure = 'block' or b.is_behind or p.is_spared or x.is_excused then null
-         when h.attempt >= s.max_attempts::bigint + h.extra_attempts then 'discarded' end as final_state,
-    s.lane_on_failure = 'park' as parks, h.lane_id, h.event_seq, h.event_occurred_at, h.tenant, h.key,
-    b.is_behind, p.is_spared, x.is_excused, c.is_suspect,
-    format('attempt %s of %s died with its process (%s)%s', h.attempt, s.max_attempts::bigint + h.extra_attempts, h.name,
-      case when h.crashes >= 2 and not c.had_neighbours then '; the job ran alone, so it is the likely cause' end) as error
-  from held h join {schema}.subscription s on s.id = h.subscription_id
+    case
+      when h.cancel_requested_at is not null then 'cancelled'
+      when s.lane_on_failure = 'block' or b.is_behind or p.is_spared or x.is_excused then null
+      when h.attempt >= s.max_attempts::bigint + h.extra_attempts then 'discarded'
+    end as final_state,
+    s.lane_on_failure = 'park' as parks, h.lane_id, h.event_seq, h.event_occurred_at, h.tenant,
+    h.key, b.is_behind, p.is_spared, x.is_excused, c.is_suspect,
+    format(
+      'attempt %s of %s died with its process (%s)%s', h.attempt,
+      s.max_attempts::bigint + h.extra_attempts, h.name,
+      case
+        when h.crashes >= 2 and not c.had_neighbours
+          then '; the job ran alone, so it is the likely cause'
+      end) as error
+  from held h
+  join {schema}.subscription s on s.id = h.subscription_id
   cross join lateral (select s.batch_max is not null and h.ran_with_others as is_spared) p
-  cross join lateral (select h.place is not null and not p.is_spared and exists (
-    select from {schema}.job o where o.lane_id = h.lane_id and o.place is not null
-      and (o.place, o.id) < (h.place, h.id) and o.lease_token = h.lease_token) as is_behind) b
-  cross join lateral (select not b.is_behind and exists (select from handled a where a.id = s.id) as is_suspect,
-    h.session_id in (select session_id from crowded) as had_neighbours) c
   cross join lateral (
-    select c.is_suspect and c.had_neighbours and not p.is_spared and coalesce(h.crashes, 0) < 10 as is_excused) x
-), back as (
+    select h.place is not null
+      and not p.is_spared
+      and exists (
+        select from {schema}.job o
+        where o.lane_id = h.lane_id
+          and o.place is not null
+          and (o.place, o.id) < (h.place, h.id)
+          and o.lease_token = h.lease_token) as is_behind) b
+  cross join lateral (
+    select not b.is_behind and exists (select from handled a where a.id = s.id) as is_suspect,
+      h.session_id in (select session_id from crowded) as had_neighbours) c
+  cross join lateral (
+    select c.is_suspect
+      and c.had_neighbours
+      and not p.is_spared
+      and coalesce(h.crashes, 0) < 10 as is_excused) x
+),
+
+-- Makes jobs pending again.
+back as (
   update {schema}.job j
-  set state = 'pending', lease_token = null, started_at = null, cancel_requested_at = null,
-    due_at = now() + $2 * interval '1 microsecond'
-      + random() * case when t.attempt = 1 and not t.is_spared then interval '1 second' else interval '5 seconds' end,
+  set state = 'pending',
+    lease_token = null,
+    started_at = null,
+    cancel_requested_at = null,
+    -- Spreads the due times over one second, or over five for a spared job or a later attempt.
+    due_at = {now} + random() * case
+      when t.attempt = 1 and not t.is_spared then interval '1 second'
+      else interval '5 seconds'
+    end,
     attempt = j.attempt - (t.is_behind or t.is_spared)::integer,
     extra_attempts = least(j.extra_attempts, 2147483646) + t.is_excused::integer,
     crashes = case when t.is_suspect then least(coalesce(j.crashes, 0) + 1, 100) else j.crashes end,
     last_error = case when t.is_behind then j.last_error else t.error end
   from judged t
-  where j.id = any(array(select id from judged where final_state is null)) and j.id = t.id
+  where j.id = any(array(select id from judged where final_state is null))
+    and j.id = t.id
   returning j.id
-), gone as (
-  delete from {schema}.job j using judged t
-  where j.id = any(array(select id from judged where final_state is not null)) and j.id = t.id
+),
+
+-- Deletes the jobs that end.
+gone as (
+  delete from {schema}.job j
+  using judged t
+  where j.id = any(array(select id from judged where final_state is not null))
+    and j.id = t.id
   returning j.*, t.session_id, t.error, t.final_state
-), parked as (
-  -- A discarded head parks its ordered lane. Its slot is freed afterwards.
+),
+
+-- Parks the ordered lanes whose first job is discarded. The caller frees their slots afterwards.
+parked as (
   update {schema}.lane l
-  set held = 'parked', held_reason = t.error, held_job_id = t.id, held_at = now(),
-    held_until = 'infinity', tenant = t.tenant, version = l.version + 1, key = coalesce(t.key, (
-      select e.key::text from {schema}.event_at(t.event_seq, t.event_occurred_at) e), '')
+  set held = 'parked',
+    held_reason = t.error,
+    held_job_id = t.id,
+    held_at = now(),
+    held_until = 'infinity',
+    tenant = t.tenant,
+    version = l.version + 1,
+    key = coalesce(
+      t.key, (select e.key::text from {schema}.event_at(t.event_seq, t.event_occurred_at) e), '')
   from judged t
   where l.id = any(array(select lane_id from judged where parks and final_state = 'discarded'))
-    and l.id = t.lane_id and t.final_state = 'discarded'
-), kept as (
-  insert into {schema}.job_history
-    (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
-     subscription_id, attempt, extra_attempts, attempts_before, state, origin, priority, tenant, last_error,
-     arguments, key, tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, now() + $2 * interval '1 microsecond', g.started_at,
-    g.created_at, g.session_id, g.subscription_id, g.attempt, g.extra_attempts, g.attempts_before,
+    and l.id = t.lane_id
+    and t.final_state = 'discarded'
+),
+
+-- Writes the jobs that end to the history.
+kept as (
+  insert into {schema}.job_history (
+    id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
+    subscription_id, attempt, extra_attempts, attempts_before, state, origin, priority, tenant,
+    last_error, arguments, key, tick_at)
+  select g.id, g.event_seq, g.event_occurred_at, {now}, g.started_at, g.created_at, g.session_id,
+    g.subscription_id, g.attempt, g.extra_attempts, g.attempts_before,
     g.final_state::{schema}.job_state, g.origin, g.priority, g.tenant, g.error, g.arguments, g.key,
     g.tick_at
   from gone g
-), logged as (
+),
+
+-- Logs the lost attempt of each job that had started.
+logged as (
   insert into {schema}.job_attempt
     (job_id, attempt, started_at, finished_at, session_id, outcome, error)
-  select t.id, t.attempt, t.started_at, now() + $2 * interval '1 microsecond', t.session_id, 'lost', t.error
-  from judged t where not t.is_behind
+  select t.id, t.attempt, t.started_at, {now}, t.session_id, 'lost', t.error
+  from judged t
+  where not t.is_behind
 )
-select array(select token from dead) as tokens,
-  (select count(*) from judged) as rescued, exists (select from held where batch_size is not null) as has_split,
+
+select array(select token from dead) as tokens, (select count(*) from judged) as rescued,
+  exists (select from held where batch_size is not null) as has_split,
   (select count(*) from judged where final_state is not null) as ended,
   array(select subscription_id from judged where final_state is null and not is_behind) as retried,
   array(select subscription_id from judged where final_state = 'discarded') as discarded

@@ -1,2 +1,9 @@
--- Closes a group. $1 name, $2 event type, $3 tenant. Always one row.
-select {schema}.close_group($1, $2, $3)
+-- Closes a group.
+--
+-- Parameters:
+--   :name        text
+--   :event_type  text  of the event that the group records when it finishes
+--   :tenant      text
+--
+-- Always one row.
+select {schema}.close_group(:name, :event_type, :tenant)

@@ -1,2 +1,12 @@
--- Stores a step. $1 job id, $2 token, $3 name, $4 result, $5 duration in microseconds. Always one row.
-select {schema}.save_step_text($1, $2, $3, $4, $5 * interval '1 microsecond')
+-- Stores a step.
+--
+-- Parameters:
+--   :job_id       bigint
+--   :token        bigint  of the job's lease
+--   :name         text
+--   :output       text    the step's result, as JSON text
+--   :duration_us  bigint
+--
+-- Always one row.
+select {schema}.save_step_text(
+  :job_id, :token, :name, :output, :duration_us * interval '1 microsecond')

@@ -1,5 +1,16 @@
--- Begins or continues a sleep or wait. $1 job id, $2 token, $3 name, $4 duration in microseconds, $5 type
--- or null, $6 subject, $7 time of the earliest event, $8 clock shift in microseconds.
+-- Begins or continues a sleep or wait.
+--
+-- Parameters:
+--   :job_id       bigint
+--   :token        bigint       of the job's lease
+--   :name         text         of the step
+--   :duration_us  bigint       of the sleep, or the timeout of the wait
+--   :event_type   text         the awaited type, or null for a sleep
+--   :subject      text         of the awaited event
+--   :since        timestamptz  the time of the earliest event that counts
+--
 -- Always one row, with either a result or a delay.
 select w.result, (extract(epoch from w.delay) * 1000000)::bigint as delay_us
-from {schema}.begin_wait($1, $2, $3, $4 * interval '1 microsecond', $5, $6, $7, $8 * interval '1 microsecond') w
+from {schema}.begin_wait(
+  :job_id, :token, :name, :duration_us * interval '1 microsecond', :event_type, :subject, :since,
+  :clock_shift * interval '1 microsecond') w

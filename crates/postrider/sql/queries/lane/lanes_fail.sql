@@ -1,27 +1,52 @@
--- Holds ordered lanes whose heads failed permanently. Runs between the settle and lanes_free, in
--- their transaction. A head that was settled elsewhere has no effect.
--- $1 locked lanes, $2 their heads, $3 'parked' (the job is discarded and the lane waits for an
--- operator) or 'blocked' (the lane waits while the job is retried), $4 errors.
--- Indexes: lane_pkey, the primary keys of job, job_history and event.
-with failed as materialized (
+-- Holds ordered lanes whose first jobs (their heads) failed permanently. Runs between the settle
+-- and `lanes_free`, in their transaction. A head that was settled elsewhere has no effect.
+--
+-- Parameters:
+--   :lanes   bigint[]  lanes that the caller has locked
+--   :heads   bigint[]  the failed job of each
+--   :causes  text[]    for each, 'parked' (the job is discarded and the lane waits for an operator)
+--                      or 'blocked' (the lane waits while the job is retried)
+--   :errors  text[]    the error of each
+--
+-- Indexes: lane_pkey, the primary keys of job, job_history and event. Returns nothing.
+with
+-- The heads that are in the state that their cause implies.
+failed as materialized (
   select f.lane_id, f.job_id, f.held, f.error, w.*
-  from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[]) f(lane_id, job_id, held, error)
+  from unnest(:lanes::bigint[], :heads::bigint[], :causes::text[], :errors::text[])
+    f(lane_id, job_id, held, error)
   cross join lateral (
-    select j.tenant, j.key, j.event_seq, j.event_occurred_at from {schema}.job j
-    where j.id = f.job_id and f.held = 'blocked' and j.state = 'pending'
+    select j.tenant, j.key, j.event_seq, j.event_occurred_at
+    from {schema}.job j
+    where j.id = f.job_id
+      and f.held = 'blocked'
+      and j.state = 'pending'
     union all
-    select h.tenant, h.key, h.event_seq, h.event_occurred_at from {schema}.job_history h
-    where h.id = f.job_id and f.held = 'parked' and h.state = 'discarded'
+    select h.tenant, h.key, h.event_seq, h.event_occurred_at
+    from {schema}.job_history h
+    where h.id = f.job_id
+      and f.held = 'parked'
+      and h.state = 'discarded'
     limit 1) w
-), named as materialized (
-  -- An enqueued job has its own key, or none.
-  select f.lane_id, f.job_id, f.held, f.error, f.tenant, coalesce(f.key, (
-    select e.key::text from {schema}.event_at(f.event_seq, f.event_occurred_at) e), '') as key
+),
+
+-- Adds the lane's key. A delivery has its event's key, and an enqueued job its own or none.
+named as materialized (
+  select f.lane_id, f.job_id, f.held, f.error, f.tenant,
+    coalesce(
+      f.key, (select e.key::text from {schema}.event_at(f.event_seq, f.event_occurred_at) e),
+      '') as key
   from failed f
 )
+
 update {schema}.lane l
-set held = n.held::{schema}.lane_held, held_reason = n.error, held_job_id = n.job_id, tenant = n.tenant, key = n.key,
+set held = n.held::{schema}.lane_held,
+  held_reason = n.error,
+  held_job_id = n.job_id,
+  tenant = n.tenant,
+  key = n.key,
   held_at = case when l.held_job_id = n.job_id then l.held_at else now() end,
-  held_until = case n.held when 'parked' then timestamptz 'infinity' end, version = l.version + 1
+  held_until = case n.held when 'parked' then timestamptz 'infinity' end,
+  version = l.version + 1
 from named n
-where l.id = any($1) and l.id = n.lane_id
+where l.id = any(:lanes) and l.id = n.lane_id

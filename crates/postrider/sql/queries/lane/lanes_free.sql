@@ -1,20 +1,39 @@
 -- Frees the slots of jobs that were settled, rescued or returned, and deletes empty lanes. The
 -- running jobs are reread under the lane's lock, so this is idempotent and also covers jobs settled
--- elsewhere. Holds are rechecked too: a blocked lane waits only while its head does, and a parked
--- lane until an operator retries the head.
--- $1 locked lanes, $2 clock shift in microseconds.
--- Indexes: lane_pkey, and job_pkey with one probe per listed job. See settle_gone for `(select $1)`.
+-- elsewhere. Holds are rechecked too: a blocked lane waits only while its failed job is unfinished,
+-- and a parked lane until an operator retries that job.
+--
+-- Parameters:
+--   :lanes  bigint[]  lanes that the caller has locked with `lanes_lock`
+--
+-- Indexes: lane_pkey, and job_pkey with one probe per listed job. Returns nothing.
 with moment as materialized (
-  select now() + $2 * interval '1 microsecond' as at
-), left_running as materialized (
+  select {now} as at
+),
+
+-- Each lane with `still`, its jobs that are still running, and `due_again_at`, the earliest due
+-- time of those that are pending again. `goes_on` says that its hold ends: the job that blocked it
+-- has left `job`, or the job that parked it is back there.
+left_running as materialized (
   select l.id, l.ctid as spot, l.next_due_at, l.bucket_full_at, r.due_again_at,
-    case when r.has_batch then {schema}.jobs_of_rows(r.rows_running) else r.rows_running end as still,
-    case when s.lane_on_failure is not null then 1
-      else coalesce(l.running_max, s.lane_running_max, 1000) end as running_max,
-    coalesce(l.held_job_id is not null and l.held = case when (
-      select j.id from {schema}.job j where j.id = l.held_job_id limit 1) is null
-      then 'blocked' else 'parked' end::{schema}.lane_held, false) as goes_on,
-    l.held, num_nonnulls(l.running_max, l.rate_jobs) as own_limits
+    case
+      when r.has_batch then {schema}.jobs_of_rows(r.rows_running)
+      else r.rows_running
+    end as still,
+    case
+      when s.lane_on_failure is not null then 1
+      else coalesce(l.running_max, s.lane_running_max, 1000)
+    end as running_max,
+    coalesce(
+      l.held_job_id is not null
+        and l.held = case
+          when (select j.id from {schema}.job j where j.id = l.held_job_id limit 1) is null
+            then 'blocked'
+          else 'parked'
+        end::{schema}.lane_held,
+      false) as goes_on,
+    l.held,
+    num_nonnulls(l.running_max, l.rate_jobs) as own_limits
   from {schema}.lane l
   left join {schema}.subscription s on s.id = l.subscription_id
   cross join lateral (
@@ -22,30 +41,58 @@ with moment as materialized (
       bool_or(j.state = 'running' and j.batch_size is not null) as has_batch,
       min(j.due_at) filter (where j.state = 'pending') as due_again_at
     from unnest(l.running) u(id)
-    left join lateral (select j.state, j.due_at, j.batch_size from {schema}.job j where j.id = u.id limit 1) j on true) r
-  where l.id = any((select $1)::bigint[])
-), result as materialized (
-  select f.id, f.spot, f.still, cardinality(f.still) >= f.running_max as is_full,
-    coalesce(least(f.next_due_at, f.due_again_at, case when f.goes_on then (select at from moment) end),
-      case when f.still = '{}' and f.bucket_full_at > (select at from moment) then f.bucket_full_at end)
-      as next_due_at, f.goes_on,
+    left join lateral (
+      select j.state, j.due_at, j.batch_size
+      from {schema}.job j
+      where j.id = u.id
+      limit 1) j on true) r
+  -- The subquery hides the array's length, or each short array would be planned anew.
+  where l.id = any((select :lanes)::bigint[])
+),
+
+-- The new state of each lane. An empty lane stays until the bucket of its rate is full. `is_plain`
+-- means that it has no limits of its own and no hold that must be kept.
+result as materialized (
+  select f.id, f.spot, f.still,
+    cardinality(f.still) >= f.running_max as is_full,
+    coalesce(
+      least(f.next_due_at, f.due_again_at, case when f.goes_on then (select at from moment) end),
+      case
+        when f.still = '{}' and f.bucket_full_at > (select at from moment) then f.bucket_full_at
+      end) as next_due_at,
+    f.goes_on,
     f.own_limits = 0 and (f.held is null or f.held = 'blocked' or f.goes_on) as is_plain
   from left_running f
-), gone as (
+),
+
+-- Deletes the lanes that have nothing left to remember.
+gone as (
   delete from {schema}.lane l
   where l.id = any(array(
-    select id from result where is_plain and still = '{}' and next_due_at is null))
+    select id
+    from result
+    where is_plain
+      and still = '{}'
+      and next_due_at is null))
 )
+
 update {schema}.lane l
-set running = r.still, is_full = r.is_full, next_due_at = r.next_due_at, version = l.version + 1,
-  -- A lane that was full goes behind the waiting lanes. Turns thus only move forward, which
-  -- `store/scan_bounds.rs` relies on.
-  served_at = case when l.is_full and not r.is_full then (select at from moment) else l.served_at end,
+set running = r.still,
+  is_full = r.is_full,
+  next_due_at = r.next_due_at,
+  version = l.version + 1,
+  -- A lane that was full goes behind the waiting lanes. Turns thus only move forward, which the
+  -- scan bounds of claims rely on.
+  served_at = case
+    when l.is_full and not r.is_full then (select at from moment)
+    else l.served_at
+  end,
   held = case when not r.goes_on then l.held end,
   held_at = case when not r.goes_on then l.held_at end,
   held_until = case when not r.goes_on then l.held_until end,
   held_reason = case when not r.goes_on then l.held_reason end,
   held_job_id = case when not r.goes_on then l.held_job_id end
--- By ctid, which is stable because the lane is locked.
 from result r
-where l.ctid = r.spot and not (r.is_plain and r.still = '{}' and r.next_due_at is null)
+-- Finds the lane by its address, which is stable because the lane is locked.
+where l.ctid = r.spot
+  and not (r.is_plain and r.still = '{}' and r.next_due_at is null)

@@ -1,6 +1,13 @@
--- Which of these subscriptions have lanes, each with the last job that may still need moving to a
--- new lane, or null. Also lists subscriptions without a handler whose jobs need moving, because any
--- worker does that. $1 subscriptions. Index: subscription_pkey; the table is small.
-select s.id, s.lanes_change_up_to from {schema}.subscription s
+-- Lists those of the subscriptions that have lanes, each with the last job that may still need
+-- moving to a new lane, or null. Also lists subscriptions without a handler whose jobs need moving,
+-- because any worker does that.
+--
+-- Parameters:
+--   :subscriptions  integer[]  those that the process handles
+--
+-- Index: subscription_pkey; the table is small. No row: there is no such subscription.
+select s.id, s.lanes_change_up_to
+from {schema}.subscription s
 where s.lane_by is not null
-  and (s.id = any($1) or s.lanes_change_up_to is not null and s.sink <> 'handler' and s.deleted_at is null)
+  and (s.id = any(:subscriptions)
+    or s.lanes_change_up_to is not null and s.sink <> 'handler' and s.deleted_at is null)

@@ -1,15 +1,21 @@
--- Reads a lease's jobs and payloads after the claim or fan-out has committed, so that a slow client
--- holds no locks. TOASTed or compressed payloads may be large; they are returned as null and read
--- by `lease_payloads`.
--- $1 token, $2 whether to include policies, which a claim has already returned.
+-- Reads a lease's jobs with their small payloads, in the usual case. The columns of an event older
+-- than a week are null; `lease_jobs_any_age` finds it.
+--
+-- Parameters:
+--   :token          bigint   the lease
+--   :with_policies  boolean  whether to read each job's policy, which a claim has already returned
+--
 -- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. A missing job was rescued.
-select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, j.lease_token, j.origin::text as origin,
-  j.priority, j.due_at, j.started_at, j.lane_id, j.place, j.crashes, j.key as job_key,
-  e.id as event_id, e.seq, coalesce(e.tenant, j.tenant) as tenant, e.type, e.subject,
-  coalesce(e.key, j.key) as key, e.occurred_at, e.content_type, coalesce(e.headers, j.headers) as headers, j.tick_at,
-  {schema}.job_idempotency_key(j.idempotency_key, j.origin, j.id, j.created_at) as idempotency_key,
-  case when pg_column_size(e.data) <= 2000 and pg_column_compression(e.data) is null then e.data end as data,
-  case when pg_column_size(e.body) <= 2000 and pg_column_compression(e.body) is null then e.body end as body,
-  case when pg_column_size(j.arguments) <= 2000 and pg_column_compression(j.arguments) is null
-    then j.arguments end as arguments,
-  s.max_attempts, s.backoff, s.timeout_ms
+select {lease_job_columns(job => j, event => e, subscription => s)}
+from {schema}.job j
+left join lateral (
+  select *
+  from {schema}.recent_event(j.event_seq, j.event_occurred_at)
+  limit 1) e on true
+left join lateral (
+  select *
+  from {schema}.subscription s
+  where s.id = j.subscription_id and :with_policies
+  limit 1) s on true
+where j.id = any((select l.job_ids from {schema}.lease l where l.token = :token)::bigint[])
+  and j.lease_token = :token

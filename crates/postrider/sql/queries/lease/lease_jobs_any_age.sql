@@ -1,15 +1,26 @@
--- Continues `lease_jobs` for events of any age, with one lookup for each of their days.
+-- Reads a lease's jobs like `lease_jobs`, but finds events of any age, with one lookup for each of
+-- their days.
+--
+-- Parameters:
+--   :token          bigint   the lease
+--   :with_policies  boolean  whether to read each job's policy, which a claim has already returned
+--
+-- Indexes: lease_pkey, job_pkey, event_is_one of each day's partition. A missing job was rescued.
+select {lease_job_columns(job => j, event => e, subscription => s)}
 from (
-  select array_agg(j) as jobs, array_agg(j.event_seq) as seqs,
-    min(j.event_occurred_at) as first, max(j.event_occurred_at) as last
+  select array_agg(j) as jobs, array_agg(j.event_seq) as seqs, min(j.event_occurred_at) as first,
+    max(j.event_occurred_at) as last
   from {schema}.job j
-  where j.id = any((select l.job_ids from {schema}.lease l where l.token = $1)::bigint[]) and j.lease_token = $1
-    -- Always true; takes the lock that `events_of_day` requires.
+  where j.id = any((select l.job_ids from {schema}.lease l where l.token = :token)::bigint[])
+    and j.lease_token = :token
+    -- This condition is always true. It takes the lock that `events_of_day` requires.
     and not exists (select from only {schema}.event)
   group by date_trunc('day', j.event_occurred_at, 'UTC')) d
--- A full join is never a nested loop, which would be quadratic here.
+-- Uses a full join because that is never a nested loop, which would be quadratic here.
 cross join (unnest(d.jobs) j full join {schema}.events_of_day(d.seqs, d.first, d.last) e
   on e.seq = j.event_seq)
 left join lateral (
-  select * from {schema}.subscription s
-  where s.id = j.subscription_id and $2 limit 1) s on true
+  select *
+  from {schema}.subscription s
+  where s.id = j.subscription_id and :with_policies
+  limit 1) s on true

@@ -1,6 +1,13 @@
--- Continues `lease_jobs` after a claim of enqueued jobs, without opening the partitions of `event`.
--- The columns of the event and of the policy are null.
+-- Reads a lease of enqueued jobs like `lease_jobs`, without opening the partitions of `event`. The
+-- columns of the event and of the policy are null.
+--
+-- Parameters:
+--   :token  bigint  the lease
+--
+-- Indexes: lease_pkey, job_pkey. A missing job was rescued.
+select {lease_job_columns(job => j, event => e, subscription => s)}
 from {schema}.job j
 cross join (select (null::{schema}.event).*) e
 cross join (select (null::{schema}.subscription).*) s
-where j.id = any((select l.job_ids from {schema}.lease l where l.token = $1)::bigint[]) and j.lease_token = $1
+where j.id = any((select l.job_ids from {schema}.lease l where l.token = :token)::bigint[])
+  and j.lease_token = :token

@@ -1,4 +1,8 @@
--- Removes a day's expired events, or takes the next step towards that. $1 day, $2 maximum pinned
--- events that are moved rather than keep the day, $3 clock shift in microseconds.
+-- Removes a day's expired events, or takes the next step towards that.
+--
+-- Parameters:
+--   :day         date
+--   :pinned_max  integer  the most pinned events to move to the default partition
 select result, pinned
-from {schema}.expire_event_day($1, $2, clock_timestamp() + $3 * interval '1 microsecond')
+from {schema}.expire_event_day(
+  :day, :pinned_max, clock_timestamp() + :clock_shift * interval '1 microsecond')

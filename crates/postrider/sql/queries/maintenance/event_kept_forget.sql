@@ -1,8 +1,12 @@
 -- Deletes the events that event_kept_scan found, unless they have been pinned again. The caller
 -- holds the routing lock exclusively, so none of their jobs can be retried meanwhile.
--- $1 seqs, $2 times.
+--
+-- Parameters:
+--   :seqs   bigint[]       of the events
+--   :times  timestamptz[]  the `occurred_at` of each
 with over as materialized (
-  select m.seq, m.occurred_at from unnest($1, $2) m(seq, occurred_at)
+  select m.seq, m.occurred_at
+  from unnest(:seqs, :times) m(seq, occurred_at)
   where not exists (
       select from {schema}.job j where j.event_seq = m.seq and j.event_occurred_at = m.occurred_at)
     and not exists (
@@ -10,11 +14,18 @@ with over as materialized (
       join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
       where h.event_seq = m.seq and h.event_occurred_at = m.occurred_at)
     and not {schema}.replay_needs(m.occurred_at, m.occurred_at + interval '1 microsecond')
-), events as (
-  delete from {schema}.event_default e using over
+),
+
+events as (
+  delete from {schema}.event_default e
+  using over
   where e.seq = over.seq and e.occurred_at = over.occurred_at
-), fanouts as (
-  delete from {schema}.fanout_default f using over
+),
+
+fanouts as (
+  delete from {schema}.fanout_default f
+  using over
   where f.seq = over.seq and f.occurred_at = over.occurred_at
 )
+
 select count(*) as forgotten from over

@@ -1,14 +1,16 @@
 -- Finds expired events and fan-out records in the default partitions that are no longer pinned: not
 -- owed or failing, and without an unfinished or retryable job.
--- $1 maximum rows of each, $2 clock shift in microseconds. One row, with nulls if none is found.
--- The default partitions are small, but unless they are empty this reads all of job and
--- job_discarded.
+--
+-- Parameters:
+--   :rows_max  bigint  the most events, and the most fan-out records
+--
+-- One row, with nulls if none is found. The default partitions are small, but unless they are empty
+-- this reads all of job and job_discarded.
 with over as materialized (
   select e.seq, e.occurred_at
   from {schema}.event_default e, {schema}.retention_range() r
-  where e.occurred_at < now() + $2 * interval '1 microsecond' - r.shortest
-    and (r.shortest = r.longest
-      or e.occurred_at < now() + $2 * interval '1 microsecond' - {schema}.retention_of(e.type))
+  where e.occurred_at < {now} - r.shortest
+    and (r.shortest = r.longest or e.occurred_at < {now} - {schema}.retention_of(e.type))
     and not exists (select from {schema}.owed o where o.seq = e.seq)
     and not exists (select from {schema}.fanout_failure f where f.seq = e.seq)
     and not exists (
@@ -18,15 +20,18 @@ with over as materialized (
       join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
       where h.event_seq = e.seq and h.event_occurred_at = e.occurred_at)
     and not {schema}.replay_needs(e.occurred_at, e.occurred_at + interval '1 microsecond')
-  limit $1
-), alone as materialized (
+  limit :rows_max
+),
+
+alone as materialized (
   -- Fan-out records whose event was dropped with its partition.
   select f.seq, f.occurred_at
   from {schema}.fanout_default f, {schema}.retention_range() r
-  where f.occurred_at < now() + $2 * interval '1 microsecond' - r.shortest
+  where f.occurred_at < {now} - r.shortest
     and not exists (
       select from {schema}.event e where e.seq = f.seq and e.occurred_at = f.occurred_at)
-  limit $1
+  limit :rows_max
 )
+
 select array_agg(o.seq) as seqs, array_agg(o.occurred_at) as times
 from (select * from over union select * from alone) o

@@ -1,2 +1,6 @@
--- Drops a day of a history table. $1 table, $2 day.
-select {schema}.drop_history_day($1, $2) as result
+-- Drops a day of a history table.
+--
+-- Parameters:
+--   :table  text
+--   :day    date
+select {schema}.drop_history_day(:table, :day) as result

@@ -1,27 +1,45 @@
--- The days that may have expired rows, oldest first; fan-outs go with their events, and events after
--- the discarded jobs that would keep them.
--- $1 clock shift in microseconds. Reads the catalog of partitions, the rules and the inventories.
+-- The days that may have expired rows, oldest first. Fan-out records expire with their events.
+-- Within a day, events come last, because discarded jobs would keep them.
+--
+-- Reads the catalog of partitions, the rules and the inventories.
 with moment as materialized (
-  select (clock_timestamp() + $1 * interval '1 microsecond') at time zone 'UTC' as at
-), of_type as materialized (
+  select (clock_timestamp() + :clock_shift * interval '1 microsecond') at time zone 'UTC' as at
+),
+
+-- The retention of each type that an inventory lists.
+of_type as materialized (
   select t.type, {schema}.retention_of(t.type) as retention
   from (select distinct jsonb_object_keys(i.types) as type from {schema}.day_inventory i) t
-), unexpired as materialized (
-  select i.day from {schema}.day_inventory i
-  cross join jsonb_object_keys(i.types) k(type) join of_type t on t.type = k.type
+),
+
+-- The days whose inventory shows that nothing has expired, is pinned or is being copied.
+unexpired as materialized (
+  select i.day
+  from {schema}.day_inventory i
+  cross join jsonb_object_keys(i.types) k(type)
+  join of_type t on t.type = k.type
   where i.copying is null and i.pinned = 0
-  group by i.day having i.day + 1 + min(t.retention) > (select at from moment)
+  group by i.day
+  having i.day + 1 + min(t.retention) > (select at from moment)
 )
+
 select p.parent, d.day
 from (select * from {schema}.setting limit 1) s
 cross join {schema}.retention_range() r
-cross join lateral (values ('event', r.shortest), ('job_completed', s.completed_retention),
-  ('job_discarded', s.discarded_retention), ('job_attempt', s.discarded_retention)) p(parent, retention)
 cross join lateral (
-  select day from {schema}.partitions_of(p.parent)
+  values ('event', r.shortest), ('job_completed', s.completed_retention),
+    ('job_discarded', s.discarded_retention), ('job_attempt', s.discarded_retention))
+  p(parent, retention)
+cross join lateral (
+  select day
+  from {schema}.partitions_of(p.parent)
   union
-  select day from {schema}.partitions_of('fanout') where p.parent = 'event') d
-where case when p.parent = 'event' and d.day in (select day from {schema}.day_inventory)
-  then d.day not in (select day from unexpired)
-  else d.day + 1 + p.retention <= (select at from moment) end
+  select day
+  from {schema}.partitions_of('fanout')
+  where p.parent = 'event') d
+where case
+  when p.parent = 'event' and d.day in (select day from {schema}.day_inventory)
+    then d.day not in (select day from unexpired)
+  else d.day + 1 + p.retention <= (select at from moment)
+end
 order by d.day, p.parent = 'event', p.parent

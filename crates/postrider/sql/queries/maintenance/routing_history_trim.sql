@@ -1,16 +1,24 @@
 -- Deletes replaced settings that have outlived their events, or are not among the newest 100,000,
 -- and records since when the history is complete. Events expire by whole days, hence the extra day.
--- $1 maximum rows, $2 clock shift in microseconds. Index: routing_history_pkey. Always one row.
+--
+-- Parameters:
+--   :rows_max  bigint
+--
+-- Index: routing_history_pkey. Always one row.
 with gone as (
   delete from {schema}.routing_history h
-  where h.id = any(array(select o.id from {schema}.routing_history o order by o.id limit $1))
-    and (h.id <= (select max(n.id) - 100000 from {schema}.routing_history n)
+  where h.id = any(array(select o.id from {schema}.routing_history o order by o.id limit :rows_max))
+    and (
+      h.id <= (select max(n.id) - 100000 from {schema}.routing_history n)
       or h.replaced_at < (
-        select now() + $2 * interval '1 microsecond' - r.longest - interval '1 day'
-        from {schema}.retention_range() r))
+        select {now} - r.longest - interval '1 day' from {schema}.retention_range() r))
   returning h.replaced_at
-), noted as (
-  update {schema}.routing set history_since = (select max(replaced_at) from gone)
+),
+
+noted as (
+  update {schema}.routing
+  set history_since = (select max(replaced_at) from gone)
   where history_since < (select max(replaced_at) from gone)
 )
+
 select count(*) as looked_at from gone

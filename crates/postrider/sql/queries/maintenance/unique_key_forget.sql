@@ -1,27 +1,48 @@
--- Deletes unique keys whose job has left the history, unless they were given a longer lifetime or list an
--- earlier job that is unfinished. The remaining keys are checked again one window later.
--- $1 maximum rows, $2 clock shift in microseconds, $3 scan bound.
+-- Deletes unique keys whose job has left the history, unless they were given a longer lifetime or
+-- list an earlier job that is unfinished. The remaining keys are checked again one window later.
+--
+-- Parameters:
+--   :rows_max    bigint
+--   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
+--
 -- Indexes: unique_key_looked, the primary keys of job and job_history, one probe per key.
 with due as materialized (
-  select u.hash, u.job_id, u.earlier_job_ids, u.kept_until, u.looked_at from {schema}.unique_key u
-  where u.looked_at >= coalesce($3, '-infinity') and u.looked_at < (
-    select clock_timestamp() + $2 * interval '1 microsecond' - s.idempotency_window from {schema}.setting s)
-  order by u.looked_at
-  limit $1
-  for update of u skip locked
-), judged as materialized (
-  select d.hash, j.id is null and h.id is null and coalesce(
-      d.kept_until < clock_timestamp() + $2 * interval '1 microsecond', true) as gone
+  select u.hash, u.job_id, u.earlier_job_ids, u.kept_until, u.looked_at
+  from {schema}.unique_key u
+  where u.looked_at >= coalesce(:scan_bound, '-infinity')
+    and u.looked_at < (
+      select clock_timestamp() + :clock_shift * interval '1 microsecond' - s.idempotency_window
+      from {schema}.setting s)
+  order by u.looked_at limit :rows_max for update of u skip locked
+),
+
+-- Whether each key can be deleted.
+judged as materialized (
+  select d.hash,
+    j.id is null
+      and h.id is null
+      and coalesce(
+        d.kept_until < clock_timestamp() + :clock_shift * interval '1 microsecond', true) as gone
   from due d
   left join lateral (
-    select j.id from unnest(d.job_id || d.earlier_job_ids) w(id)
-    cross join lateral (select j.id from {schema}.job j where j.id = w.id limit 1) j limit 1) j on true
-  left join lateral (select h.id from {schema}.job_history h where h.id = d.job_id limit 1) h on true
-), forgotten as (
-  delete from {schema}.unique_key u where u.hash = any(array(select hash from judged where gone))
-), kept as (
+    select j.id
+    from unnest(d.job_id || d.earlier_job_ids) w(id)
+    cross join lateral (select j.id from {schema}.job j where j.id = w.id limit 1) j
+    limit 1) j on true
+  left join lateral (
+    select h.id from {schema}.job_history h where h.id = d.job_id limit 1) h on true
+),
+
+forgotten as (
+  delete from {schema}.unique_key u
+  where u.hash = any(array(select hash from judged where gone))
+),
+
+kept as (
   update {schema}.unique_key u
-  set looked_at = clock_timestamp() + $2 * interval '1 microsecond'
+  set looked_at = clock_timestamp() + :clock_shift * interval '1 microsecond'
   where u.hash = any(array(select hash from judged where not gone))
 )
-select count(*) as looked_at, (select min(d.looked_at) from due d) as bound from judged
+
+select count(*) as looked_at, (select min(d.looked_at) from due d) as bound
+from judged

@@ -1,2 +1,4 @@
--- The time. $1 clock shift in microseconds. Always one row.
-select clock_timestamp() + $1 * interval '1 microsecond' as now
+-- The current time on Postrider's clock.
+--
+-- Always one row.
+select clock_timestamp() + :clock_shift * interval '1 microsecond' as now

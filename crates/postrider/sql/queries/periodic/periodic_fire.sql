@@ -1,50 +1,91 @@
 -- Enqueues the jobs of ticks and advances the next tick. Of two concurrent callers, the second
 -- waits, finds the tick advanced and changes nothing.
--- $1 id, $2 expected next tick, $3 ticks to enqueue, $4 new next tick or null, $5 clock shift in
--- microseconds. Indexes: periodic_pkey, subscription_name_is_unique.
+--
+-- Parameters:
+--   :id               integer        of the periodic job
+--   :expected_due_at  timestamptz    the next tick, as the caller read it
+--   :ticks            timestamptz[]  the ticks to enqueue
+--   :next_due_at      timestamptz    the new next tick, or null
+--
+-- Indexes: periodic_pkey, subscription_name_is_unique.
 -- Always one row: `fired`, `no_kind` (the kind is deleted and the ticks are skipped) or `taken`
 -- (another process was faster, or the schedule is paused).
 with due as materialized (
-  select p.* from {schema}.periodic p
-  where p.id = $1 and p.next_due_at = $2 and p.paused_at is null
+  select p.*
+  from {schema}.periodic p
+  where p.id = :id
+    and p.next_due_at = :expected_due_at
+    and p.paused_at is null
   for no key update
-), kind as materialized (
-  select s.id, coalesce(d.priority, s.priority) as priority,
+),
+
+-- The job kind, or no row if it is deleted.
+kind as materialized (
+  select s.id,
+    coalesce(d.priority, s.priority) as priority,
     {schema}.lane_of(s.id, s.lane_by, '', d.name, false) as lane_id,
     s.lane_on_failure is not null as in_order
-  from due d join {schema}.subscription s
-    on s.name = d.kind and s.source = 'enqueue' and s.deleted_at is null
-), ticks as materialized (
+  from due d
+  join {schema}.subscription s on s.name = d.kind and s.source = 'enqueue' and s.deleted_at is null
+),
+
+-- Draws a job id for each tick, in the order of the ticks.
+ticks as materialized (
   select t.tick_at, nextval('{schema_in_literal}.job_id_seq') as job_id
-  from kind, (select u.tick_at from unnest($3::timestamptz[]) u(tick_at) order by 1) t
-), marked as (
+  from kind, (select u.tick_at from unnest(:ticks::timestamptz[]) u(tick_at) order by 1) t
+),
+
+-- Records which job each tick got.
+marked as (
   insert into {schema}.periodic_tick (periodic_id, tick_at, job_id)
-  select $1, t.tick_at, t.job_id from ticks t
-), jobs as (
-  insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
-    arguments, idempotency_key, key, tick_at, lane_id, place)
-  select t.job_id, now() + $5 * interval '1 microsecond', now() + $5 * interval '1 microsecond', k.id,
-    'enqueue', k.priority, '', d.arguments, gen_random_uuid(), d.name, t.tick_at, k.lane_id,
-    case when k.in_order then t.job_id end
+  select :id, t.tick_at, t.job_id
+  from ticks t
+),
+
+jobs as (
+  insert into {schema}.job (
+    id, due_at, created_at, subscription_id, origin, priority, tenant, arguments, idempotency_key,
+    key, tick_at, lane_id, place)
+  select t.job_id, {now}, {now}, k.id, 'enqueue', k.priority, '', d.arguments, gen_random_uuid(),
+    d.name, t.tick_at, k.lane_id, case when k.in_order then t.job_id end
   from ticks t, kind k, due d
-), called as (
+),
+
+-- Tells the jobs' lane that it has work.
+called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select k.id, k.lane_id, now() + $5 * interval '1 microsecond' from kind k
+  select k.id, k.lane_id, {now}
+  from kind k
   where k.lane_id is not null and exists (select from ticks)
-), moved as (
+),
+
+-- Advances the schedule. A new job resets the result of the last one.
+moved as (
   update {schema}.periodic p
-  set next_due_at = $4, last_tick_at = coalesce(t.tick_at, p.last_tick_at),
+  set next_due_at = :next_due_at,
+    last_tick_at = coalesce(t.tick_at, p.last_tick_at),
     last_job_id = coalesce(t.job_id, p.last_job_id),
     last_state = case when t.job_id is null then p.last_state end,
     last_finished_at = case when t.job_id is null then p.last_finished_at end,
-    last_error = case when not exists (select from kind)
+    last_error = case
+      when not exists (select from kind)
         then format('the kind %s is not declared, so its ticks are skipped', p.kind)
-      when t.job_id is null then p.last_error end
-  from due d left join (select tick_at, job_id from ticks order by job_id desc limit 1) t on true
+      when t.job_id is null then p.last_error
+    end
+  from due d
+  left join (select tick_at, job_id from ticks order by job_id desc limit 1) t on true
   where p.id = d.id
-), old as (
+),
+
+-- Deletes the records of ticks after a week.
+old as (
   delete from {schema}.periodic_tick o
-  where o.periodic_id = $1 and o.tick_at < $2 - interval '7 days'
+  where o.periodic_id = :id
+    and o.tick_at < :expected_due_at - interval '7 days'
 )
-select case when not exists (select from due) then 'taken'
-  when not exists (select from kind) then 'no_kind' else 'fired' end as result
+
+select case
+  when not exists (select from due) then 'taken'
+  when not exists (select from kind) then 'no_kind'
+  else 'fired'
+end as result

@@ -1,23 +1,43 @@
--- The jobs that pull clients hold, with their retry state. Ids and tokens are sequential, so the
--- unguessable session is the proof of ownership.
--- $1 job ids, $2 tokens, $3 sessions, $4 the `version` of pull sessions.
--- Indexes: the primary keys of job, lease and session; job_batches. A missing job is stale or held elsewhere.
+-- The jobs that pull clients have leased, with their retry state. Ids and tokens are sequential, so
+-- the unguessable session is the proof of ownership.
+--
+-- Parameters:
+--   :job_ids       bigint[]
+--   :tokens        bigint[]  the lease token of each job
+--   :sessions      uuid[]    the session of each job
+--   :pull_version  text      the `version` of pull sessions
+--
+-- Indexes: the primary keys of job, lease and session; job_batches.
+-- No row for a job: its lease has ended, or belongs to another session.
 select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
   s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms, j.subscription_id,
   date_part('epoch', now() - j.started_at) as held_s,
-  j.cancel_requested_at is not null as is_cancelled, j.batch_size is not null as is_batched,
+  j.cancel_requested_at is not null as is_cancelled,
+  j.batch_size is not null as is_batched,
   s.batch_max is not null as takes_batches,
-  s.batch_max is not null and (select cardinality(n.running) > 1 from {schema}.lane n where n.id = j.lane_id) is true as is_crowded,
-  s.source = 'enqueue' and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
+  s.batch_max is not null
+    and (select cardinality(n.running) > 1 from {schema}.lane n where n.id = j.lane_id)
+      is true as is_crowded,
+  s.source = 'enqueue'
+    and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
 from {schema}.job j
 join {schema}.lease l on l.token = j.lease_token
-join {schema}.session p on p.id = l.session_id and p.version = $4
+join {schema}.session p on p.id = l.session_id and p.version = :pull_version
 -- The limit keeps the planner from finding the jobs by their subscription.
 cross join lateral (select * from {schema}.subscription s where s.id = j.subscription_id limit 1) s
 cross join lateral (select unnest(coalesce((j.batch).ids, array[j.id])) as id) m
-where j.id = any($1 || array(
-    select b.id from (select min(i), max(i) from unnest($1) i group by i / 1000) r cross join lateral (
-      select b.id from {schema}.job b
-      where b.batch_size is not null and b.id > greatest(r.min, 0) - 1000 and b.id <= r.max offset 0) b))
-  and ((m.id, l.token, l.session_id) in (
-  select r.id, r.token, r.session_id from unnest($1, $2, $3) r(id, token, session_id))) is true
+where j.id = any(
+    :job_ids
+    || array(
+      select b.id
+      from (select min(i), max(i) from unnest(:job_ids) i group by i / 1000) r
+      cross join lateral (
+        select b.id
+        from {schema}.job b
+        where b.batch_size is not null
+          and b.id > greatest(r.min, 0) - 1000
+          and b.id <= r.max offset 0) b))
+  and (
+    (m.id, l.token, l.session_id) in (
+      select r.id, r.token, r.session_id
+      from unnest(:job_ids, :tokens, :sessions) r(id, token, session_id))) is true

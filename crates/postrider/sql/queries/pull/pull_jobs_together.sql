@@ -1,3 +1,7 @@
 -- The jobs that pulls have taken together, including those that are settled since.
--- $1 tokens. Index: lease_pkey. No row: the lease has ended.
-select l.job_ids from {schema}.lease l where l.token = any($1)
+--
+-- Parameters:
+--   :tokens  bigint[]  of the leases
+--
+-- Index: lease_pkey. No row: the lease has ended.
+select l.job_ids from {schema}.lease l where l.token = any(:tokens)

@@ -1,17 +1,34 @@
 -- Extends a pull's lease. Enqueued jobs cap it at their timeout plus a grace period, and it no
 -- longer grows once all of its jobs or events are cancelled.
--- $1 session, $2 the `version` of pull sessions, $3 lease and $4 grace period in microseconds.
--- Indexes: session_pkey, lease_of_session, job_pkey. No row: the session has ended, is not a pull
--- session, or belongs to a worker.
+--
+-- Parameters:
+--   :session       uuid
+--   :pull_version  text    the `version` of pull sessions
+--   :lease_us      bigint
+--   :grace_us      bigint  how long a lease may outlast the timeout
+--
+-- Indexes: session_pkey, lease_of_session, job_pkey.
+-- No row: the session has ended, is not a pull session, or belongs to a worker.
 update {schema}.session s
-set expires_at = least(clock_timestamp() + $3 * interval '1 microsecond', (
-  select case when bool_and(j.cancel_requested_at is not null) then s.expires_at
-    else s.started_at + (min(k.timeout_ms) filter (where k.source = 'enqueue') * 1000 + $4) * interval '1 microsecond' end
-  from {schema}.lease l cross join unnest(l.job_ids) u(id)
-  cross join lateral (
-    select j.subscription_id, j.lease_token, j.cancel_requested_at
-    from {schema}.job j where j.id = u.id limit 1) j
-  join {schema}.subscription k on k.id = j.subscription_id
-  where l.session_id = s.id and j.lease_token = l.token))
-where s.id = $1 and s.version = $2 and s.worker_id is null and s.ended_at is null
+set expires_at = least(
+  clock_timestamp() + :lease_us * interval '1 microsecond',
+  (select case
+     when bool_and(j.cancel_requested_at is not null) then s.expires_at
+     else s.started_at
+       + (min(k.timeout_ms) filter (where k.source = 'enqueue') * 1000 + :grace_us)
+         * interval '1 microsecond'
+   end
+   from {schema}.lease l
+   cross join unnest(l.job_ids) u(id)
+   cross join lateral (
+     select j.subscription_id, j.lease_token, j.cancel_requested_at
+     from {schema}.job j
+     where j.id = u.id
+     limit 1) j
+   join {schema}.subscription k on k.id = j.subscription_id
+   where l.session_id = s.id and j.lease_token = l.token))
+where s.id = :session
+  and s.version = :pull_version
+  and s.worker_id is null
+  and s.ended_at is null
 returning s.id

@@ -1,15 +1,23 @@
--- The leases of a worker, with the jobs that each still holds.
--- $1 worker, $2 the age in microseconds from which a lease is old.
--- Indexes: session_live, lease_of_session, job_pkey. No row: the worker holds nothing.
-select l.session_id, l.token, l.claimed_at < now() - $2 * interval '1 microsecond' as is_old,
-  coalesce(held.ids, '{}') as job_ids, coalesce(held.cancelled, '{}') as cancelled_ids
+-- The leases of a worker, with the jobs that each still covers.
+--
+-- Parameters:
+--   :worker        uuid
+--   :old_after_us  bigint  the age from which a lease is old
+--
+-- Indexes: session_live, lease_of_session, job_pkey. No row: the worker has no lease.
+select l.session_id, l.token,
+  l.claimed_at < now() - :old_after_us * interval '1 microsecond' as is_old,
+  coalesce(held.ids, '{}') as job_ids,
+  coalesce(held.cancelled, '{}') as cancelled_ids
 from {schema}.session s
 cross join lateral (select * from {schema}.lease l where l.session_id = s.id offset 0) l
 cross join lateral (
-  select array_agg(j.id) as ids, array_agg(j.id) filter (where j.cancel_requested_at is not null) as cancelled
+  select array_agg(j.id) as ids,
+    array_agg(j.id) filter (where j.cancel_requested_at is not null) as cancelled
   from unnest(l.job_ids) u(id)
   cross join lateral (
     select unnest(coalesce((j.batch).ids, array[j.id])) as id, j.lease_token, j.cancel_requested_at
-    from {schema}.job j where j.id = u.id) j
+    from {schema}.job j
+    where j.id = u.id) j
   where j.lease_token = l.token) held
-where s.worker_id = $1 and s.ended_at is null
+where s.worker_id = :worker and s.ended_at is null

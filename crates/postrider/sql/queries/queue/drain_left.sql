@@ -1,18 +1,41 @@
--- Last part: counts the unfinished work up to a cutoff, excluding poisoned events.
--- $1 subscription, $2 queue, each null for any; $3 last event, $4 last job, $5 count limit. A count
--- is $5 + 1 if there are more.
+-- Counts the unfinished work up to a cutoff, excluding poisoned events.
+--
+-- Parameters:
+--   :subscription  text    null for any
+--   :queue         text    null for any
+--   :last_seq      bigint  the last event to count
+--   :last_job_id   bigint  the last job to count
+--   :count_max     bigint  a count is one above this if there are more
+--
 -- Indexes: owed_pkey from the watermark, fanout_failure_pkey from its start, job_next.
+-- Always one row.
+with {watermark_checkpoint},
+
 meant as materialized (
-  select s.id from {schema}.subscription s
-  where ($1 is null or s.name = $1) and ($2 is null or s.queue = $2)
+  select s.id
+  from {schema}.subscription s
+  where (:subscription is null or s.name = :subscription)
+    and (:queue is null or s.queue = :queue)
 )
+
 select
-  (select count(*) from (select from {schema}.owed o where o.seq > (select seq from watermark) and o.seq <= $3
-      order by o.seq limit $5 + 1) o)
-  + (select count(*) from (
-      select from {schema}.fanout_failure f where f.seq <= $3 and f.poisoned_at is null limit $5 + 1) f)
-    as events,
-  (select least(count(*) + coalesce(sum(j.batch_size - 1), 0), $5 + 1) from (
-    select j.batch_size from meant m cross join lateral (
-      select j.batch_size from {schema}.job j where j.subscription_id = m.id and j.id <= $4 limit $5 + 1) j
-    limit $5 + 1) j) as jobs
+  (select count(*)
+   from (
+     select from {schema}.owed o
+     where o.seq > (select seq from watermark) and o.seq <= :last_seq
+     order by o.seq limit :count_max + 1) o)
+  + (select count(*)
+     from (
+       select from {schema}.fanout_failure f
+       where f.seq <= :last_seq and f.poisoned_at is null
+       limit :count_max + 1) f) as events,
+  (select least(count(*) + coalesce(sum(j.batch_size - 1), 0), :count_max + 1)
+   from (
+     select j.batch_size
+     from meant m
+     cross join lateral (
+       select j.batch_size
+       from {schema}.job j
+       where j.subscription_id = m.id and j.id <= :last_job_id
+       limit :count_max + 1) j
+     limit :count_max + 1) j) as jobs

@@ -1,3 +1,9 @@
--- Gives up a session's shares of queues that it serves no more. $1 session, $2 names.
+-- Gives up a session's shares of queues that it serves no more.
+--
+-- Parameters:
+--   :session  uuid
+--   :queues   text[]
+--
 -- Index: a_session_has_one_share.
-delete from {schema}.queue_share h where h.session_id = $1 and h.queue = any($2)
+delete from {schema}.queue_share h
+where h.session_id = :session and h.queue = any(:queues)

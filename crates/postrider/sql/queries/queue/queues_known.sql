@@ -1,3 +1,10 @@
--- Which of these queues have a limit or are paused. $1 names. Index: queue_pkey.
-select q.name from {schema}.queue q
-where q.name = any($1) and (q.running_max is not null or q.paused_at is not null)
+-- Which of these queues have a limit or are paused.
+--
+-- Parameters:
+--   :queues  text[]
+--
+-- Index: queue_pkey.
+select q.name
+from {schema}.queue q
+where q.name = any(:queues)
+  and (q.running_max is not null or q.paused_at is not null)

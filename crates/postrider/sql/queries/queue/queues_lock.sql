@@ -1,3 +1,10 @@
 -- Locks the rows of queues that have a limit or are paused, before queues_share in one transaction.
--- $1 names. Index: queue_pkey.
-select q.name from {schema}.queue q where q.name = any($1) order by q.name for no key update
+--
+-- Parameters:
+--   :queues  text[]
+--
+-- Index: queue_pkey.
+select q.name
+from {schema}.queue q
+where q.name = any(:queues)
+order by q.name for no key update

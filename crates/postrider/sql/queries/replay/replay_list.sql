@@ -1,32 +1,55 @@
--- Replays, newest first. Filters, each null for any: $1 id, $2 subscription, $3 below this id;
--- $4 only unfinished replays, $5 maximum rows, $6 clock shift in microseconds.
+-- Replays, newest first.
+--
+-- Parameters:
+--   :id               bigint   null for any
+--   :subscription     text     null for any
+--   :below_id         bigint   null for any
+--   :only_unfinished  boolean
+--   :rows_max         bigint
+--
 -- Indexes: replay_pkey, or replay_unfinished. No row: none matches.
-select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.until, r.globs, r.key, r.tenant,
-  r.missed_only, r.rate, r.backlog_max, r.events, r.jobs, r.jobs - r.backlog as done,
+select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.until, r.globs, r.key,
+  r.tenant, r.missed_only, r.rate, r.backlog_max, r.events, r.jobs, r.jobs - r.backlog as done,
   r.created_at, r.advanced_at, r.finished_at, r.last_error,
-  case when r.finished_at is not null then r.phase when s.deleted_at is not null then 'cancelled'
-    when r.paused_at is not null then 'paused' when r.phase = 'counting' then r.phase
-    else 'running' end as state,
+  case
+    when r.finished_at is not null then r.phase
+    when s.deleted_at is not null then 'cancelled'
+    when r.paused_at is not null then 'paused'
+    when r.phase = 'counting' then r.phase
+    else 'running'
+  end as state,
   x.skipped,
-  case when x.is_running and r.advanced_at > m.at - interval '1 minute' then
-    (extract(epoch from m.at - r.measured_since) * 1000 * greatest(0, r.events - x.skipped - r.jobs + r.backlog)
-      / nullif(r.jobs - r.backlog - r.measured_after, 0))::bigint end as remaining_ms,
-  case when not x.is_running then null
+  case
+    when x.is_running and r.advanced_at > m.at - interval '1 minute'
+      then (
+        extract(epoch from m.at - r.measured_since) * 1000 * greatest(
+          0, r.events - x.skipped - r.jobs + r.backlog)
+        / nullif(r.jobs - r.backlog - r.measured_after, 0))::bigint
+  end as remaining_ms,
+  case
+    when not x.is_running then null
     when r.last_error is not null then 'retry'
-    when r.due_at < m.at - interval '10 seconds' or not exists (
-      select from {schema}.session o where o.ended_at is null and o.expires_at > now() and o.runs_relay)
+    when r.due_at < m.at - interval '10 seconds'
+      or not exists (
+        select from {schema}.session o
+        where o.ended_at is null and o.expires_at > now() and o.runs_relay)
       then 'engine'
     when r.advanced_at > m.at - interval '5 seconds' then null
     when r.is_backfill and r.after_seq >= r.last_seq then 'fanout'
     when r.stuck > 0 then 'keys'
-    when r.backlog > 0 then 'jobs' end as waits_for
+    when r.backlog > 0 then 'jobs'
+  end as waits_for
 from {schema}.replay r
 join {schema}.subscription s on s.id = r.subscription_id
-cross join (select now() + $6 * interval '1 microsecond' as at) m
+cross join (select {now} as at) m
 cross join lateral (
   select num_nonnulls(r.finished_at, r.paused_at, s.deleted_at) = 0 as is_running,
-    case when r.phase in ('finishing', 'completed') then greatest(0, r.events - r.jobs) else 0 end as skipped) x
-where ($1 is null or r.id = $1) and ($2 is null or s.name = $2 and s.deleted_at is null)
-  and ($3 is null or r.id < $3) and (not $4 or r.finished_at is null and s.deleted_at is null)
-order by r.id desc
-limit $5
+    case
+      when r.phase in ('finishing', 'completed') then greatest(0, r.events - r.jobs)
+      else 0
+    end as skipped) x
+where (:id is null or r.id = :id)
+  and (:subscription is null or s.name = :subscription and s.deleted_at is null)
+  and (:below_id is null or r.id < :below_id)
+  and (not :only_unfinished or r.finished_at is null and s.deleted_at is null)
+order by r.id desc limit :rows_max

@@ -1,4 +1,12 @@
 -- Stores the result under a key that this transaction reserved.
--- $1 key hash, $2 the created object, $3 the enqueue result or null.
+--
+-- Parameters:
+--   :key_hash  bytea
+--   :made      bigint  the id of the object that the request created
+--   :result    text    of an enqueue, or null
+--
 -- Index: request_key_pkey. One row.
-update {schema}.request_key k set made = $2, result = $3 where k.hash = $1 returning k.hash
+update {schema}.request_key k
+set made = :made, result = :result
+where k.hash = :key_hash
+returning k.hash

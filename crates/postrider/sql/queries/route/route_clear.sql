@@ -1,3 +1,9 @@
--- Takes the routes of changed types and subscriptions away. $1 types, $2 subscriptions.
+-- Deletes the routes of changed types and subscriptions.
+--
+-- Parameters:
+--   :types             text[]
+--   :subscription_ids  integer[]
+--
 -- Indexes: a_type_routes_once, route_of_subscription.
-delete from {schema}.route r where r.type = any($1) or r.subscription_id = any($2)
+delete from {schema}.route r
+where r.type = any(:types) or r.subscription_id = any(:subscription_ids)

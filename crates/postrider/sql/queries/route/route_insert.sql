@@ -1,4 +1,9 @@
--- Adds routes. $1 types, $2 subscriptions, pair by pair.
+-- Adds routes.
+--
+-- Parameters:
+--   :types             text[]
+--   :subscription_ids  integer[]  the subscription for each element of `:types`
 insert into {schema}.route (type, subscription_id)
-select * from unnest($1::text[], $2::integer[])
+select *
+from unnest(:types::text[], :subscription_ids::integer[])
 on conflict do nothing

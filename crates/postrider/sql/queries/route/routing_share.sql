@@ -3,12 +3,14 @@
 -- fan-out that the lock is held. The server aborts the transaction after five idle seconds, so a
 -- frozen process keeps neither the lock nor its claimed events.
 --
--- $1 whether to commit synchronously. A batch of fan-outs need not: if a server crash undoes it, the
--- events are owed again, and none of their jobs has run, because a claim commits synchronously and
--- later in the WAL.
+-- A chunk of fan-outs need not commit synchronously. If a server crash undoes it, the events are
+-- owed again, and none of their jobs has run, because a claim commits synchronously and later in
+-- the WAL.
+--
+-- Parameters:
+--   :is_durable  boolean  whether to commit synchronously
 --
 -- Always one row.
 select set_config('idle_in_transaction_session_timeout', '5s', true),
-  case when not $1 then set_config('synchronous_commit', 'off', true) end,
-  set_config('postrider.routing', 'shared', true),
-  pg_advisory_xact_lock_shared({routing_key})
+  case when not :is_durable then set_config('synchronous_commit', 'off', true) end,
+  set_config('postrider.routing', 'shared', true), pg_advisory_xact_lock_shared({routing_key})

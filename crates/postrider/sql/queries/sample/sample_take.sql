@@ -1,27 +1,46 @@
 -- Stores the current ten-second sample. Totals come from sequences and server statistics, so only
 -- unfinished batches are counted, and unfinished jobs while their table is at most 8 MiB.
--- $1 clock shift in microseconds, $2 owed events, $3 age of the oldest, $4 the count at which $2 is
--- only a lower bound. No row: another process stored the sample.
+--
+-- Parameters:
+--   :owed         bigint  the number of owed events
+--   :owed_age_ms  bigint  the age of the oldest
+--   :count_max    bigint  from this count on, `:owed` is only a lower bound
+--
+-- No row: another process stored the sample.
 with moment as materialized (
-  select date_bin('10 seconds', clock_timestamp() + $1 * interval '1 microsecond', 'epoch') as at
-), written as materialized (
+  select date_bin(
+    '10 seconds', clock_timestamp() + :clock_shift * interval '1 microsecond', 'epoch') as at
+),
+
+written as materialized (
   select p.parent, sum(pg_stat_get_tuples_inserted(i.inhrelid)) as written
   from (values ('job_completed'), ('job_attempt')) p(parent)
   join pg_inherits i on i.inhparent = to_regclass({schema_literal} || '.' || p.parent)
   group by p.parent
 )
-insert into {schema}.sample
-  (at, recorded, enqueued, completed, failed, owed, owed_age_ms, unfinished, batched)
-select m.at, (select last_value from {schema}.event_seq), (select last_value from {schema}.job_id_seq),
+
+insert into {schema}.sample (
+  at, recorded, enqueued, completed, failed, owed, owed_age_ms, unfinished, batched)
+select m.at, (select last_value from {schema}.event_seq),
+  (select last_value from {schema}.job_id_seq),
   coalesce((select w.written from written w where w.parent = 'job_completed'), 0),
   coalesce((select w.written from written w where w.parent = 'job_attempt'), 0),
-  case when $2 < $4 then $2
-    else greatest($2, pg_stat_get_live_tuples(to_regclass({schema_literal} || '.owed'))) end,
-  $3, case when pg_relation_size(to_regclass({schema_literal} || '.job')) <= 8 << 20
-    then (select count(*) from {schema}.job)
-    else pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job')) end + (
-    select coalesce(sum(j.batch_size - 1), 0) from (
-      select j.batch_size from {schema}.job j where j.batch_size is not null order by j.id desc limit 100000) j),
+  case
+    when :owed < :count_max then :owed
+    else greatest(:owed, pg_stat_get_live_tuples(to_regclass({schema_literal} || '.owed')))
+  end,
+  :owed_age_ms,
+  case
+    when pg_relation_size(to_regclass({schema_literal} || '.job')) <= 8 << 20
+      then (select count(*) from {schema}.job)
+    else pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job'))
+  end + (
+    select coalesce(sum(j.batch_size - 1), 0)
+    from (
+      select j.batch_size
+      from {schema}.job j
+      where j.batch_size is not null
+      order by j.id desc limit 100000) j),
   (select last_value - (not is_called)::integer from {schema}.batched_count)
 from moment m
 where not exists (select from {schema}.sample s where s.at = m.at)

@@ -1,6 +1,7 @@
 -- Keeps one sample per five minutes beyond two hours, and none beyond a week.
--- $1 clock shift in microseconds. The table is small.
+--
+-- The table is small.
 delete from {schema}.sample s
-where s.at < clock_timestamp() + $1 * interval '1 microsecond' - interval '7 days'
-  or s.at < clock_timestamp() + $1 * interval '1 microsecond' - interval '2 hours'
+where s.at < clock_timestamp() + :clock_shift * interval '1 microsecond' - interval '7 days'
+  or s.at < clock_timestamp() + :clock_shift * interval '1 microsecond' - interval '2 hours'
     and s.at <> date_bin('5 minutes', s.at, 'epoch')

@@ -1,16 +1,28 @@
 -- Deletes the samples that are a week old, and those of deleted subscriptions.
--- $1 maximum rows of either, $2 clock shift in microseconds.
+--
+-- Parameters:
+--   :rows_max  bigint  the most rows of either sort
+--
 -- Indexes: subscription_sample_age, subscription_sample_pkey. One row.
 with gone as (
   delete from {schema}.subscription_sample s
-  where s.ctid = any(array(
-      select o.ctid from {schema}.subscription_sample o
-      where o.minutes = 90 and o.at < now() + $2 * interval '1 microsecond' - interval '168 hours'
-      order by o.at limit $1 for update skip locked)
+  where s.ctid = any(
+    array(
+      select o.ctid
+      from {schema}.subscription_sample o
+      where o.minutes = 90 and o.at < {now} - interval '168 hours'
+      order by o.at limit :rows_max for update skip locked)
     || array(
-      select o.ctid from {schema}.subscription d, lateral (
-        select o.ctid from {schema}.subscription_sample o where o.subscription_id = d.id
-        order by o.at limit $1 for update skip locked) o
-      where d.deleted_at > now() - interval '8 days' limit $1))
-  returning 1)
+      select o.ctid
+      from {schema}.subscription d,
+        lateral (
+          select o.ctid
+          from {schema}.subscription_sample o
+          where o.subscription_id = d.id
+          order by o.at limit :rows_max for update skip locked) o
+      where d.deleted_at > now() - interval '8 days'
+      limit :rows_max))
+  returning 1
+)
+
 select count(*) as looked_at from gone

@@ -1,14 +1,27 @@
--- The microseconds without a running engine since each of the moments $1, one row per moment.
--- Derived from a scan of the sessions, which are few and kept for two weeks; earlier time counts as
--- downtime.
+-- The microseconds without a running engine since each of `:moments`. They are derived from a scan
+-- of the sessions, which are few and kept for two weeks; earlier time counts as downtime.
+--
+-- Parameters:
+--   :moments  timestamptz[]
+--
+-- One row per moment.
 with ran as materialized (
   select range_agg(tstzrange(s.started_at, least(s.ended_at, s.expires_at))) as times
   from {schema}.session s
   where s.version <> 'pull' and s.started_at < least(s.ended_at, s.expires_at)
 )
-select w.since, greatest(0, extract(epoch from clock_timestamp() - w.since - coalesce((
-    select sum(upper(r.part) - lower(r.part))
-    from ran, unnest(ran.times
-      * tstzmultirange(tstzrange(least(w.since, clock_timestamp()), clock_timestamp()))) r(part)),
-  interval '0')) * 1000000)::bigint as rest_us
-from unnest($1) w(since)
+
+select w.since,
+  greatest(
+    0,
+    extract(
+      epoch from clock_timestamp()
+      - w.since
+      - coalesce(
+        (select sum(upper(r.part) - lower(r.part))
+         from ran,
+           unnest(
+             ran.times * tstzmultirange(tstzrange(
+               least(w.since, clock_timestamp()), clock_timestamp()))) r(part)),
+        interval '0')) * 1000000)::bigint as rest_us
+from unnest(:moments) w(since)

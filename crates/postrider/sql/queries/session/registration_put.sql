@@ -1,3 +1,10 @@
--- Remembers that a live session handles a subscription. $1 session, $2 subscription, $3 globs.
-insert into {schema}.registration (session_id, subscription_id, globs) values ($1, $2, $3)
-on conflict (session_id, subscription_id) do update set globs = excluded.globs
+-- Remembers that a live session handles a subscription.
+--
+-- Parameters:
+--   :session          uuid
+--   :subscription_id  integer
+--   :globs            text[]
+insert into {schema}.registration (session_id, subscription_id, globs)
+values (:session, :subscription_id, :globs)
+on conflict (session_id, subscription_id) do update
+set globs = excluded.globs

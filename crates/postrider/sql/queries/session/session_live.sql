@@ -1,2 +1,7 @@
--- Whether a session has not ended. $1 session. Index: session_pkey. Always one row.
-select exists (select from {schema}.session where id = $1 and ended_at is null) as live
+-- Whether a session has not ended.
+--
+-- Parameters:
+--   :session  uuid
+--
+-- Index: session_pkey. Always one row.
+select exists (select from {schema}.session where id = :session and ended_at is null) as live

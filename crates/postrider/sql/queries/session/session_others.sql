@@ -1,22 +1,27 @@
 -- Whether another relay may have crashed recently: its session was lost within ten minutes, or it
 -- missed a renewal (due every third of a lease, with two seconds of grace). Live relays on other
--- hosts are not suspect.
--- `neighbours` lists the other open sessions on this host (the part of the name before the colon).
--- The caller checks their processes, because a supervisor may restart a relay before any renewal is
--- missed.
--- $1 this session, $2 lease in microseconds.
+-- hosts are not suspect. `neighbour_ids` and `neighbour_names` list the other live relays on this
+-- host (the part of the name before the colon). The caller checks their processes, because a
+-- supervisor may restart a relay before any renewal is missed.
+--
+-- Parameters:
+--   :session   uuid    the caller's
+--   :lease_us  bigint
+--
 -- Indexes: session_pkey, session_live, and a scan of the few recent sessions. Always one row.
 select coalesce(bool_or(l.is_suspect), false) as suspect,
   coalesce(array_agg(l.id) filter (where l.is_near and not l.is_suspect), '{}') as neighbour_ids,
   coalesce(array_agg(l.name) filter (where l.is_near and not l.is_suspect), '{}') as neighbour_names
 from (
-  select s.id, s.name, case
+  select s.id, s.name,
+    case
       when s.ended_at is not null
         then s.end_reason = 'lost' and s.ended_at > clock_timestamp() - interval '10 minutes'
-      else s.expires_at < clock_timestamp()
-        + greatest($2 * interval '1 microsecond' * 2 / 3 - interval '2 seconds', interval '0')
+      else s.expires_at < clock_timestamp() + greatest(
+        :lease_us * interval '1 microsecond' * 2 / 3 - interval '2 seconds', interval '0')
     end as is_suspect,
-    s.ended_at is null and split_part(s.name, ':', 1)
-      = (select split_part(o.name, ':', 1) from {schema}.session o where o.id = $1) as is_near
+    s.ended_at is null
+      and split_part(s.name, ':', 1) = (
+        select split_part(o.name, ':', 1) from {schema}.session o where o.id = :session) as is_near
   from {schema}.session s
-  where s.id <> $1 and s.runs_relay) l
+  where s.id <> :session and s.runs_relay) l

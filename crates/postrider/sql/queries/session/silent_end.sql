@@ -2,21 +2,35 @@
 -- relay's leadership. No PostgreSQL timeout ends a statement whose result is not being read, or a
 -- dead connection on a Unix socket.
 --
--- Backends of a lost session are found by the advisory lock from `mark.sql`; behind a
--- pooler in transaction mode, only handler transactions hold that lock. A process that has since
--- opened a new session is spared, having cleaned up itself. Any other tagged backend, such as an
+-- Backends of a lost session are found by the advisory lock from `mark.sql`; behind a pooler in
+-- transaction mode, only handler transactions hold that lock. A process that has since opened a new
+-- session is spared, having cleaned up itself. Any other tagged backend, such as an
 -- administrator's, is terminated once its client has not read for 30 seconds and it blocks another
 -- session. Only backends that the current role may signal are affected.
 --
--- $1 lost sessions. Always one row: the number terminated.
+-- Parameters:
+--   :lost_sessions  uuid[]
+--
+-- Always one row: the number terminated.
 select count(pg_terminate_backend(a.pid)) as ended
-from pg_locks l join pg_stat_activity a on a.pid = l.pid
-where l.locktype = 'advisory' and l.objsubid = 2 and l.classid = ({mark_class})::integer::oid and l.granted
-  and a.datname = current_database() and l.database = a.datid and a.pid <> pg_backend_pid()
+from pg_locks l
+join pg_stat_activity a on a.pid = l.pid
+where l.locktype = 'advisory'
+  and l.objsubid = 2
+  and l.classid = ({mark_class})::integer::oid
+  and l.granted
+  and a.datname = current_database()
+  and l.database = a.datid
+  and a.pid <> pg_backend_pid()
   and pg_has_role(a.usesysid, 'usage')
-  and (l.objid in (
-      select ('x' || left(s.id::text, 8))::bit(32)::integer::oid from unnest($1) s(id)
+  and (
+    l.objid in (
+      select ('x' || left(s.id::text, 8))::bit(32)::integer::oid
+      from unnest(:lost_sessions) s(id)
       where not exists (
-        select from {schema}.session o where o.ended_at is null and left(o.id::text, 8) = left(s.id::text, 8)))
-    or a.wait_event = 'ClientWrite' and a.query_start < clock_timestamp() - interval '30 seconds'
-      and exists (select from pg_locks w where not w.granted and a.pid = any(pg_blocking_pids(w.pid))))
+        select from {schema}.session o
+        where o.ended_at is null and left(o.id::text, 8) = left(s.id::text, 8)))
+    or a.wait_event = 'ClientWrite'
+      and a.query_start < clock_timestamp() - interval '30 seconds'
+      and exists (
+        select from pg_locks w where not w.granted and a.pid = any(pg_blocking_pids(w.pid))))

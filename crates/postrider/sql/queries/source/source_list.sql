@@ -1,23 +1,40 @@
 -- Sources by name, with the outcomes of the last week. `refusal` is the latest that still matters.
--- $1 name or null for all. Indexes: the primary keys.
+--
+-- Parameters:
+--   :name  text  null for all
+--
+-- Indexes: the primary keys.
 select s.name, s.created_at, a.outcomes,
   -- 4194303 stands in for a limit that version 0.1 cannot take.
-  case when s.settings -> 'body_bytes_max' = '4194303' and s.large_body_bytes_max is not null
-    then jsonb_set(s.settings, '{body_bytes_max}', to_jsonb(s.large_body_bytes_max)) else s.settings end as settings,
-  case when s.old_secret_expires_at > now() then s.old_secret_expires_at end as old_secret_expires_at, (
-    select o.reason from {schema}.source_outcome o
-    where o.source = s.name and o.reason is not null and o.last_at > greatest(s.updated_at, now() - interval '1 day')
-      and case
-        -- Scanners cause these too, so they count only while nothing gets through.
-        when o.outcome in ('incomplete', 'unsigned') then a.accepted_at is null
-        -- The next request is no proof that these have ended.
-        when o.outcome in ('invalid', 'over_rate', 'too_large', 'unsupported_encoding')
-          and o.last_at > now() - interval '1 hour' then true
-        else o.last_at > coalesce(a.accepted_at, '-infinity') end
-    order by o.last_at desc limit 1) as refusal
-from {schema}.source s cross join lateral (
+  case
+    when s.settings -> 'body_bytes_max' = '4194303' and s.large_body_bytes_max is not null
+      then jsonb_set(s.settings, '{body_bytes_max}', to_jsonb(s.large_body_bytes_max))
+    else s.settings
+  end as settings,
+  case
+    when s.old_secret_expires_at > now() then s.old_secret_expires_at
+  end as old_secret_expires_at,
+  (select o.reason
+   from {schema}.source_outcome o
+   where o.source = s.name
+     and o.reason is not null
+     and o.last_at > greatest(s.updated_at, now() - interval '1 day')
+     and case
+       -- Scanners cause these refusals too, so they count only while nothing gets through.
+       when o.outcome in ('incomplete', 'unsigned') then a.accepted_at is null
+       -- These refusals count for an hour, because one accepted request does not prove that they
+       -- have ended.
+       when o.outcome in ('invalid', 'over_rate', 'too_large', 'unsupported_encoding')
+         and o.last_at > now() - interval '1 hour'
+         then true
+       else o.last_at > coalesce(a.accepted_at, '-infinity')
+     end
+   order by o.last_at desc limit 1) as refusal
+from {schema}.source s
+cross join lateral (
   select coalesce(jsonb_agg(o order by o.last_at desc), '[]') as outcomes,
     max(o.last_at) filter (where o.outcome in ('duplicate', 'recorded')) as accepted_at
-  from {schema}.source_outcome o where o.source = s.name and o.last_at > now() - interval '7 days') a
-where $1 is null or s.name = $1
+  from {schema}.source_outcome o
+  where o.source = s.name and o.last_at > now() - interval '7 days') a
+where :name is null or s.name = :name
 order by s.name

@@ -1,2 +1,17 @@
--- Records a verified request; the parameters are those of the function. Always one row.
-select {schema}.record_incoming($1, $2, $3, $4, $5, $6::jsonb, $7, $8, $9) as outcome
+-- Records a verified request as an event.
+--
+-- Parameters:
+--   :source        text   its name
+--   :revision      uuid   of the settings that verified the request
+--   :sender_id     bytea  the id that the sender gave the event
+--   :event_type    text
+--   :subject       text
+--   :data          text   the payload as JSON text, or null
+--   :body          bytea  the payload as bytes, or null
+--   :content_type  text
+--   :headers       jsonb
+--
+-- Always one row.
+select {schema}.record_incoming(
+  :source, :revision, :sender_id, :event_type, :subject, :data::jsonb, :body, :content_type,
+  :headers) as outcome

@@ -1,5 +1,11 @@
 -- Validates the filter of a subscription or endpoint.
--- $1 filter, $2 the current filter as the database prints it, which is always accepted.
--- One row: the problem, or null.
-select case when ($1::jsonpath)::text is distinct from $2
-  then {schema}.filter_verdict($1::jsonpath, null) end as problem
+--
+-- Parameters:
+--   :filter         text  the filter as it was typed
+--   :stored_filter  text  the current filter as the database prints it, which is always accepted
+--
+-- Always one row: the problem, or null.
+select case
+  when (:filter::jsonpath)::text is distinct from :stored_filter
+    then {schema}.filter_verdict(:filter::jsonpath, null)
+end as problem

@@ -1,3 +1,8 @@
--- Compares a filter as it was typed with a stored one. $1 filter, $2 the stored filter as the
--- database prints it. One row.
-select ($1::jsonpath)::text = $2 as is_same
+-- Compares a filter with a stored one, ignoring how it is spelled.
+--
+-- Parameters:
+--   :filter         text  the filter as it was typed
+--   :stored_filter  text  the stored filter as the database prints it
+--
+-- Always one row.
+select (:filter::jsonpath)::text = :stored_filter as is_same

@@ -1,5 +1,9 @@
--- Finds a SQL sink's function, which takes one jsonb. $1 schema-qualified name in SQL syntax.
--- Index: pg_proc_oid_index. No row: not found.
+-- Finds a SQL sink's function, which takes one jsonb.
+--
+-- Parameters:
+--   :name  text  its schema-qualified name in SQL syntax
+--
+-- Index: pg_proc_oid_index. No row: there is no such function.
 select quote_ident(n.nspname) || '.' || quote_ident(p.proname) as name,
   p.prokind = 'f' and not p.proretset as can_take,
   has_schema_privilege(n.oid, 'usage') and has_function_privilege(p.oid, 'execute') as may_call,
@@ -7,4 +11,4 @@ select quote_ident(n.nspname) || '.' || quote_ident(p.proname) as name,
   quote_ident(current_user) as role
 from pg_catalog.pg_proc p
 join pg_catalog.pg_namespace n on n.oid = p.pronamespace
-where p.oid = to_regprocedure($1 || '(jsonb)')
+where p.oid = to_regprocedure(:name || '(jsonb)')

@@ -1,3 +1,11 @@
--- Sets the globs in force. $1 id, $2 globs. No row: they were so already.
-update {schema}.subscription s set globs = $2 where s.id = $1 and s.globs is distinct from $2
+-- Sets the globs in force for a subscription.
+--
+-- Parameters:
+--   :id     integer
+--   :globs  text[]
+--
+-- Index: subscription_pkey. No row: it had these globs already.
+update {schema}.subscription s
+set globs = :globs
+where s.id = :id and s.globs is distinct from :globs
 returning s.id

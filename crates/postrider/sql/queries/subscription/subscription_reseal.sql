@@ -1,3 +1,12 @@
--- Replaces settings with their resealed form. $1 id, $2 old settings, $3 new settings.
+-- Replaces a subscription's settings with their resealed form.
+--
+-- Parameters:
+--   :id            integer
+--   :old_settings  jsonb    the settings as they were read
+--   :new_settings  jsonb
+--
 -- Index: subscription_pkey. No row: the settings changed meanwhile.
-update {schema}.subscription s set settings = $3 where s.id = $1 and s.settings = $2 returning s.id
+update {schema}.subscription s
+set settings = :new_settings
+where s.id = :id and s.settings = :old_settings
+returning s.id

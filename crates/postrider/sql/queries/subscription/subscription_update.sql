@@ -1,22 +1,53 @@
 -- Updates a subscription's declaration, if it differs and its version is not lower.
--- $1 id, then the parameters of subscription_insert from the globs on. No row: nothing changed.
+--
+-- Parameters, beside those of `subscription_declaration`:
+--   :id  integer
+--
+-- Index: subscription_pkey. No row: nothing changed.
 update {schema}.subscription s
-set declared_globs = $2, tenant = $3, filter = $4::jsonpath, sink = $5, coalesces = $6, queue = $7,
-  max_attempts = $8, backoff = $9, timeout_ms = $10, priority = $11, version = $12,
-  lane_by = $13, lane_running_max = $14, lane_on_failure = $15, lane_rate_jobs = $16,
-  lane_rate_per_ms = $17, settings = $18, custom_sink = $19, batch_max = $20, discard_event = $21,
-  -- Existing jobs must move to their new lanes before any of them starts.
-  lanes_change_up_to = case when $13 is null then null
-    when (s.lane_by, s.lane_on_failure is null) is distinct from ($13, $15 is null)
-      -- A fresh number, so that finishing an earlier change cannot mark this change as done.
+set declared_globs = d.globs,
+  tenant = d.tenant,
+  filter = d.filter,
+  sink = d.sink,
+  coalesces = d.coalesces,
+  queue = d.queue,
+  max_attempts = d.max_attempts,
+  backoff = d.backoff,
+  timeout_ms = d.timeout_ms,
+  priority = d.priority,
+  version = d.version,
+  lane_by = d.lane_by,
+  lane_running_max = d.lane_running_max,
+  lane_on_failure = d.lane_on_failure,
+  lane_rate_jobs = d.lane_rate_jobs,
+  lane_rate_per_ms = d.lane_rate_per_ms,
+  settings = d.settings,
+  custom_sink = d.custom_sink,
+  batch_max = d.batch_max,
+  discard_event = d.discard_event,
+  -- If the lanes are defined differently, existing jobs must move to their new lanes before any of
+  -- them starts.
+  lanes_change_up_to = case
+    when d.lane_by is null then null
+    when (s.lane_by, s.lane_on_failure is null)
+      is distinct from (d.lane_by, d.lane_on_failure is null)
+      -- Draws a fresh id, so that finishing an earlier change cannot mark this one as done.
       then nextval('{schema_in_literal}.job_id_seq')
-    else s.lanes_change_up_to end,
-  filter_error = null, filter_error_at = null
-where s.id = $1 and $12 >= s.version
-  and (s.declared_globs, s.tenant, s.filter::text, s.sink, s.coalesces, s.queue, s.max_attempts,
-       s.backoff, s.timeout_ms, s.priority, s.version, s.lane_by, s.lane_running_max,
-       s.lane_on_failure, s.lane_rate_jobs, s.lane_rate_per_ms, s.settings, s.custom_sink,
-       s.batch_max, s.discard_event)
-    is distinct from ($2, $3, ($4::jsonpath)::text, $5, $6, $7, $8, $9, $10, $11, $12, $13,
-      $14, $15, $16, $17, $18, $19, $20, $21)
+    else s.lanes_change_up_to
+  end,
+  filter_error = null,
+  filter_error_at = null
+from ({subscription_declaration}) d
+where s.id = :id
+  and d.version >= s.version
+  and (
+    s.declared_globs, s.tenant, s.filter::text, s.sink, s.coalesces, s.queue, s.max_attempts,
+    s.backoff, s.timeout_ms, s.priority, s.version, s.lane_by, s.lane_running_max,
+    s.lane_on_failure, s.lane_rate_jobs, s.lane_rate_per_ms, s.settings, s.custom_sink, s.batch_max,
+    s.discard_event)
+  is distinct from (
+    d.globs, d.tenant, d.filter::text, d.sink, d.coalesces, d.queue, d.max_attempts,
+    d.backoff, d.timeout_ms, d.priority, d.version, d.lane_by, d.lane_running_max,
+    d.lane_on_failure, d.lane_rate_jobs, d.lane_rate_per_ms, d.settings, d.custom_sink, d.batch_max,
+    d.discard_event)
 returning s.id

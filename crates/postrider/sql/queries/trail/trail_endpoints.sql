@@ -1,68 +1,118 @@
 -- Endpoints with their newest delivery of an event, and their settings at a given time. The
--- conditions mirror those of endpoint_expand, and rely on endpoint_type keeping the rows of internal
--- types and of globs that are no longer used.
--- $1 seq, $2 occurred_at, $3 the time, or null for the current settings, $4 one endpoint, or null
--- for those of the event's tenant, $5 maximum endpoints from each source of candidates.
+-- conditions mirror those of endpoint_expand, and rely on endpoint_type keeping the rows of
+-- internal types and of globs that are no longer used.
+--
+-- Parameters:
+--   :seq             bigint       of the event
+--   :occurred_at     timestamptz  of the event
+--   :settings_at     timestamptz  the time, or null for the current settings
+--   :endpoint_id     bigint       one endpoint, or null for those of the event's tenant
+--   :candidates_max  bigint       the most endpoints from each source of candidates
+--
 -- Indexes: event_is_one, an_endpoint_has_a_glob_once, endpoint_of_tenant, routing_history_deleted,
--- routing_history_of_row, job_of_endpoint, job_history_of_endpoint. No row: there are no endpoints.
+-- routing_history_of_row, job_of_endpoint, job_history_of_endpoint.
+-- No row: there are no endpoints.
 with fact as materialized (
-  select * from {schema}.event_at($1, $2) e
-), kind as materialized (
-  select s.id, s.lane_by from {schema}.subscription s where s.name = 'webhook.delivery'
-), candidate as (
-  select $4 as id where $4 is not null
+  select * from {schema}.event_at(:seq, :occurred_at) e
+),
+
+kind as materialized (
+  select s.id, s.lane_by
+  from {schema}.subscription s
+  where s.name = 'webhook.delivery'
+),
+
+-- The given endpoint, or else the tenant's: those with a matching glob, the newest, and those
+-- deleted since `:settings_at`.
+candidate as (
+  select :endpoint_id as id
+  where :endpoint_id is not null
   union
-  (select g.endpoint_id from {schema}.endpoint_type m
-  join {schema}.endpoint_glob g on g.tenant = (select tenant from fact) and g.glob = m.glob
-  where $4 is null and m.type = (select type from fact) limit $5)
+  (select g.endpoint_id
+   from {schema}.endpoint_type m
+   join {schema}.endpoint_glob g on g.tenant = (select tenant from fact) and g.glob = m.glob
+   where :endpoint_id is null and m.type = (select type from fact)
+   limit :candidates_max)
   union
-  (select n.id from {schema}.endpoint n
-  where $4 is null and n.tenant = (select tenant from fact) order by n.id desc limit $5)
+  (select n.id
+   from {schema}.endpoint n
+   where :endpoint_id is null and n.tenant = (select tenant from fact)
+   order by n.id desc limit :candidates_max)
   union
-  (select h.key::bigint from {schema}.routing_history h
-  where $4 is null and h.is_deleted and h.settings ->> 'tenant' = (select tenant from fact)
-    and h.replaced_at > $3
-  order by h.replaced_at limit $5)
-), described as materialized (
+  (select h.key::bigint
+   from {schema}.routing_history h
+   where :endpoint_id is null
+     and h.is_deleted
+     and h.settings ->> 'tenant' = (select tenant from fact)
+     and h.replaced_at > :settings_at
+   order by h.replaced_at limit :candidates_max)
+),
+
+-- Each candidate's settings at that time, whether they match the event, and its newest job for it.
+described as materialized (
   select c.id, n.url, d.job_id, w.globs, w.tenant, w.filter, w.disabled_reason,
-    coalesce(w.created_at > $3, false) as is_later, h.settings is not null as has_changed,
+    coalesce(w.created_at > :settings_at, false) as is_later,
+    h.settings is not null as has_changed,
     m.matches_type, m.matches_subject,
-    case when d.job_id is null and w.tenant = e.tenant and m.matches_type and m.matches_subject
-      then w.filter::jsonpath end as deciding_filter
+    case
+      when d.job_id is null and w.tenant = e.tenant and m.matches_type and m.matches_subject
+        then w.filter::jsonpath
+    end as deciding_filter
   from fact e
   cross join candidate c
   left join {schema}.endpoint n on n.id = c.id
   left join lateral (
-    select h.settings from {schema}.routing_history h
-    where h.source = 'endpoint' and h.key = c.id::text and h.replaced_at > $3
+    select h.settings
+    from {schema}.routing_history h
+    where h.source = 'endpoint'
+      and h.key = c.id::text
+      and h.replaced_at > :settings_at
     order by h.id limit 1) h on true
-  cross join jsonb_to_record(coalesce(h.settings, to_jsonb(n))) w(tenant text, created_at timestamptz,
-    globs text[], subject_patterns text[], filter text, disabled_reason text)
+  cross join jsonb_to_record(coalesce(h.settings, to_jsonb(n)))
+    w(
+      tenant text, created_at timestamptz, globs text[], subject_patterns text[], filter text,
+      disabled_reason text)
   cross join lateral (
     select w.subject_patterns is null or e.subject like any (w.subject_patterns) as matches_subject,
-      exists (select from {schema}.endpoint_type m
+      exists (
+        select from {schema}.endpoint_type m
         where m.type = e.type and m.glob = any(w.globs)) as matches_type) m
   cross join lateral (
-    select max(j.id) as job_id from kind k cross join lateral (
-      select j.id from {schema}.job j
+    select max(j.id) as job_id
+    from kind k
+    cross join lateral (
+      select j.id
+      from {schema}.job j
       where j.lane_id = {schema}.lane_of(k.id, k.lane_by, e.tenant, c.id::text, false)
-        and j.event_seq = $1 and j.key = c.id::text
+        and j.event_seq = :seq
+        and j.key = c.id::text
       union all
-      select f.id from {schema}.job_history f
-      where f.key = c.id::text and f.event_seq = $1 and f.subscription_id = k.id
-      offset 0) j) d
+      select f.id
+      from {schema}.job_history f
+      where f.key = c.id::text
+        and f.event_seq = :seq
+        and f.subscription_id = k.id offset 0) j) d
   where w.tenant is not null
-), filtered as materialized (
-  -- The event as the filters get it. Each gets a copy, so a large payload is cut down to what they name.
-  select jsonb_build_object('id', e.id, 'type', e.type, 'tenant', e.tenant, 'subject', e.subject, 'key', e.key,
+),
+
+filtered as materialized (
+  -- The event as the filters get it. Each filter gets a copy, so a large payload is cut down to
+  -- what they name.
+  select jsonb_build_object(
+    'id', e.id, 'type', e.type, 'tenant', e.tenant, 'subject', e.subject, 'key', e.key,
     'occurred_at', e.occurred_at, 'headers', coalesce(e.headers, '{}'),
-    'data', case when pg_column_size(e.data) <= 65536 then e.data
-      else {schema}.data_for_filters(e.data, array(select d.deciding_filter from described d)) end) as event
+    'data', case
+      when pg_column_size(e.data) <= 65536 then e.data
+      else {schema}.data_for_filters(e.data, array(select d.deciding_filter from described d))
+    end) as event
   from fact e
 )
-select d.id, d.url, d.job_id, d.globs, d.tenant, d.filter, d.disabled_reason, d.is_later, d.has_changed,
-  d.matches_type, d.matches_subject,
-  case when d.deciding_filter is not null then {schema}.filter_verdict(d.deciding_filter, (select event from filtered))
-    end is not distinct from 'no' as is_filtered
+
+select d.id, d.url, d.job_id, d.globs, d.tenant, d.filter, d.disabled_reason, d.is_later,
+  d.has_changed, d.matches_type, d.matches_subject,
+  case
+    when d.deciding_filter is not null
+      then {schema}.filter_verdict(d.deciding_filter, (select event from filtered))
+  end is not distinct from 'no' as is_filtered
 from described d
 order by d.id

@@ -1,16 +1,27 @@
 -- The circumstances of an event's fan-out, or the current ones if it is still to come.
--- $1 type, $2 routing version and $3 time of the fan-out, both null if there was none.
+--
+-- Parameters:
+--   :event_type       text
+--   :routing_version  bigint       of the fan-out, or null if there was none
+--   :fanned_out_at    timestamptz  null if there was no fan-out
+--
 -- Indexes: event_type_pkey, routing_history_of_row, session_live. Always one row.
-select coalesce((
-    select h.settings ->> 'exposure' from {schema}.routing_history h
-    where h.source = 'event_type' and h.key = $1 and h.routing_version >= $2
-    order by h.id limit 1), t.exposure::text) is distinct from 'external' as was_internal,
+select coalesce(
+    (select h.settings ->> 'exposure'
+     from {schema}.routing_history h
+     where h.source = 'event_type'
+       and h.key = :event_type
+       and h.routing_version >= :routing_version
+     order by h.id limit 1),
+    t.exposure::text) is distinct from 'external' as was_internal,
   t.exposure is distinct from 'external' as is_internal,
-  coalesce($3 > r.history_since, true) as has_history,
-  coalesce($2 = r.version, true) as is_unchanged,
-  (select s.created_routing_version <= coalesce($2, r.version) from {schema}.subscription s
-    where s.name = 'webhook.fanout' and s.deleted_at is null) as had_webhooks,
-  exists (select from {schema}.session o
+  coalesce(:fanned_out_at > r.history_since, true) as has_history,
+  coalesce(:routing_version = r.version, true) as is_unchanged,
+  (select s.created_routing_version <= coalesce(:routing_version, r.version)
+   from {schema}.subscription s
+   where s.name = 'webhook.fanout' and s.deleted_at is null) as had_webhooks,
+  exists (
+    select from {schema}.session o
     where o.ended_at is null and o.expires_at > now() and o.runs_relay) as has_relay
 from {schema}.routing r
-left join {schema}.event_type t on t.type = $1
+left join {schema}.event_type t on t.type = :event_type

@@ -1,27 +1,47 @@
 -- The subscriptions that exist or got a job for an event, with their settings at its fan-out.
--- $1 seq, $2 occurred_at, $3 routing version of the fan-out, or null for the current settings.
+--
+-- Parameters:
+--   :seq              bigint       of the event
+--   :occurred_at      timestamptz  of the event
+--   :routing_version  bigint       of the fan-out, or null for the current settings
+--
 -- Indexes: the primary keys of fanout and replay_job, routing_history_of_row.
--- One row for each job. No row: there are no subscriptions.
-select s.name, s.deleted_at is not null as is_deleted, u.job_id, u.coalesced_into, u.replay_id,
-  coalesce(s.created_routing_version > $3, false) as is_later, h.settings is not null as has_changed,
+-- One row for each job.
+-- No row: there are no subscriptions.
+select s.name,
+  s.deleted_at is not null as is_deleted,
+  u.job_id, u.coalesced_into, u.replay_id,
+  coalesce(s.created_routing_version > :routing_version, false) as is_later,
+  h.settings is not null as has_changed,
   w.globs, w.tenant, w.filter, w.sink
 from {schema}.subscription s
 left join (
-  select u.*, null::bigint as replay_id from {schema}.fanout f
+  select u.*, null::bigint as replay_id
+  from {schema}.fanout f
   cross join unnest(f.subscription_ids, f.job_ids, f.coalesced_into) u(id, job_id, coalesced_into)
-  where f.seq = $1 and f.occurred_at = $2 and f.routing_version = $3
+  where f.seq = :seq
+    and f.occurred_at = :occurred_at
+    and f.routing_version = :routing_version
   union all
-  select r.subscription_id, m.job_id, null, r.id from {schema}.replay_job m
-  join {schema}.replay r on r.id = m.replay_id + 0 -- Rules out the index on replay_id.
-  where m.event_seq = $1) u on u.id = s.id
+  select r.subscription_id, m.job_id, null, r.id
+  from {schema}.replay_job m
+  -- `+ 0` rules out the index on replay_id.
+  join {schema}.replay r on r.id = m.replay_id + 0
+  where m.event_seq = :seq) u
+  on u.id = s.id
 left join lateral (
-  select h.settings from {schema}.routing_history h
-  where h.source = 'subscription' and h.key = s.id::text and h.routing_version >= $3
-    and s.created_routing_version <= $3
+  select h.settings
+  from {schema}.routing_history h
+  where h.source = 'subscription'
+    and h.key = s.id::text
+    and h.routing_version >= :routing_version
+    and s.created_routing_version <= :routing_version
   order by h.id limit 1) h on true
-cross join jsonb_to_record(coalesce(h.settings, jsonb_build_object(
-    'globs', s.globs, 'tenant', s.tenant, 'filter', s.filter, 'sink', s.sink)))
+cross join jsonb_to_record(coalesce(
+  h.settings,
+  jsonb_build_object('globs', s.globs, 'tenant', s.tenant, 'filter', s.filter, 'sink', s.sink)))
   w(globs text[], tenant text, filter text, sink text)
-where s.source = 'events' and s.name <> 'webhook.fanout'
+where s.source = 'events'
+  and s.name <> 'webhook.fanout'
   and (s.deleted_at is null or u.job_id is not null)
 order by s.name, s.id, u.job_id

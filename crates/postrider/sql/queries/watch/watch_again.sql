@@ -1,2 +1,6 @@
--- Recreates the triggers of a table. $1 table, $2 a statement to run while they are off, or null.
-select {schema}.rewatch($1, $2) as watches
+-- Recreates the triggers of a table.
+--
+-- Parameters:
+--   :table      text
+--   :statement  text  runs while the triggers are off, or null
+select {schema}.rewatch(:table, :statement) as watches

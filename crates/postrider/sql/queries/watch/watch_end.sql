@@ -1,2 +1,6 @@
--- Ends a watch. $1 table, which may be gone, $2 type.
-select {schema}.unwatch($1, $2) as ended
+-- Ends a watch.
+--
+-- Parameters:
+--   :table       text  which may have been dropped
+--   :event_type  text
+select {schema}.unwatch(:table, :event_type) as ended

@@ -1,2 +1,2 @@
--- The statements that watch_put would run, in order; parameters as there.
-select {schema}.watch_preview($1::text::regclass, $2, $3, $4, $5, $6, $7, $8) as statements
+-- The statements that `watch_put` would run, in order.
+select {schema}.watch_preview({watch_arguments}) as statements

@@ -1,2 +1,7 @@
--- Ends a session. $1 hash. No row: it was over.
-delete from {schema}.web_session s where s.hash = $1 returning s.token_id
+-- Ends a panel session.
+--
+-- Parameters:
+--   :hash  bytea  of the session's secret
+--
+-- No row: the session had already ended.
+delete from {schema}.web_session s where s.hash = :hash returning s.token_id

@@ -132,7 +132,7 @@ impl Offer {
     #[cfg(feature = "webhook")]
     pub(crate) async fn claim_after(
         self,
-        first: crate::store::Call<'_>,
+        first: crate::sql::Query<'_>,
     ) -> Result<(Vec<tokio_postgres::Row>, bool), crate::Error> {
         use crate::model::scan_bounds::Scope;
         use crate::store::ClaimRequest;

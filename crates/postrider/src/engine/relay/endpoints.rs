@@ -23,7 +23,7 @@ use crate::engine::claim::Handover;
 use crate::engine::signals::{Part, Signals};
 use crate::jitter::jittered;
 use crate::model::scan_bounds::{self, Bounds};
-use crate::store::{Expanded, Store};
+use crate::store::{Expanded, Expansion, Store};
 use crate::{Error, ErrorKind};
 
 /// The size of a normal pass: events, and endpoints per event.
@@ -118,9 +118,12 @@ impl Expander {
         let offer = may_claim.then(|| self.handover.offer_to_claim(self.kind)).flatten();
         let from = self.bounds.next();
         let sent_at = Instant::now();
+        let (events_max, endpoints_max) = if offer.is_some() { FEW } else { size };
+        let expansion = Expansion { events_max, endpoints_max, scan_from: from.to_vec() };
+
         let (rows, has_more) = match offer {
-            Some(offer) => offer.claim_after(self.store.expansion(FEW, from)).await?,
-            None => (self.store.call(&self.store.expansion(size, from)).await?, false),
+            Some(offer) => offer.claim_after(expansion.query()).await?,
+            None => (self.store.query(expansion.query()).await?, false),
         };
         let expanded = Expanded::of(&self.store, &rows)?;
         let head = expanded.head.map(|(priority, due_at)| (priority, due_at - scan_bounds::SLACK));

@@ -172,7 +172,7 @@ impl Relay {
         match self.fan_out_declaring(failure).await {
             Ok(fanned) => {
                 self.succeeded += usize::from(fanned.events > 0);
-                if fanned.held_back > 0 {
+                if fanned.deferred > 0 {
                     // Waiting for an earlier event of the same key is not a failure.
                     self.refunds.push(failure.seq);
                 }

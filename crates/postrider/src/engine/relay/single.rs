@@ -7,7 +7,8 @@
 
 use super::Relay;
 use crate::Error;
-use crate::store::{Param, Started, fanned_single};
+use crate::sql;
+use crate::store::{Started, fanned_single};
 
 impl Relay {
     /// Fans out one event directly to the idle local worker. Returns `false` if a batch is needed.
@@ -18,9 +19,10 @@ impl Relay {
         let Some(offer) = self.handover.offer() else { return Ok(false) };
         let session = offer.session();
         let subscriptions = offer.subscriptions();
-        let shift = self.store.clock.shift();
-        let params: [Param<'_>; 4] = [&bound, &shift, &session, &subscriptions];
-        let rows = match self.wake_lock.fan_out(&params).await {
+        let query =
+            sql::FanoutSingle { above: &bound, session: &session, subscriptions: &subscriptions };
+
+        let rows = match self.wake_lock.fan_out(query, self.store.clock.shift()).await {
             Ok(rows) => rows,
             Err(error) => {
                 // The commit is in doubt. The worker returns the jobs, and after a rollback the

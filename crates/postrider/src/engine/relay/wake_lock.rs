@@ -22,8 +22,7 @@ use tokio_postgres::{Client, Row};
 use uuid::Uuid;
 
 use crate::connect::only_text;
-use crate::sql::Statements;
-use crate::store::Param;
+use crate::sql::{FanoutSingle, Query, QueryTexts};
 use crate::{Database, Error, ErrorKind, Schema};
 
 /// The SQLSTATE of a lock that was not granted in time.
@@ -39,7 +38,7 @@ const PLANNED_ONCE: &str = "set plan_cache_mode = force_generic_plan";
 /// The process's lock connection and the locks that it holds.
 pub(crate) struct WakeLock {
     database: Database,
-    statements: Arc<Statements>,
+    texts: Arc<QueryTexts>,
     leadership_try: String,
     acquire: String,
     release: String,
@@ -59,12 +58,12 @@ impl WakeLock {
     pub(crate) fn new(
         database: Database,
         schema: &Schema,
-        statements: Arc<Statements>,
+        texts: Arc<QueryTexts>,
         is_leader: Arc<AtomicBool>,
     ) -> Self {
         Self {
             database,
-            statements,
+            texts,
             leadership_try: schema.render(include_str!("../../../sql/session/leadership_try.sql")),
             acquire: schema.render(include_str!("../../../sql/session/wake_lock_acquire.sql")),
             release: schema.render(include_str!("../../../sql/session/wake_lock_release.sql")),
@@ -121,12 +120,19 @@ impl WakeLock {
     /// the server rejects the statement, only batches are used until the next attempt.
     async fn prepare(&mut self, client: &Client) -> Result<(), Error> {
         self.prepared_at = Instant::now();
-        let statement = &self.statements.fanout_single;
+
+        let session = Uuid::nil();
+        let subscriptions = Vec::<i32>::new();
+        let query = Query::from(FanoutSingle {
+            above: &i64::MAX,
+            session: &session,
+            subscriptions: &subscriptions,
+        });
+
         let prepared = async {
-            let single = client.prepare_typed(&statement.text, statement.types).await?;
-            let session = Uuid::nil();
-            let subscriptions = Vec::<i32>::new();
-            client.query(&single, &[&i64::MAX, &0_i64, &session, &subscriptions]).await?;
+            let single =
+                client.prepare_typed(self.texts.of(query.statement), query.statement.types).await?;
+            client.query(&single, &query.params(&0)).await?;
             Ok::<_, Error>(single)
         };
         self.single = match prepared.await {
@@ -166,7 +172,11 @@ impl WakeLock {
     ///
     /// # Errors
     /// Fails if it is unknown whether the fan-out committed.
-    pub(crate) async fn fan_out(&mut self, params: &[Param<'_>]) -> Result<Vec<Row>, Error> {
+    pub(crate) async fn fan_out(
+        &mut self,
+        query: FanoutSingle<'_>,
+        clock_shift: i64,
+    ) -> Result<Vec<Row>, Error> {
         let (Some(client), Some(single), true) = (&self.client, &self.single, self.held) else {
             if self.single.is_none() && self.prepared_at.elapsed() >= UNPREPARED {
                 // The cause may have passed: reconnect and prepare again.
@@ -174,7 +184,9 @@ impl WakeLock {
             }
             return Ok(Vec::new());
         };
-        let request = async { Ok(client.query(single, params).await?) };
+
+        let query = Query::from(query);
+        let request = async { Ok(client.query(single, &query.params(&clock_shift)).await?) };
         match in_time(request).await {
             Err(error) if error.sqlstate().is_some() && !error.is_server_outage() => {
                 tracing::debug!(%error, "the single-event fan-out failed; using a batch");

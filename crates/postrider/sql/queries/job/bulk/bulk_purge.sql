@@ -1,21 +1,53 @@
-, keyed as materialized (
-  -- Second half: deletes the jobs ahead of their retention. A unique key is handled according to
-  -- its job's final state, as when a partition is dropped.
-  select u.hash, u.job_id from {schema}.unique_key u
-  where u.job_id = any(array(select id from picked)) and u.kept_until is not null
-), locked as materialized (
-  -- A locked key is skipped with its job: waiting could deadlock with a business transaction.
-  select u.job_id from {schema}.unique_key u where u.hash = any(array(select hash from keyed))
-  order by u.hash for no key update skip locked
-), changed as (
+-- Deletes the selected finished jobs of a chunk ahead of their retention. A unique key is handled
+-- according to its job's final state, as when a partition is dropped.
+--
+-- `job_selection` declares the parameters. Indexes: the primary key of job_history and
+-- job_history_batches, a range in each partition.
+--
+-- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+-- `held_by_others` lists the jobs that were skipped.
+with {selected_finished},
+
+-- The unique keys that are kept beyond the end of these jobs.
+keyed as materialized (
+  select u.hash, u.job_id
+  from {schema}.unique_key u
+  where u.job_id = any(array(select id from picked))
+    and u.kept_until is not null
+),
+
+-- Locks those keys. A key that another transaction has locked is skipped with its job, because
+-- waiting could deadlock with a business transaction.
+locked as materialized (
+  select u.job_id
+  from {schema}.unique_key u
+  where u.hash = any(array(select hash from keyed))
+  order by u.hash
+  for no key update skip locked
+),
+
+-- Deletes the jobs.
+changed as (
   delete from {schema}.job_history h
-  where h.batch_size is null and h.id = any(array(
-    select id from picked except (select job_id from keyed except select job_id from locked)))
+  where h.batch_size is null
+    and h.id = any(array(
+      select id
+      from picked
+      except (select job_id from keyed except select job_id from locked)))
   returning h.id, h.state, h.origin
-), noted as (
-  update {schema}.unique_key u set ended_as = c.state from changed c
-  where c.origin = 'enqueue' and c.state <> 'completed' and u.job_id = c.id and u.kept_until is not null
+),
+
+-- Notes in each key how its job ended, unless it completed.
+noted as (
+  update {schema}.unique_key u
+  set ended_as = c.state
+  from changed c
+  where c.origin = 'enqueue'
+    and c.state <> 'completed'
+    and u.job_id = c.id
+    and u.kept_until is not null
 )
+
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
   array(select job_id from keyed except select job_id from locked) as held_by_others
 from scanned l

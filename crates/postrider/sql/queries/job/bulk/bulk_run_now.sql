@@ -1,18 +1,41 @@
-, held as materialized (
-  -- Locked jobs are skipped, as in bulk_cancel.
-  select j.id from {schema}.job j where j.id = any(array(select id from picked))
-  order by j.id for no key update skip locked
-), changed as (
-  -- Second half: makes pending jobs due now.
-  update {schema}.job j set due_at = now() + $4 * interval '1 microsecond'
-  where j.id = any(array(select id from held)) and j.state = 'pending'
-    and j.due_at > now() + $4 * interval '1 microsecond'
+-- Makes the selected pending jobs of a chunk due now.
+--
+-- `job_selection` declares the parameters. Indexes: job_pkey and job_batches, a range of each.
+--
+-- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+-- `held_by_others` lists the jobs that were skipped.
+with {selected_unfinished},
+
+-- Locks the jobs. Those that others have locked are skipped, because waiting could deadlock with a
+-- business transaction.
+held as materialized (
+  select j.id
+  from {schema}.job j
+  where j.id = any(array(select id from picked))
+  order by j.id
+  for no key update skip locked
+),
+
+changed as (
+  update {schema}.job j
+  set due_at = {now}
+  where j.id = any(array(select id from held))
+    and j.state = 'pending'
+    and j.due_at > {now}
   returning j.id, j.subscription_id, j.lane_id
-), called as (
+),
+
+-- Calls the jobs' lanes, so that their next turns follow the new due times.
+called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select distinct c.subscription_id, c.lane_id, now() + $4 * interval '1 microsecond' from changed c
+  select distinct c.subscription_id, c.lane_id, {now}
+  from changed c
   where c.lane_id is not null
 )
+
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
-  array(select p.id from picked p where not p.is_batched and p.id not in (select h.id from held h)) as held_by_others
+  array(
+    select p.id
+    from picked p
+    where not p.is_batched and p.id not in (select h.id from held h)) as held_by_others
 from scanned l

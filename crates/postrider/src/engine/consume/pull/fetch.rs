@@ -21,7 +21,7 @@ use crate::engine::consume::consumer::mark_replay;
 use crate::engine::settle::{Decisions, End, Ending, Outage, write};
 use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::Scope;
-use crate::store::{ClaimRequest, Claimed, Found, Pullable};
+use crate::store::{ClaimRequest, Claimed, Found, PullOpening, Pullable};
 use crate::{Error, ErrorKind, Event, Headers, REPLAY_ID_HEADER, SinkKind, Source};
 
 /// A pull stops adding jobs once their payloads reach this size.
@@ -233,13 +233,13 @@ impl Admin {
     ) -> Result<(Vec<Claimed>, Duration), Error> {
         let is_new = worker != Some(session);
         // A new session opens with the claim, to pay for only one synchronous commit.
-        let mut first = is_new
-            .then(|| self.store.pull_opening(session, (name, found), (worker, request.lease)));
+        let opening = is_new.then(|| PullOpening::new(session, name, found, worker, request.lease));
+        let mut first = opening.as_ref().map(PullOpening::query);
         let mut most = request.events_max;
         if let Some(queue) = &found.limited_queue
             && let Some(opening) = first.take()
         {
-            self.store.call(&opening).await?;
+            self.store.query(opening).await?;
             let names = [queue.clone()];
             let wanted = [i32::try_from(most).unwrap_or(i32::MAX)];
             let shares = self.store.queue_shares(session, &names, &wanted, None).await?;

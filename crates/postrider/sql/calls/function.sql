@@ -1,2 +1,0 @@
--- Calls a user-defined function. $1 the event as JSON text.
-select {function}($1::jsonb)::text

@@ -1,0 +1,42 @@
+-- Inserts jobs. A claim finds a job in a lane only through a lane call, so whoever passes
+-- `lane_id` also includes `call_lanes`; `add_jobs` does both.
+--
+-- Takes a FROM clause, and an expression over it for each column of `job`:
+--   {source}  what follows `from`, with its conditions
+--   {id} = nextval('{schema_in_literal}.job_id_seq')
+--   {subscription_id}
+--   {origin}
+--   {priority}
+--   {tenant}
+--   {created_at}
+--   {due_at} = {created_at}
+--   {event_seq} = null
+--   {event_occurred_at} = null
+--   {arguments} = null
+--   {headers} = null
+--   {idempotency_key} = null
+--   {key} = null
+--   {tick_at} = null
+--   {lane_id} = null
+--   {place} = null
+--   {state} = 'pending'
+--   {lease_token} = null
+--   {started_at} = null
+--   {attempt} = 0
+--   {extra_attempts} = 0
+--   {attempts_before} = null
+--   {last_error} = null
+--   {batch_size} = null
+--   {batch} = null
+--
+-- Gives an insert, to which `returning` may be added.
+insert into {schema}.job (
+  id, subscription_id, origin, priority, tenant, created_at, due_at,
+  event_seq, event_occurred_at, arguments, headers, idempotency_key, key, tick_at,
+  lane_id, place, state, lease_token, started_at,
+  attempt, extra_attempts, attempts_before, last_error, batch_size, batch)
+select {id}, {subscription_id}, {origin}, {priority}, {tenant}, {created_at}, {due_at},
+  {event_seq}, {event_occurred_at}, {arguments}, {headers}, {idempotency_key}, {key}, {tick_at},
+  {lane_id}, {place}, {state}, {lease_token}, {started_at},
+  {attempt}, {extra_attempts}, {attempts_before}, {last_error}, {batch_size}, {batch}
+from {source}

@@ -1,0 +1,35 @@
+-- The columns in which a lease's jobs are read. They are read after the claim or fan-out has
+-- committed, so that a slow client holds no locks. A TOASTed or compressed payload may be large, so
+-- it is null here, and `lease_payloads` reads it.
+--
+-- Takes:
+--   {job}           the alias of a row of `job`
+--   {event}         the alias of its event, whose columns may be null
+--   {subscription}  the alias of its subscription, whose columns may be null
+--
+-- Gives a select list.
+{job}.id, {job}.subscription_id, {job}.attempt, {job}.extra_attempts, {job}.attempts_before,
+{job}.lease_token, {job}.origin::text as origin, {job}.priority, {job}.due_at, {job}.started_at,
+{job}.lane_id, {job}.place, {job}.crashes, {job}.key as job_key,
+{event}.id as event_id, {event}.seq,
+coalesce({event}.tenant, {job}.tenant) as tenant,
+{event}.type, {event}.subject,
+coalesce({event}.key, {job}.key) as key,
+{event}.occurred_at, {event}.content_type,
+coalesce({event}.headers, {job}.headers) as headers,
+{job}.tick_at,
+{schema}.job_idempotency_key({job}.idempotency_key, {job}.origin, {job}.id, {job}.created_at)
+  as idempotency_key,
+case
+  when pg_column_size({event}.data) <= 2000 and pg_column_compression({event}.data) is null
+    then {event}.data
+end as data,
+case
+  when pg_column_size({event}.body) <= 2000 and pg_column_compression({event}.body) is null
+    then {event}.body
+end as body,
+case
+  when pg_column_size({job}.arguments) <= 2000 and pg_column_compression({job}.arguments) is null
+    then {job}.arguments
+end as arguments,
+{subscription}.max_attempts, {subscription}.backoff, {subscription}.timeout_ms

@@ -1,0 +1,24 @@
+-- Finds the rows of running jobs through their leases.
+--
+-- Takes:
+--   {ids_max}  how many job ids to look up, including those of a batch's other jobs
+--
+-- Gives the CTEs `leased (session_id, token, id)` and `running (session_id, id, subscription_id,
+-- due_at, started_at, jobs)`. More jobs may be running if `leased` has over `ids_max` rows.
+--
+-- Index: job_pkey.
+leased as materialized (
+  select l.session_id, l.token, unnest(l.job_ids) as id
+  from {schema}.lease l
+  limit {ids_max} + 1
+),
+
+running as materialized (
+  select l.session_id, j.*
+  from leased l
+  cross join lateral (
+    select j.id, j.subscription_id, j.due_at, j.started_at, coalesce(j.batch_size, 1) as jobs
+    from {schema}.job j
+    where j.id = l.id and j.lease_token = l.token
+    limit 1) j
+)

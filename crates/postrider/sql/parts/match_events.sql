@@ -1,0 +1,94 @@
+-- Decides which subscriptions get a job for which events: by tenant, by filter and by coalescing.
+--
+-- Subscriptions that select alike form one *audience*, which is matched once. A subscription with
+-- lanes is always an audience of its own, because lane ids depend on the subscription.
+--
+-- Takes:
+--   {events}      the CTEs of the part `read_events`
+--   {candidates}
+--
+-- Gives the CTEs `audiences (id, subscription_ids)` and `lists`, and uses `rounds` and `matches`.
+-- `lists` has a row for each audience, lane, round and filter error, with these arrays:
+--   seqs, times, tenants  the events that get a job, by seq
+--   followers, leaders    the coalesced events, and for each the event whose job it shares
+--
+-- Index: subscription_pkey.
+audiences as materialized (
+  select min(s.id) as id, array_agg(s.id) as subscription_ids,
+    c.types, s.tenant, (array_agg(s.filter))[1] as filter, s.coalesces, s.lane_by,
+    bool_or(s.batch_max is not null and s.lane_by is not null) as shares_lanes
+  from (
+    select c.subscription_id, array_agg(c.type order by c.type) as types
+    from {candidates} c
+    group by c.subscription_id) c
+  cross join lateral (
+    select * from {schema}.subscription s where s.id = c.subscription_id offset 0) s
+  group by c.types, s.tenant, s.filter::text, s.coalesces, s.lane_by,
+    case when s.lane_by is not null then s.id end
+),
+
+-- The keys of a batched subscription share lanes, and the jobs of one batch run at once. So a key's
+-- first event belongs to round 1, its second to round 2, and each round gets its own batches. This
+-- is an object from seq to round, for all rounds but the first.
+rounds as materialized (
+  select jsonb_object_agg(e.seq, e.round) as by_seq
+  from (
+    select e.seq, row_number() over (
+      partition by {schema}.lane_of(0, 'key', e.tenant, e.key, false) order by e.seq) as round
+    from {events} e) e
+  where e.round > 1
+),
+
+-- A row for each event and each audience of its type and tenant. `verdict` is the filter's.
+matches as materialized (
+  select e.seq, e.occurred_at, e.tenant, a.id as audience,
+    case when a.coalesces then e.subject end as coalesced_subject,
+    {schema}.lane_of(a.id, a.lane_by, e.tenant, e.key, a.shares_lanes) as lane_id,
+    case when a.shares_lanes then
+      coalesce(((select by_seq from rounds) -> e.seq::text)::integer, 1)
+    end as round,
+    {filter_verdict(filter => a.filter, event => e)} as verdict
+  from (
+    select e.seq, e.occurred_at, e.id, e.type, e.tenant, e.subject, e.key, e.headers,
+      -- Each filter gets a copy of the payload, so a large one is cut down to what they name.
+      case when pg_column_size(e.data) <= 65536 then e.data
+      else {schema}.data_for_filters(e.data, array(
+        select c.filter from {candidates} c where c.type = e.type and c.filter is not null))
+      end as data
+    from {events} e
+    offset 0) e
+  join (select a.*, unnest(a.types) as type from audiences a) a on a.type = e.type
+  where {serves_tenant(own => a.tenant, tenant => e.tenant)}
+),
+
+-- Drops the events that a filter rejected, and gathers the rest. An event's `leader` is the event
+-- whose job delivers it: itself, or with coalescing the latest event of its subject.
+lists as materialized (
+  select m.audience, m.round, m.lane_id, m.verdict as filter_error,
+    min(min(m.seq)) over (partition by m.audience, m.lane_id) as lowest_seq_in_lane,
+    array_agg(m.seq) filter (where m.seq = m.leader) as seqs,
+    array_agg(m.occurred_at) filter (where m.seq = m.leader) as times,
+    array_agg(m.tenant::text) filter (where m.seq = m.leader) as tenants,
+    array_agg(m.seq) filter (where m.seq <> m.leader) as followers,
+    array_agg(m.leader) filter (where m.seq <> m.leader) as leaders
+  from (
+    select m.seq, m.seq as leader, m.occurred_at, m.audience, m.tenant, m.round,
+      m.lane_id, m.verdict
+    from matches m
+    where m.coalesced_subject is null and m.verdict is distinct from 'no'
+
+    union all
+
+    select m.seq, first_value(m.seq) over latest, m.occurred_at, m.audience, m.tenant, m.round,
+      first_value(m.lane_id) over latest, first_value(m.verdict) over latest
+    from matches m
+    where exists (select from audiences a where a.coalesces)
+      and m.coalesced_subject is not null and m.verdict is distinct from 'no'
+    window latest as (
+      partition by m.audience, m.tenant, m.coalesced_subject, m.verdict is null
+      order by m.seq desc)
+
+    -- This one sort serves the grouping, and orders every array.
+    order by audience, round, lane_id, verdict, seq) m
+  group by m.audience, m.round, m.lane_id, m.verdict
+)

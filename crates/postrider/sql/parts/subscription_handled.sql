@@ -1,0 +1,35 @@
+-- Finds the subscriptions and kinds whose jobs a live process takes. Handlers and custom sinks
+-- register, a pull names its subscription in its session, and a process that delivers webhooks also
+-- fans them out. Broker sinks do not register, so any engine counts for them.
+--
+-- Gives the CTE `handled (id)`, and its helpers `live` and `registered`.
+--
+-- Indexes: session_live, a_session_registers_once.
+live as materialized (
+  select o.id, o.name, o.version = 'pull' as is_pull
+  from {schema}.session o
+  where o.ended_at is null and o.expires_at >= now()
+),
+
+registered as materialized (
+  select distinct s.id, s.name
+  from live o
+  join {schema}.registration r on r.session_id = o.id
+  join {schema}.subscription s on s.id = r.subscription_id
+),
+
+handled as materialized (
+  select s.id
+  from {schema}.subscription s
+  where s.deleted_at is null
+    and case
+      when s.sink = 'webhook' and s.custom_sink is not null
+        then s.id in (select r.id from registered r)
+      when s.sink = 'webhook'
+        then exists (select from registered r where r.name = 'webhook.delivery')
+      when s.sink in ('handler', 'pull')
+        then s.id in (select r.id from registered r)
+          or 'pull ' || s.name in (select o.name from live o where o.is_pull)
+      else exists (select from live o where not o.is_pull)
+    end
+)

@@ -1,2 +1,0 @@
--- Fan-out, last part: always one row.
-select * from answer

@@ -1,0 +1,75 @@
+-- Fans out events that `fanout_general` set behind a failing event of their key, once that event is
+-- resolved. The caller holds the routing lock in share mode.
+--
+-- Parameters:
+--   :keys_max    bigint
+--   :events_max  integer
+--
+-- Indexes: fanout_failure_behind, one probe for each key; fanout_failure_of_key.
+-- Always one row, that of the part `fanout_summary`.
+with recursive {ordered_types},
+
+-- The first waiting event of each key, found by skipping through the index from key to key.
+heads as (
+  (select f.tenant, f.key, f.seq
+   from {schema}.fanout_failure f
+   where f.is_behind
+   order by f.tenant, f.key, f.seq
+   limit 1)
+  union all
+  select n.tenant, n.key, n.seq
+  from heads h
+  cross join lateral (
+    select f.tenant, f.key, f.seq
+    from {schema}.fanout_failure f
+    where f.is_behind and (f.tenant, f.key) > (h.tenant, h.key)
+    order by f.tenant, f.key, f.seq
+    limit 1) n
+),
+
+-- Keys that are still blocked do not count towards the limit, or they could hide all others.
+unblocked as materialized (
+  select h.seq
+  from heads h
+  where ({earlier_failure(event => h, types => ordered_types)}) is null
+  limit :keys_max
+),
+
+-- Locking a key's first event locks the key, so other relays skip it.
+locked as materialized (
+  select f.seq, f.tenant, f.key
+  from {schema}.fanout_failure f
+  where f.seq = any(array(select seq from unblocked)) and f.is_behind
+  for no key update skip locked
+),
+
+-- The waiting events of each locked key, up to its next failing event.
+chosen as materialized (
+  select n.seq
+  from locked l
+  cross join lateral (
+    select f.seq
+    from {schema}.fanout_failure f
+    where f.tenant = l.tenant and f.key = l.key and f.is_behind
+      and f.seq < coalesce((
+        select b.seq
+        from {schema}.fanout_failure b
+        where b.tenant = l.tenant and b.key = l.key and not b.is_behind
+          and (b.type is null or b.type = any(array(select type from ordered_types)))
+        order by b.seq
+        limit 1), 9223372036854775807)
+    order by f.seq
+    limit :events_max) n
+  order by n.seq
+  limit (select least(:events_max, r.batch_max) from {schema}.routing r)
+),
+
+taken as (
+  delete from {schema}.fanout_failure f
+  where f.seq = any(array(select seq from chosen)) and f.is_behind
+  returning f.seq, f.occurred_at
+),
+
+{fan_out(taken => taken)}
+
+select * from summary

@@ -1,0 +1,96 @@
+-- Fans out the oldest owed events, for every kind of subscription. The caller holds the routing
+-- lock in share mode.
+--
+-- This file chooses the events, and the part `fan_out` creates their jobs. The choice keeps the
+-- order of each key across relays: two of them could otherwise commit a key's later event first.
+-- An event whose type goes to an ordered subscription therefore has one of three fates:
+--
+-- - It is *deferred*, and stays owed, while an earlier owed event of its key is not locked here.
+-- - It is set *behind*, in `fanout_failure`, while an earlier event of its key is failing. So it
+--   does not clog later scans; `fanout_behind` takes it from there.
+-- - Otherwise it is *taken*, like every other event.
+--
+-- Parameters:
+--   :above       bigint    a seq below which the relay does not look
+--   :checkpoint  bigint[]  what the part `watermark_of` takes
+--   :events_max  integer
+--
+-- Indexes: owed_pkey from the watermark, event_is_one of the day's partition.
+-- Always one row, that of the part `fanout_summary`.
+with {ordered_types},
+
+watermark as materialized (
+  {watermark_of(checkpoint => :checkpoint)}
+),
+
+locked as materialized (
+  {lock_owed(above => :above, events_max => :events_max)}
+),
+
+-- The locked events whose order matters, with their keys. The count spares reading any event while
+-- no subscription is ordered.
+ordered as materialized (
+  select l.seq, e.tenant, e.key, e.type
+  from locked l
+  cross join lateral (
+    select v.type, v.tenant::text as tenant, v.key::text as key
+    from {schema}.event_at(l.seq, l.occurred_at) v) e
+  where (select count(*) from ordered_types) > 0 and e.type in (select type from ordered_types)
+),
+
+-- Earlier owed events that are not locked here. Another relay has locked them, or has fanned them
+-- out since this statement's snapshot, or they committed late and lie below :above.
+others as materialized (
+  select o.seq, o.occurred_at
+  from {schema}.owed o
+  where o.seq > (select seq from watermark) and o.seq < (select max(seq) from ordered)
+    and not exists (select from locked l where l.seq = o.seq)
+),
+
+first_other_of_key as materialized (
+  select e.tenant, e.key, min(o.seq) as seq
+  from others o
+  cross join lateral (
+    select v.type, v.tenant::text as tenant, v.key::text as key
+    from {schema}.event_at(o.seq, o.occurred_at) v) e
+  where e.type in (select type from ordered_types)
+  group by e.tenant, e.key
+),
+
+deferred as materialized (
+  select k.seq
+  from ordered k
+  join first_other_of_key e on e.tenant = k.tenant and e.key = k.key and e.seq < k.seq
+),
+
+behind as materialized (
+  select k.seq, k.tenant, k.key, k.type, f.seq as waits_for
+  from ordered k
+  cross join lateral ({earlier_failure(event => k, types => ordered_types)}) f
+  where k.seq not in (select seq from deferred)
+),
+
+-- Deleting an owed row in the statement that creates its jobs makes the fan-out happen once.
+removed as (
+  delete from {schema}.owed o
+  where o.ctid = any(array(
+    select l.address from locked l where l.seq not in (select seq from deferred)))
+  returning o.seq, o.occurred_at
+),
+
+set_behind as (
+  insert into {schema}.fanout_failure (
+    seq, occurred_at, tenant, key, type, retry_at, is_behind, last_error)
+  select r.seq, r.occurred_at, b.tenant, b.key, b.type, 'infinity', true,
+    format('waits for event %s (same key)', b.waits_for)
+  from removed r
+  join behind b on b.seq = r.seq
+),
+
+taken as materialized (
+  select r.seq, r.occurred_at from removed r where r.seq not in (select seq from behind)
+),
+
+{fan_out(taken => taken, deferred => deferred)}
+
+select * from summary

@@ -1,0 +1,74 @@
+-- Fans out one event whose fan-out has failed before. The caller has committed the attempt, and
+-- holds the routing lock in share mode.
+--
+-- An event for an ordered subscription stays while an earlier such event of its key is unresolved.
+-- If that one is owed, this one is *deferred*, and the caller refunds the attempt. If it is
+-- failing, this one is set *behind* it, and `fanout_behind` takes it later.
+--
+-- Parameters:
+--   :seq         bigint
+--   :attempt     integer   the committed attempt; another relay may have begun a later one
+--   :checkpoint  bigint[]  what the part `watermark_of` takes
+--
+-- Indexes: fanout_failure_pkey; owed_pkey from the watermark, for at most 1,001 rows.
+-- Always one row, that of the part `fanout_summary`.
+with {ordered_types},
+
+-- The event, if its order matters.
+ordered as materialized (
+  select f.seq, f.tenant, f.key
+  from {schema}.fanout_failure f
+  cross join lateral (select v.type from {schema}.event_at(f.seq, f.occurred_at) v) e
+  where f.seq = :seq and f.attempts = :attempt and f.poisoned_at is null
+    and (select count(*) from ordered_types) > 0 and e.type in (select type from ordered_types)
+),
+
+watermark as materialized (
+  {watermark_of(checkpoint => :checkpoint)}
+),
+
+-- The earlier events that are still owed. With more than 1,000, the event waits unexamined.
+others as materialized (
+  select o.seq, o.occurred_at
+  from {schema}.owed o
+  where o.seq > (select seq from watermark) and o.seq < (select seq from ordered)
+  order by o.seq
+  limit 1001
+),
+
+deferred as materialized (
+  select k.seq
+  from ordered k
+  where (select count(*) from others) > 1000 or exists (
+    select
+    from others o
+    cross join lateral (
+      select v.type, v.tenant, v.key from {schema}.event_at(o.seq, o.occurred_at) v) e
+    where e.tenant = k.tenant and e.key = k.key and e.type in (select type from ordered_types))
+),
+
+behind as materialized (
+  select k.seq, f.seq as waits_for
+  from ordered k
+  cross join lateral ({earlier_failure(event => k, types => ordered_types)}) f
+  where k.seq not in (select seq from deferred)
+),
+
+set_behind as (
+  update {schema}.fanout_failure f
+  set is_behind = true, retry_at = 'infinity', attempts = 0,
+    last_error = format('waits for event %s (same key)', b.waits_for)
+  from behind b
+  where f.seq = :seq and b.seq = f.seq and f.attempts = :attempt
+),
+
+taken as (
+  delete from {schema}.fanout_failure f
+  where f.seq = :seq and f.attempts = :attempt and f.poisoned_at is null
+    and not exists (select from deferred) and not exists (select from behind)
+  returning f.seq, f.occurred_at
+),
+
+{fan_out(taken => taken, deferred => deferred)}
+
+select * from summary

@@ -1,2 +1,0 @@
--- Second half: only counts the jobs. `last_id` is null after the last batch.
-select max(l.id) as last_id, count(*) as looked_at, (select count(*) from picked) as changed from scanned l

@@ -1,0 +1,10 @@
+-- Counts the selected finished jobs of a chunk, for a dry run.
+--
+-- `job_selection` declares the parameters. Indexes: the primary key of job_history and
+-- job_history_batches, a range in each partition.
+--
+-- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+with {selected_finished}
+
+select max(l.id) as last_id, count(*) as looked_at, (select count(*) from picked) as changed
+from scanned l

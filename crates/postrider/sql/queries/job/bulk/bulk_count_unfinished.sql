@@ -1,0 +1,9 @@
+-- Counts the selected unfinished jobs of a chunk, for a dry run.
+--
+-- `job_selection` declares the parameters. Indexes: job_pkey and job_batches, a range of each.
+--
+-- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+with {selected_unfinished}
+
+select max(l.id) as last_id, count(*) as looked_at, (select count(*) from picked) as changed
+from scanned l
