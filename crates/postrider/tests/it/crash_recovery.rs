@@ -3,6 +3,7 @@
 
 use crate::killed::five_running;
 use crate::process::Process;
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -30,9 +31,7 @@ async fn housekeeping_does_not_forget_a_dead_process_before_its_jobs_are_free() 
         end_reason = 'lost' where name = 'second'";
     fixture.sql(long_ago).await;
     // Forgetting comes first, as it would in a process that only keeps house.
-    let statements = postrider::for_tests::statements(&postrider::Schema::default());
-    let (_, forget, _) = statements.iter().find(|(name, ..)| *name == "session_forget").unwrap();
-    fixture.sql(forget).await;
+    Statement::named("session_forget").query(&fixture.client, "").await;
     let kept = "select count(*) from postrider.session where name = 'second'";
     assert_eq!(fixture.count(kept).await, 1);
     let seen = Seen::default();

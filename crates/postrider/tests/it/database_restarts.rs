@@ -11,6 +11,7 @@ use tokio_postgres::Client;
 use crate::fixture::{Fixture, PATIENCE};
 use crate::gate::Gate;
 use crate::health::{wait_ill, wait_nothing_left, wait_well};
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 /// What the engine is about when the outage comes.
@@ -65,7 +66,7 @@ impl Running {
                 // Of all that a worker does, only a claim waits for this lock.
                 let lock = "lock table postrider.job in exclusive mode";
                 other.batch_execute(lock).await.unwrap();
-                self.wait_blocked("-- Claims due jobs%").await;
+                self.wait_blocked("claim_jobs").await;
             }
             Moment::Settling => {
                 let before = self.seen.runs().len();
@@ -74,7 +75,7 @@ impl Running {
                 let lock = "lock table postrider.job_history in access exclusive mode";
                 other.batch_execute(lock).await.unwrap();
                 self.gate.let_pass(1);
-                self.wait_blocked("-- Settles%").await;
+                self.wait_blocked("settle_completed").await;
             }
         }
         other
@@ -83,7 +84,8 @@ impl Running {
     async fn wait_blocked(&self, statement: &str) {
         let sql = format!(
             "select count(*) from pg_stat_activity where datname = current_database()
-               and wait_event_type = 'Lock' and query like '{statement}'"
+               and wait_event_type = 'Lock' and {}",
+            Statement::named(statement).is_running()
         );
         wait_until("the statement waits for the lock", PATIENCE, async || {
             (self.fixture.count(&sql).await > 0).then_some(()).ok_or("it does not".to_owned())

@@ -8,6 +8,7 @@ use postrider_testkit::{Proxy, TestServer, wait_until};
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::gate::Gate;
 use crate::health::{wait_ill, wait_nothing_left, wait_well};
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 /// How long the database may be silent in these tests.
@@ -97,15 +98,18 @@ async fn a_statement_without_a_response_is_cancelled_on_the_server() {
     other.batch_execute(lock).await.unwrap();
     wait_ill(&engine, Part::Claims).await;
     // Before it claims, the worker asks who has lanes: either waits for the lock.
-    let claims = "select count(*) from pg_stat_activity where datname = current_database()
-        and wait_event_type = 'Lock' and (query like '-- Claims due jobs%'
-          or query like '-- Which of these subscriptions have lanes%')";
+    let claims = format!(
+        "select count(*) from pg_stat_activity where datname = current_database()
+           and wait_event_type = 'Lock' and ({} or {})",
+        Statement::named("claim_jobs").is_running(),
+        Statement::named("lanes_known").is_running()
+    );
     let backend = claims.replace("count(*)", "pid || ' since ' || query_start");
     // Claim after claim gives up; at no time do more than the one of the moment wait.
     for _ in 0..3 {
         let before = fixture.texts(&backend).await;
         wait_until("another claim waits than before", PATIENCE, async || {
-            assert!(fixture.count(claims).await <= 1);
+            assert!(fixture.count(&claims).await <= 1);
             let now = fixture.texts(&backend).await;
             (!now.is_empty() && now != before).then_some(()).ok_or(format!("{now:?}"))
         })

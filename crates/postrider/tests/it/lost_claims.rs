@@ -1,6 +1,7 @@
 //! A claim that the server committed but whose response never arrived.
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 /// What a claim does, without anybody hearing of it.
@@ -36,11 +37,13 @@ async fn jobs_of_a_claim_whose_answer_was_lost_go_back_and_run_with_no_attempt_u
         ))
         .await
         .unwrap();
-    let blocked = "select pid from pg_stat_activity
-        where datname = current_database() and wait_event_type = 'Lock'
-          and query like '-- Claims due jobs%'";
+    let blocked = format!(
+        "select pid from pg_stat_activity
+         where datname = current_database() and wait_event_type = 'Lock' and {}",
+        Statement::named("claim_jobs").is_running()
+    );
     let pid = postrider_testkit::wait_until("a claim waits for the lock", PATIENCE, async || {
-        let row = fixture.client.query_opt(blocked, &[]).await.unwrap();
+        let row = fixture.client.query_opt(&blocked, &[]).await.unwrap();
         row.map(|row| row.get::<_, i32>(0)).ok_or("none does".to_owned())
     })
     .await;

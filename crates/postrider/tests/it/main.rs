@@ -150,6 +150,7 @@ mod sinks;
 mod slow_heartbeats;
 mod sql_reference;
 mod stale_statements;
+mod statement;
 mod steps;
 mod stopping;
 mod subscriber_isolation;

@@ -1,12 +1,12 @@
 //! Many partitions: frequent statements lock only a few of them, and searches take turns.
 
+use postrider::Subscription;
 use postrider::admin::{EventFilter, NewReplay, Since};
-use postrider::{Schema, Subscription, for_tests};
 use postrider_testkit::wait_until;
-use tokio_postgres::types::Type;
 
 use crate::collect::collector;
 use crate::fixture::{Fixture, PATIENCE, event_type};
+use crate::statement::Statement;
 
 /// Creates 40 past days with an owed event each, one of them with a large payload.
 const PAST: &str = "
@@ -25,9 +25,9 @@ const LOCKED: &str = "
     where l.pid = pg_backend_pid() and i.inhparent = 'postrider.event'::regclass";
 
 const FREQUENT: [&str; 8] = [
-    "fanout_batch",
+    "fanout_plain",
     "fanout_single",
-    "fanout_one",
+    "fanout_retry",
     "endpoint_expand",
     "lease_jobs",
     "lease_payloads",
@@ -41,13 +41,11 @@ async fn events_of_any_age_are_delivered_without_locking_every_partition() {
     fixture.sql(PAST).await;
     let expected = FREQUENT.map(|name| (name, 10));
     for (name, partitions) in expected.into_iter().chain([("lease_jobs_enqueued", 0)]) {
-        let statements = for_tests::statements(&Schema::default());
-        let (_, text, types) = statements.iter().find(|(known, ..)| *known == name).unwrap();
-        let nulls = vec!["null"; types.len()].join(", ");
-        let types = types.iter().map(Type::name).collect::<Vec<_>>().join(", ");
+        let statement = Statement::named(name);
         let plan = format!(
-            "begin; set local plan_cache_mode = force_generic_plan;
-             prepare {name} ({types}) as {text}; explain execute {name} ({nulls})"
+            "begin; set local plan_cache_mode = force_generic_plan; {}; explain execute {name}{}",
+            statement.prepare_as(name),
+            statement.nulls()
         );
         fixture.sql(&plan).await;
         assert_eq!(fixture.count(LOCKED).await, partitions, "{name}");
@@ -130,13 +128,11 @@ async fn a_batch_of_a_replay_locks_only_the_partitions_of_its_days() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_fan_out_locks_its_tables_in_the_order_of_retention() {
     let fixture = Fixture::new().await;
-    let statements = for_tests::statements(&Schema::default());
-    let (_, text, _) = statements.iter().find(|(name, ..)| *name == "fanout_single").unwrap();
-    let run =
-        format!("prepare p (int8, int8, uuid, int4[]) as {text}; execute p (0, 0, null, null)");
+    let single = Statement::named("fanout_single");
+    let arguments = "above => 0, session => null, subscriptions => null";
     let relay = fixture.db.client().await;
     fixture.sql("begin; lock table only postrider.event").await;
-    let fan_out = tokio::spawn(async move { relay.batch_execute(&run).await });
+    let fan_out = tokio::spawn(async move { single.query(&relay, arguments).await });
     let waiting = "select count(*) from pg_locks
         where not granted and pg_backend_pid() = any(pg_blocking_pids(pid))";
     wait_until("the fan-out waits", PATIENCE, async || {
@@ -144,5 +140,5 @@ async fn a_single_fan_out_locks_its_tables_in_the_order_of_retention() {
     })
     .await;
     fixture.sql("lock table only postrider.fanout nowait; commit").await;
-    fan_out.await.unwrap().unwrap();
+    fan_out.await.unwrap();
 }

@@ -1,13 +1,14 @@
-//! Order by key, when relays claim different batches of one key at once and the later one
+//! Order by key, when relays lock different events of one key at once and the later one
 //! commits first, and while an event of the key fails.
 
 use std::time::Duration;
 
-use postrider::{OnFailure, Schema, for_tests};
+use postrider::OnFailure;
 use postrider_testkit::wait_until;
 use tokio_postgres::Client;
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 /// The sequence numbers of the events of key `k` that have jobs, in order.
@@ -54,18 +55,14 @@ async fn wait_for_jobs_of_key(fixture: &Fixture, subjects: &str) {
     .await;
 }
 
-/// A relay's transaction, driven by hand: it fans a batch out and stays open.
+/// A relay's transaction, driven by hand: it fans out `most` events and stays open.
 async fn fan_out(client: &Client, most: i32) -> (i64, i64) {
-    let statements = for_tests::statements(&Schema::default());
-    let of = |name: &str| statements.iter().find(|(known, ..)| *known == name).unwrap();
     client.batch_execute("begin").await.unwrap();
-    let (_, text, types) = of("routing_share");
-    let share = client.prepare_typed(text, types).await.unwrap();
-    client.query(&share, &[&false]).await.unwrap();
-    let (_, text, types) = of("fanout_batch_special");
-    let batch = client.prepare_typed(text, types).await.unwrap();
-    let row = client.query_one(&batch, &[&vec![0_i64, 0], &most, &0_i64]).await.unwrap();
-    (row.get("events"), row.get("held_back"))
+    Statement::named("routing_share").query(client, "is_durable => false").await;
+
+    let arguments = format!("above => 0, checkpoint => array[0], events_max => {most}");
+    let row = Statement::named("fanout_general").query_one(client, &arguments).await;
+    (row.get("events"), row.get("deferred"))
 }
 
 async fn in_order(fixture: &Fixture, name: &str) {
@@ -87,7 +84,7 @@ async fn of_two_relays_the_later_leaves_a_key_alone_whose_earlier_event_the_othe
     let one = fixture.db.client().await;
     let two = fixture.db.client().await;
     assert_eq!(fan_out(&one, 2).await, (2, 0), "k:1 and k:2");
-    // The second has k:3, k:4 and k:5 in its batch and leaves them; it commits first.
+    // The second locks k:3, k:4 and k:5 and defers them; it commits first.
     assert_eq!(fan_out(&two, 100).await, (4, 3), "those of the other keys");
     two.batch_execute("commit").await.unwrap();
     let of_key = async || fixture.texts(OF_KEY).await.remove(0);
@@ -100,7 +97,7 @@ async fn of_two_relays_the_later_leaves_a_key_alone_whose_earlier_event_the_othe
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn types_that_go_to_nobody_in_order_are_never_held_back() {
+async fn types_that_go_to_nobody_in_order_are_never_deferred() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b", "a.c"]).await;
     in_order(&fixture, "s").await;

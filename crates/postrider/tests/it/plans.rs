@@ -3,167 +3,281 @@
 
 use std::collections::BTreeSet;
 
-use postrider::{Schema, for_tests};
+use postrider::for_tests;
 use serde_json::Value;
 use tokio_postgres::Client;
-use tokio_postgres::types::Type;
 
 use crate::fixture::Fixture;
 use crate::plans_fill::{ANALYZE, FILL};
+use crate::statement::Statement;
 
-/// A statement, arguments for it, and the indexes that its plan must use on filled tables; `*`
+/// A statement, its named arguments, and the indexes that its plan must use on filled tables; `*`
 /// stands for the day of a partition.
 type Case = (&'static str, &'static str, &'static [&'static str]);
 
 const SESSION: &str = "00000000-0000-0000-0000-000000000001";
 
 const CASES: &[Case] = &[
-    ("fanout_batch", "100000, 200, 0", &["owed_pkey", "event_*_pkey"]),
-    ("fanout_batch_special", "'{100000,100000}', 200, 0", &["owed_pkey", "event_*_pkey"]),
+    ("fanout_plain", "above => 100000, events_max => 200", &["owed_pkey", "event_*_pkey"]),
     (
         "fanout_single",
-        "100000, 0, '{S}', '{1,2,3}'",
+        "above => 100000, session => '{S}', subscriptions => '{1,2,3}'",
         &["owed_pkey", "event_*_pkey", "a_type_routes_once"],
     ),
     (
-        "fanout_into_batches",
-        "'{100000,100000}', 200, 0",
+        "fanout_general",
+        "above => 100000, checkpoint => '{100000}', events_max => 200",
         &["owed_pkey", "event_*_pkey", "job_place_in_lane"],
     ),
-    ("fanout_behind", "1000, 200, 0", &["fanout_failure_behind"]),
+    ("fanout_behind", "keys_max => 1000, events_max => 200", &["fanout_failure_behind"]),
     (
-        "fanout_one",
-        "7, 1, 0, '{100000}'",
+        "fanout_retry",
+        "seq => 7, attempt => 1, checkpoint => '{100000}'",
         &["fanout_failure_pkey", "event_*_pkey", "a_type_routes_once"],
     ),
-    ("claim_jobs", "'{S}', '{1,2,3}', 50, 0, '{-infinity,-infinity,epoch,epoch}'", &["job_next"]),
-    ("lanes_drain_calls", "'{8,9}', 0, 'epoch', 'epoch'", &["lane_call_due", "lane_pkey"]),
+    (
+        "claim_jobs",
+        "session => '{S}', subscriptions => '{1,2,3}', jobs_max => 50,
+         scan_bounds => '{-infinity,-infinity,epoch,epoch}'",
+        &["job_next"],
+    ),
+    (
+        "lanes_drain_calls",
+        "subscriptions => '{8,9}', call_scan_bound => 'epoch', turn_scan_bound => 'epoch'",
+        &["lane_call_due", "lane_pkey"],
+    ),
     (
         "claim_lanes",
-        "'{S}', '{8,9}', 50, 0, 'epoch', 8",
+        "session => '{S}', subscriptions => '{8,9}', jobs_max => 50, scan_bound => 'epoch',
+         prefetch_depth => 8",
         &["lane_turn", "lane_pkey", "job_due_in_lane", "job_place_in_lane", "job_pkey"],
     ),
-    ("batch_split", "'{1,2}', '{1,1}', true", &[]),
-    ("lease_batches", "7", &["job_pkey"]),
-    ("pull_jobs_together", "'{7}'", &["lease_pkey"]),
-    ("lease_events", "'{1,2}', now(), now()", &["event_*_pkey"]),
-    ("lease_jobs", "7, true", &["job_pkey", "event_*_pkey"]),
-    ("lease_jobs_any_age", "7, true", &["job_pkey"]),
-    ("lease_jobs_enqueued", "7, false", &["job_pkey"]),
-    ("lease_lanes", "'{1,2,3}'", &[]),
-    ("lease_payloads", "7, '{70,71}', 1000000", &["job_pkey", "event_*_pkey"]),
-    ("lanes_lock", "'{1,2,3}'", &["lane_pkey"]),
-    ("lanes_fail", "'{1}', '{7}', '{parked}', '{x}'", &["lane_pkey", "job_pkey"]),
-    ("lanes_free", "'{1,2,3}', 0", &["lane_pkey", "job_pkey"]),
-    ("settle_batches", "'{1,5}', '{1,1}', '{4,4}', '{S}', 0", &["job_pkey"]),
-    ("settle_completed", "'{1,2,3}', '{1,1,1}', '{S}', 0, '{1}'", &["job_pkey"]),
+    ("batch_split", "ids => '{1,2}', tokens => '{1,1}', together => true", &[]),
+    ("lease_batches", "token => 7", &["job_pkey"]),
+    ("pull_jobs_together", "tokens => '{7}'", &["lease_pkey"]),
+    ("lease_events", "seqs => '{1,2}', earliest => now(), latest => now()", &["event_*_pkey"]),
+    ("lease_jobs", "token => 7, with_policies => true", &["job_pkey", "event_*_pkey"]),
+    ("lease_jobs_any_age", "token => 7, with_policies => true", &["job_pkey"]),
+    ("lease_jobs_enqueued", "token => 7", &["job_pkey"]),
+    ("lease_lanes", "tokens => '{1,2,3}'", &[]),
+    (
+        "lease_payloads",
+        "token => 7, ids => '{70,71}', bytes_max => 1000000",
+        &["job_pkey", "event_*_pkey"],
+    ),
+    ("lanes_lock", "lanes => '{1,2,3}'", &["lane_pkey"]),
+    (
+        "lanes_fail",
+        "lanes => '{1}', heads => '{7}', causes => '{parked}', errors => '{x}'",
+        &["lane_pkey", "job_pkey"],
+    ),
+    ("lanes_free", "lanes => '{1,2,3}'", &["lane_pkey", "job_pkey"]),
+    (
+        "settle_batches",
+        "ids => '{1,5}', tokens => '{1,1}', sizes => '{4,4}', session => '{S}'",
+        &["job_pkey"],
+    ),
+    (
+        "settle_completed",
+        "ids => '{1,2,3}', tokens => '{1,1,1}', session => '{S}', emptied_tokens => '{1}'",
+        &["job_pkey"],
+    ),
     (
         "settle_with_output",
-        "'{1,2,3}', '{1,1,1}', '{S}', 0, '{1}', '{null,null,null}'",
+        "ids => '{1,2,3}', tokens => '{1,1,1}', session => '{S}', emptied_tokens => '{1}',
+         outputs => '{null,null,null}'",
         &["job_pkey"],
     ),
     (
         "settle_discarded",
-        "'{1,2}', '{1,1}', '{discarded,cancelled}', '{x,null}', '{S}', 0, '{null,null}'",
+        "ids => '{1,2}', tokens => '{1,1}', states => '{discarded,cancelled}',
+         errors => '{x,null}', session => '{S}', reports => '{null,null}'",
         &["job_pkey"],
     ),
     (
         "settle_pending",
-        "'{1,2}', '{1,1}', '{0,5}', '{retry,snoozed}', '{x,null}', '{S}', 0, '{null,null}'",
+        "ids => '{1,2}', tokens => '{1,1}', delays_us => '{0,5}', outcomes => '{retry,snoozed}',
+         errors => '{x,null}', session => '{S}', reports => '{null,null}'",
         &["job_pkey"],
     ),
     (
         "endpoint_expand",
-        "200, 50, 0, '{-infinity,-infinity,epoch,epoch}'",
+        "events_max => 200, endpoints_max => 50, scan_from => '{-infinity,-infinity,epoch,epoch}'",
         &["job_next", "event_*_pkey", "a_glob_matches_a_type_once", "an_endpoint_has_a_glob_once"],
     ),
-    ("endpoint_read", "'{1,2}', 0", &[]),
-    ("endpoint_failed", "1, 'x', 0", &[]),
-    ("endpoint_recovered", "1, 1, 0", &[]),
-    ("lease_release", "'{1,2,3}'", &["job_pkey"]),
-    ("unreached_since", "'{1,2,3}', 0", &["job_pkey"]),
-    ("rescue_check", "120000000", &[]),
-    ("rescue_jobs", "50, 0, 120000000", &["job_pkey"]),
-    ("session_renew", "'{S}', 15000000", &["job_to_stop"]),
-    ("session_expire", "now(), 15000000, now(), 7500000", &[]),
-    ("silent_end", "'{}'", &[]),
-    ("session_close", "'{S}'", &[]),
-    ("session_others", "'{S}', 15000000", &[]),
-    ("session_open", "'{S}', 'n', 'v', true, 15000000, null, 'h', '{}', false", &[]),
-    ("session_live", "'{S}'", &[]),
+    ("endpoint_read", "ids => '{1,2}'", &[]),
+    ("endpoint_failed", "id => 1, error => 'x'", &[]),
+    ("endpoint_recovered", "id => 1, kind_id => 1", &[]),
+    ("lease_release", "tokens => '{1,2,3}'", &["job_pkey"]),
+    ("unreached_since", "ids => '{1,2,3}'", &["job_pkey"]),
+    ("rescue_check", "ended_within_us => 120000000", &[]),
+    ("rescue_jobs", "leases_max => 50, ended_within_us => 120000000", &["job_pkey"]),
+    ("session_renew", "session => '{S}', lease_us => 15000000", &["job_to_stop"]),
+    (
+        "session_expire",
+        "renewing_since => now(), renewing_min_us => 15000000, renewed_at => now(),
+         renewed_max_us => 7500000",
+        &[],
+    ),
+    ("silent_end", "lost_sessions => '{}'", &[]),
+    ("session_close", "session => '{S}'", &[]),
+    ("session_others", "session => '{S}', lease_us => 15000000", &[]),
+    (
+        "session_open",
+        "id => '{S}', name => 'n', version => 'v', runs_relay => true, lease_us => 15000000,
+         master_key_ids => null, host => 'h', sinks => '{}', is_piped => false",
+        &[],
+    ),
+    ("session_live", "session => '{S}'", &[]),
     (
         "failure_claim",
-        "2000000, 0, '{9}'",
+        "base_delay_us => 2000000, tried_seqs => '{9}'",
         &["fanout_failure_due", "fanout_failure_pkey", "fanout_failure_behind"],
     ),
-    ("failure_suspect", "100000, 2000000, 0", &["owed_pkey", "event_*_pkey"]),
-    ("failure_note", "7, 1, 'x', 5, 0", &["fanout_failure_pkey"]),
-    ("failure_refund", "'{7,8}'", &["fanout_failure_pkey"]),
+    (
+        "failure_suspect",
+        "after => 100000, first_delay_us => 2000000",
+        &["owed_pkey", "event_*_pkey"],
+    ),
+    (
+        "failure_note",
+        "seq => 7, attempt => 1, error => 'x', attempts_max => 5",
+        &["fanout_failure_pkey"],
+    ),
+    ("failure_refund", "seqs => '{7,8}'", &["fanout_failure_pkey"]),
     ("watermark_probe", "", &[]),
-    ("watermark_snapshot", "100000", &["owed_pkey"]),
-    ("watermark_search", "100000, 350000, 10000", &["owed_pkey"]),
-    ("watermark_table_scan", "0, 2000, 100000", &[]),
-    ("watermark_save", "'{S}', '{100000}'", &[]),
+    ("watermark_snapshot", "watermark => 100000", &["owed_pkey"]),
+    (
+        "watermark_search",
+        "after_seq => 100000, last_seq => 350000, rows_max => 10000",
+        &["owed_pkey"],
+    ),
+    ("watermark_table_scan", "first_page => 0, end_page => 2000, watermark => 100000", &[]),
+    ("watermark_save", "session => '{S}', checkpoint => '{100000}'", &[]),
     ("watermark_load", "", &[]),
     (
         "handled",
-        "'{S}', 's1'",
+        "event_id => '{S}', subscription => 's1'",
         &["event_*_id_idx", "fanout_*_pkey", "job_pkey", "job_completed_*_pkey"],
     ),
-    ("fanned_out", "'{{S}}'", &["event_*_id_idx", "fanout_*_pkey"]),
-    ("deleted_cancel", "1000, 0", &["job_next", "job_pkey"]),
-    ("job_end", "77", &["job_pkey", "job_completed_*_pkey"]),
+    ("fanned_out", "event_ids => '{{S}}'", &["event_*_id_idx", "fanout_*_pkey"]),
+    ("deleted_cancel", "jobs_max => 1000", &["job_next", "job_pkey"]),
+    ("job_end", "id => 77", &["job_pkey", "job_completed_*_pkey"]),
     (
         "unique_key_forget",
-        "1000, 0, null",
+        "rows_max => 1000, scan_bound => null",
         &["unique_key_looked", "unique_key_pkey", "job_pkey", "job_completed_*_pkey"],
     ),
     (
         "pull_check",
-        "'s1', 0, '{epoch,epoch,epoch,epoch}', '{S}'",
+        "name => 's1', scan_bounds => '{epoch,epoch,epoch,epoch}', worker => '{S}'",
         &["job_next", "lane_turn", "lane_call_due"],
     ),
     // Not hot, but asked for with millions of jobs: what waits is counted up to a limit, by index.
-    ("subscription_lag", "10000, 0, '{1,2,3}', 2000", &["job_next"]),
-    ("queue_running", "10000", &["job_pkey"]),
-    ("session_work", "10000, '{{S}}', 1000, 20", &["job_pkey"]),
-    ("alert_stalled", "0, 100, null", &["job_next", "lane_held"]),
-    ("job_counts", "10000, 0, 's1', null, null, 2000", &["job_next", "job_completed_*_pkey"]),
-    ("subscription_errors", "0, 's1', false, 500", &["job_next"]),
-    ("event_counts", "1001", &["owed_pkey", "fanout_*_pkey"]),
-    ("delivery_counts", "1, '', 1001", &["job_of_endpoint"]),
-    ("endpoint_health", "1, 1000", &["job_due_in_lane"]),
-    ("endpoint_run_now", "1, '', '1', 0, 10000", &["job_due_in_lane", "job_pkey"]),
-    ("job_waiting", "'{1,2,3}', 0", &["job_pkey", "lane_pkey", "job_place_in_lane"]),
-    ("pull_renew", "'{S}', 'pull', 30000000, 5000000", &["job_pkey"]),
-    ("pull_open", "'{S}', 'n', 'pull', 30000000, null, null, '{}'", &[]),
-    ("worker_leases", "'{S}', 30000000", &["job_pkey"]),
-    ("worker_renew", "'{S}', 30000000", &[]),
-    ("pull_held", "'{1,2}', '{1,1}', '{{S},{S}}', 'pull'", &["job_pkey"]),
-    ("trail_endpoints", "7, now(), now(), null, 501", &["job_of_endpoint"]),
-    ("trail_jobs", "'{1,2}', 0", &["job_pkey"]),
-    ("trail_subscriptions", "7, now(), 1", &["fanout_*_pkey"]),
-    ("step_forget", "1000, 0, null", &["job_step_to_check", "job_pkey", "job_completed_*_pkey"]),
-    ("listed_event_forget", "1000, 0, null", &["listed_event_age"]),
-    ("group_forget", "1000, 0, null", &["a_job_joins_a_group_once"]),
-    ("step_list", "7, 1000000", &["a_step_is_stored_once"]),
-    ("steps_reset", "7, 'a'", &["a_step_is_stored_once"]),
-    ("groups_of_job", "7, 20", &["group_member_of_job"]),
+    (
+        "subscription_lag",
+        "leased_max => 10000, subscriptions => '{1,2,3}', count_max => 2000",
+        &["job_next"],
+    ),
+    ("queue_running", "count_max => 10000", &["job_pkey"]),
+    (
+        "session_work",
+        "count_max => 10000, sessions => '{{S}}', names_max => 1000, jobs_max => 20",
+        &["job_pkey"],
+    ),
+    ("alert_stalled", "limit => 100, subscription => null", &["job_next", "lane_held"]),
+    (
+        "job_counts",
+        "count_max => 10000, subscription => 's1', queue => null, states => null, scan_max => 2000",
+        &["job_next", "job_completed_*_pkey"],
+    ),
+    (
+        "subscription_errors",
+        "subscription => 's1', discarded => false, jobs_max => 500",
+        &["job_next"],
+    ),
+    ("event_counts", "count_max => 1001", &["owed_pkey", "fanout_*_pkey"]),
+    ("delivery_counts", "endpoint_id => 1, tenant => '', count_max => 1001", &["job_of_endpoint"]),
+    ("endpoint_health", "id => 1, count_max => 1000", &["job_due_in_lane"]),
+    (
+        "endpoint_run_now",
+        "kind_id => 1, tenant => '', key => '1', limit => 10000",
+        &["job_due_in_lane", "job_pkey"],
+    ),
+    ("job_waiting", "ids => '{1,2,3}'", &["job_pkey", "lane_pkey", "job_place_in_lane"]),
+    (
+        "pull_renew",
+        "session => '{S}', pull_version => 'pull', lease_us => 30000000, grace_us => 5000000",
+        &["job_pkey"],
+    ),
+    (
+        "pull_open",
+        "id => '{S}', name => 'n', pull_version => 'pull', lease_us => 30000000, worker => null,
+         client => null, subscription_ids => '{}'",
+        &[],
+    ),
+    ("worker_leases", "worker => '{S}', old_after_us => 30000000", &["job_pkey"]),
+    ("worker_renew", "worker => '{S}', lease_us => 30000000", &[]),
+    (
+        "pull_held",
+        "job_ids => '{1,2}', tokens => '{1,1}', sessions => '{{S},{S}}', pull_version => 'pull'",
+        &["job_pkey"],
+    ),
+    (
+        "trail_endpoints",
+        "seq => 7, occurred_at => now(), settings_at => now(), endpoint_id => null,
+         candidates_max => 501",
+        &["job_of_endpoint"],
+    ),
+    ("trail_jobs", "job_ids => '{1,2}'", &["job_pkey"]),
+    (
+        "trail_subscriptions",
+        "seq => 7, occurred_at => now(), routing_version => 1",
+        &["fanout_*_pkey"],
+    ),
+    (
+        "step_forget",
+        "rows_max => 1000, scan_bound => null",
+        &["job_step_to_check", "job_pkey", "job_completed_*_pkey"],
+    ),
+    ("listed_event_forget", "rows_max => 1000, scan_bound => null", &["listed_event_age"]),
+    ("group_forget", "rows_max => 1000, scan_bound => null", &["a_job_joins_a_group_once"]),
+    ("step_list", "job_id => 7, bytes_max => 1000000", &["a_step_is_stored_once"]),
+    ("steps_reset", "job_id => 7, name => 'a'", &["a_step_is_stored_once"]),
+    ("groups_of_job", "job_id => 7, rows_max => 20", &["group_member_of_job"]),
     (
         "group_list",
-        "null, null, null, null, false, 51, 1000, 0",
+        "id => null, tenant => null, name => null, below_id => null, only_unfinished => false,
+         rows_max => 51, members_max => 1000, named_max => 0",
         &["a_job_joins_a_group_once", "job_pkey"],
     ),
-    ("alert_waits", "false, 1000", &["a_job_joins_a_group_once", "job_pkey"]),
-    ("record_key_forget", "1000, 0, null", &["record_key_age", "record_key_pkey"]),
-    ("subscription_sample_add", "'{1}', '{0}', '{1}', '{0}', '{0}', '{1}', '{9}', '{9}'", &[]),
-    ("subscription_sample_take", "0, false", &["job_next"]),
-    ("subscription_sample_list", "'s1', 60, 60000000, 0, 0", &["subscription_sample_pkey"]),
-    ("subscription_sample_recent", "0, 0", &["subscription_sample_age"]),
-    ("subscription_sample_thin", "1000, 0", &["subscription_sample_age"]),
+    (
+        "alert_waits",
+        "includes_uncalled => false, members_max => 1000",
+        &["a_job_joins_a_group_once", "job_pkey"],
+    ),
+    (
+        "record_key_forget",
+        "rows_max => 1000, scan_bound => null",
+        &["record_key_age", "record_key_pkey"],
+    ),
+    (
+        "subscription_sample_add",
+        "subscription_ids => '{1}', from_now_us => '{0}', completed => '{1}', failed => '{0}',
+         discarded => '{0}', timed => '{1}', total_us => '{9}', longest_us => '{9}'",
+        &[],
+    ),
+    ("subscription_sample_take", "always => false", &["job_next"]),
+    (
+        "subscription_sample_list",
+        "name => 's1', steps => 60, step_us => 60000000, delay_us => 0",
+        &["subscription_sample_pkey"],
+    ),
+    ("subscription_sample_recent", "delay_us => 0", &["subscription_sample_age"]),
+    ("subscription_sample_thin", "rows_max => 1000", &["subscription_sample_age"]),
     (
         "subscription_sample_forget",
-        "9, 0",
+        "rows_max => 9",
         &["subscription_sample_age", "subscription_sample_pkey"],
     ),
 ];
@@ -498,28 +612,12 @@ impl Reads {
     }
 }
 
-fn statements() -> Vec<(&'static str, String, &'static [Type])> {
-    for_tests::statements(&Schema::default())
-}
-
 /// The plan of a statement that was prepared with its declared types.
-async fn plan(
-    client: &Client,
-    text: &str,
-    types: &[Type],
-    arguments: &str,
-    mode: &str,
-) -> (Reads, String) {
-    let types: Vec<&str> = types.iter().map(Type::name).collect();
-    let (types, arguments) = match types.is_empty() {
-        true => (String::new(), String::new()),
-        false => (format!("({})", types.join(", ")), format!("({arguments})")),
-    };
-    client
-        .batch_execute(&format!("set plan_cache_mode = {mode}; prepare p {types} as {text}"))
-        .await
-        .unwrap();
-    let explain = format!("explain (format json) execute p{arguments}");
+async fn plan(client: &Client, statement: &Statement, named: &str, mode: &str) -> (Reads, String) {
+    let prepare = format!("set plan_cache_mode = {mode}; {}", statement.prepare_as("p"));
+    client.batch_execute(&prepare).await.unwrap();
+
+    let explain = format!("explain (format json) execute p{}", statement.arguments(named));
     let rows = client.query(&explain, &[]).await.unwrap();
     client.batch_execute("deallocate p").await.unwrap();
     let plan: Value = rows[0].get(0);
@@ -539,16 +637,14 @@ async fn check_with_and_without_scans(client: &Client, filled: bool) {
 
 /// Checks every case; `filled` tells whether the indexes must be used too.
 pub(crate) async fn check(client: &Client, filled: bool) {
-    let statements = statements();
     let version = "select current_setting('server_version_num')::int >= 180000";
     let can_skip: bool = client.query_one(version, &[]).await.unwrap().get(0);
 
     let mut problems = Vec::new();
     for (name, arguments, indexes) in CASES {
-        let (_, text, types) = statements.iter().find(|(known, ..)| known == name).expect(name);
         let arguments = arguments.replace("{S}", SESSION);
         for mode in ["force_generic_plan", "force_custom_plan"] {
-            let (reads, plan) = plan(client, text, types, &arguments, mode).await;
+            let (reads, plan) = plan(client, Statement::named(name), &arguments, mode).await;
             let tables = reads.whole.iter().map(String::as_str).filter(|table| grows(table));
             let whole: Vec<_> = tables.chain(reads.whole_indexes.iter().copied()).collect();
             let is_used =
@@ -592,13 +688,13 @@ async fn right_after_a_migration_no_hot_statement_reads_a_growing_table_as_a_who
 #[tokio::test(flavor = "multi_thread")]
 async fn every_statement_can_be_prepared_with_the_types_that_it_declares() {
     let fixture = Fixture::new().await;
-    let statements = statements();
-    for (name, text, types) in &statements {
+    for statement in Statement::all() {
+        let for_tests::Statement { name, text, types, .. } = &**statement;
         let prepared = fixture.client.prepare_typed(text, types).await;
         let prepared = prepared.unwrap_or_else(|error| panic!("{name}: {error:?}"));
         assert_eq!(prepared.params(), *types, "{name}");
     }
-    let known: BTreeSet<&str> = statements.iter().map(|(name, ..)| *name).collect();
+    let known: BTreeSet<&str> = Statement::all().iter().map(|statement| statement.name).collect();
     let sorted: BTreeSet<&str> =
         CASES.iter().map(|(name, ..)| *name).chain([NOT_HOT, CALLS].concat()).collect();
     assert_eq!(known, sorted, "each statement is a case here, or is named as not hot");

@@ -1,16 +1,17 @@
 //! A database in which tests run the engine's statements one by one, without an engine.
 
-use postrider::{Schema, for_tests};
-use tokio_postgres::types::Type;
-
 use crate::fixture::Fixture;
+use crate::statement::Statement;
 
 /// Claims up to nine jobs of the kind `k` for the session `a`.
-pub(crate) const CLAIM: &str =
-    "execute claim_jobs(md5('a')::uuid, '{1}', 9, 0, '{epoch,epoch,epoch,epoch}')";
-/// The same for jobs in lanes.
-pub(crate) const CLAIM_IN_LANES: &str = "execute lanes_drain_calls('{1}', 1e6, 'epoch', 'epoch');
-    execute claim_lanes(md5('a')::uuid, '{1}', 9, 1e6, 'epoch', 9)";
+pub(crate) const CLAIM: &str = "execute claim_jobs(session => md5('a')::uuid,
+    subscriptions => '{1}', jobs_max => 9, scan_bounds => '{epoch,epoch,epoch,epoch}')";
+/// Claims up to nine jobs in lanes for the session `a`.
+pub(crate) const CLAIM_IN_LANES: &str = "
+    execute lanes_drain_calls(subscriptions => '{1}', clock_shift => 1e6,
+      call_scan_bound => 'epoch', turn_scan_bound => 'epoch');
+    execute claim_lanes(session => md5('a')::uuid, subscriptions => '{1}', jobs_max => 9,
+      clock_shift => 1e6, scan_bound => 'epoch', prefetch_depth => 9)";
 /// Gives the kind a lane for each key, with five slots.
 pub(crate) const LANES: &str = "update subscription set lane_by = 'key', lane_running_max = 5";
 /// Gives the kind an ordered lane for each key.
@@ -30,11 +31,10 @@ const SETUP: &str = "set search_path = postrider;
 pub(crate) async fn prepared() -> Fixture {
     let fixture = Fixture::new().await;
     fixture.sql(SETUP).await;
-    for (name, text, types) in for_tests::statements(&Schema::default()) {
+    for statement in Statement::all() {
+        let name = statement.name;
         if ["claim", "settle", "rescue", "lanes"].iter().any(|start| name.starts_with(start)) {
-            let types: Vec<_> = types.iter().map(Type::name).collect();
-            let types = if types.is_empty() { "text".into() } else { types.join(", ") };
-            fixture.sql(&format!("prepare {name}({types}) as {text}")).await;
+            fixture.sql(&statement.prepare_as(name)).await;
         }
     }
     fixture

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use postrider::{Database, Engine, EngineBuilder, ErrorKind, Part, Schema, for_tests, migrate};
+use postrider::{Database, Engine, EngineBuilder, ErrorKind, Part, Schema, migrate};
 use tokio_postgres::Client;
 
 use crate::fixture::Fixture;
 use crate::health::{wait_ill, wait_well};
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 /// A privilege as a grant names it: `select on table "postrider".event`.
@@ -71,16 +72,12 @@ async fn is_denied(client: &Client, explains: &str) -> bool {
 async fn explains(client: &Client, but: &[&str]) -> String {
     client.batch_execute("set plan_cache_mode = force_generic_plan").await.unwrap();
     let mut explains = String::new();
-    let mut statements = for_tests::statements(&Schema::default());
-    statements.retain(|(name, ..)| !but.iter().any(|beginning| name.starts_with(beginning)));
-    for (name, text, types) in statements {
-        let types: Vec<&str> = types.iter().map(tokio_postgres::types::Type::name).collect();
-        let declared =
-            if types.is_empty() { String::new() } else { format!("({})", types.join(",")) };
-        client.batch_execute(&format!("prepare {name}{declared} as {text}")).await.unwrap();
-        let nulls = vec!["null"; types.len()].join(",");
-        let given = if types.is_empty() { String::new() } else { format!("({nulls})") };
-        explains.push_str(&format!("explain execute {name}{given};"));
+    for statement in Statement::all() {
+        let name = statement.name;
+        if !but.iter().any(|beginning| name.starts_with(beginning)) {
+            client.batch_execute(&statement.prepare_as(name)).await.unwrap();
+            explains += &format!("explain execute {name}{};", statement.nulls());
+        }
     }
     explains
 }
@@ -127,9 +124,7 @@ async fn forget(fixture: &Fixture, role: &str) {
 
 /// What an engine of `role` would say that it lacks.
 async fn lacking(client: &Client) -> BTreeSet<Privilege> {
-    let statements = for_tests::statements(&Schema::default());
-    let (_, text, _) = statements.iter().find(|s| s.0 == "privileges_missing").unwrap();
-    let rows = client.query(text, &[&"engine"]).await.unwrap();
+    let rows = Statement::named("privileges_missing").query(client, "role_kind => 'engine'").await;
     let of = |row: &tokio_postgres::Row| {
         let object: String = row.get(0);
         let privileges: String = row.get(1);
@@ -173,9 +168,8 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
 async fn an_operator_may_run_every_statement_but_those_of_watched_and_adopted_tables() {
     let fixture = Fixture::new().await;
     let role = role(&fixture).await;
-    let statements = for_tests::statements(&Schema::default());
-    let (_, text, _) = statements.iter().find(|s| s.0 == "role_statements").unwrap();
-    for row in fixture.client.query(text, &[&"operator", &role]).await.unwrap() {
+    let arguments = format!("role_kind => 'operator', role => '{role}'");
+    for row in Statement::named("role_statements").query(&fixture.client, &arguments).await {
         fixture.sql(row.get(0)).await;
     }
     let explains = explains(&fixture.client, &["adoption_", "watch_"]).await;

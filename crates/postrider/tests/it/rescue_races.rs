@@ -1,32 +1,22 @@
 //! A rescue that was under way while a job was finished leaves the finished job alone.
 
-use postrider::{Schema, for_tests};
 use tokio_postgres::Client;
 
 use crate::fixture::Fixture;
 use crate::leases::STATES;
+use crate::statement::Statement;
 
 /// The session that was taken for dead, and one that lives.
 const DEAD: &str = "00000000-0000-4000-8000-000000000001";
 const LIVE: &str = "00000000-0000-4000-8000-000000000002";
 
-/// The text of a statement of the engine.
-fn statement(name: &str) -> String {
-    let statements = for_tests::statements(&Schema::default());
-    statements.into_iter().find(|(known, ..)| *known == name).unwrap().1
-}
-
 /// The rescue with a fault point between its look at the leases and its look at the jobs: it waits
 /// there for the advisory lock 42.
-fn rescue_that_waits() -> String {
-    let text = statement("rescue_jobs");
-    let lately = "where s.ended_at > clock_timestamp() - $3 * interval '1 microsecond'";
-    let waits = "where s.ended_at is not null
+fn rescue_that_waits() -> Statement {
+    let lately = "s.ended_at > clock_timestamp() - :ended_within_us * interval '1 microsecond'";
+    let waits = "s.ended_at is not null
       and exists (select from (select pg_advisory_xact_lock_shared(42)) waited)";
-    let waiting = text.replace(lately, waits);
-    assert_ne!(waiting, text, "the fault point is in the statement");
-    // Their types are declared by the engine; here they are written out.
-    waiting.replace("> $1", "> $1::integer").replace("$2 *", "$2::bigint *")
+    Statement::named("rescue_jobs").patched(lately, waits)
 }
 
 /// Two jobs that run under a session that is over, and a rescue that stands at its fault point.
@@ -54,7 +44,7 @@ async fn rescue_at_its_fault_point() -> (Fixture, tokio::task::JoinHandle<Client
         .await;
     let sweeper = fixture.db.client().await;
     let rescuing = tokio::spawn(async move {
-        sweeper.query(&rescue_that_waits(), &[&50_i32, &0_i64]).await.unwrap();
+        rescue_that_waits().query(&sweeper, "leases_max => 50, ended_within_us => 0").await;
         sweeper
     });
     let waiting = "select count(*) from pg_locks where locktype = 'advisory' and not granted

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use postrider::admin::Retried;
-use postrider::{Backoff, Delivery, HandlerError, Policy, Schema, Subscription, for_tests};
+use postrider::{Backoff, Delivery, HandlerError, Policy, Subscription};
 
 use crate::fixture::Fixture;
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 /// A subscription that retries with a delay that grows from `base`.
@@ -132,43 +133,40 @@ async fn thousands_of_snoozes_use_no_attempt_and_overflow_nothing() {
     fixture.record("a.b", "x").await;
     fixture.wait_count("select count(*) from postrider.job", 1).await;
     relay.shutdown().await;
-    let statements = for_tests::statements(&Schema::default());
-    let text = |name: &str| {
-        let (_, text, _) = statements.iter().find(|(known, ..)| *known == name).unwrap();
-        text.replace("$1", "$1::uuid")
-    };
-    let settle = statements.iter().find(|(name, ..)| *name == "settle_pending").unwrap();
+
+    for name in ["claim_jobs", "settle_pending"] {
+        fixture.sql(&Statement::named(name).prepare_as(name)).await;
+    }
     // The engine's own statements, in a loop in the server: a claim and a snooze each time.
-    let snoozes = format!(
-        "insert into postrider.session (id, name, version, runs_relay, started_at, expires_at)
-           values ('00000000-0000-4000-8000-000000000001', 'hand', '0', false, now(),
-             now() + interval '1 hour');
-         create procedure snooze(times integer) language plpgsql as $body$
-         declare
-           session uuid := '00000000-0000-4000-8000-000000000001';
-           claimed record;
-           due timestamptz := 'epoch';
-         begin
-           for n in 1..times loop
-             execute $claim${}$claim$ using session, (select array_agg(id) from
-               postrider.subscription), 1::bigint, 0::bigint,
-               array_fill(due, '{{4}}');
-             select * into claimed from postrider.job where state = 'running';
-             if claimed.attempt is distinct from 1 then
-               raise 'attempt %', claimed.attempt;
-             end if;
-             execute $settle${}$settle$ using array[claimed.id], array[claimed.lease_token],
-               array[0::bigint], array['snoozed'], array[null::text], session, 0::bigint,
-               array[null::jsonb];
-             due := now();
-             delete from postrider.lease;
-             if n % 50 = 0 then commit; end if;
-           end loop;
-         end $body$",
-        text("claim_jobs"),
-        settle.1
-    );
-    fixture.sql(&snoozes).await;
+    let snoozes = "
+        insert into postrider.session (id, name, version, runs_relay, started_at, expires_at)
+          values ('00000000-0000-4000-8000-000000000001', 'hand', '0', false, now(),
+            now() + interval '1 hour');
+        create procedure snooze(times integer) language plpgsql as $body$
+        declare
+          session uuid := '00000000-0000-4000-8000-000000000001';
+          claimed record;
+          due timestamptz := 'epoch';
+        begin
+          for n in 1..times loop
+            execute format($$execute claim_jobs(session => %1$L, subscriptions => %2$L,
+                jobs_max => 1, scan_bounds => %3$L)$$,
+              session, array(select id from postrider.subscription), array_fill(due, '{4}'));
+            select * into claimed from postrider.job where state = 'running';
+            if claimed.attempt is distinct from 1 then
+              raise 'attempt %', claimed.attempt;
+            end if;
+
+            execute format($$execute settle_pending(session => %1$L, ids => array[%2$s],
+                tokens => array[%3$s], delays_us => '{0}', outcomes => '{snoozed}',
+                errors => '{null}', reports => '{null}')$$,
+              session, claimed.id, claimed.lease_token);
+            due := now();
+            delete from postrider.lease;
+            if n % 50 = 0 then commit; end if;
+          end loop;
+        end $body$";
+    fixture.execute(snoozes).await;
     fixture.sql(&format!("call snooze({times})")).await;
     let snoozed = "select count(*) from postrider.job_attempt where outcome = 'snoozed'";
     assert_eq!(fixture.count(snoozed).await, times);

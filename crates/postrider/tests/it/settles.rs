@@ -4,24 +4,27 @@ use postrider_testkit::wait_until;
 
 use crate::fixture::PATIENCE;
 use crate::prepared::{CLAIM, CLAIM_IN_LANES, IN_ORDER, LANES, prepared, running};
+use crate::statement::positional;
 
 #[tokio::test]
 async fn every_settle_needs_both_the_token_and_the_session_of_the_job() {
     let fixture = prepared().await;
     for _ in 0..2 {
         fixture.sql("select enqueue('k')").await;
-        fixture.sql(CLAIM).await;
+        fixture.execute(CLAIM).await;
     }
     for settle in [
-        "settle_completed('{1}', TOKENS, SESSION, 0, '{}')",
-        "settle_pending('{1}', TOKENS, '{0}', '{retry}', '{failed}', SESSION, 0, '{null}')",
-        "settle_discarded('{1}', TOKENS, '{discarded}', '{failed}', SESSION, 0, '{null}')",
+        "settle_completed(ids => '{1}', TOKENS, SESSION, emptied_tokens => '{}')",
+        "settle_pending(ids => '{1}', TOKENS, SESSION, delays_us => '{0}', outcomes => '{retry}',
+           errors => '{failed}', reports => '{null}')",
+        "settle_discarded(ids => '{1}', TOKENS, SESSION, states => '{discarded}',
+           errors => '{failed}', reports => '{null}')",
     ] {
         // The second token, for which no job is named, is the one that the job really has.
         for (tokens, session, left) in [("2,1", "a", 2), ("1", "b", 2), ("1", "a", 1)] {
-            let settle = settle.replace("TOKENS", &format!("'{{{tokens}}}'"));
-            let settle = settle.replace("SESSION", &format!("md5('{session}')::uuid"));
-            fixture.sql(&format!("begin; execute {settle}")).await;
+            let settle = settle.replace("TOKENS", &format!("tokens => '{{{tokens}}}'"));
+            let settle = settle.replace("SESSION", &format!("session => md5('{session}')::uuid"));
+            fixture.execute(&format!("begin; execute {settle}")).await;
             assert_eq!(running(&fixture).await.len(), left, "{settle}");
             fixture.sql("rollback").await;
         }
@@ -32,10 +35,13 @@ async fn every_settle_needs_both_the_token_and_the_session_of_the_job() {
 async fn a_lease_is_deleted_with_its_last_job() {
     let fixture = prepared().await;
     fixture.sql("select enqueue('k'), enqueue('k')").await;
-    fixture.sql(CLAIM).await;
+    fixture.execute(CLAIM).await;
     for (job, leases) in [(1, 1), (2, 0)] {
-        let settle = format!("settle_completed('{{{job}}}', '{{1}}', md5('a')::uuid, 0, '{{1}}')");
-        fixture.sql(&format!("execute {settle}")).await;
+        let settle = format!(
+            "execute settle_completed(ids => '{{{job}}}', tokens => '{{1}}',
+               session => md5('a')::uuid, emptied_tokens => '{{1}}')"
+        );
+        fixture.execute(&settle).await;
         assert_eq!(fixture.count("select count(*) from lease").await, leases);
     }
 }
@@ -46,9 +52,11 @@ async fn a_lane_keeps_the_slots_of_jobs_that_still_run() {
     fixture
         .sql(&format!("{LANES}; select enqueue('k', key => 'x'), enqueue('k', key => 'x')"))
         .await;
-    fixture.sql(CLAIM_IN_LANES).await;
-    fixture.sql("execute settle_completed('{1}', '{1}', md5('a')::uuid, 0, '{}')").await;
-    fixture.sql("execute lanes_free(array[lane_of(1, 'key', '', 'x')], 0)").await;
+    fixture.execute(CLAIM_IN_LANES).await;
+    let settle = "execute settle_completed(ids => '{1}', tokens => '{1}',
+          session => md5('a')::uuid, emptied_tokens => '{}');
+        execute lanes_free(lanes => array[lane_of(1, 'key', '', 'x')])";
+    fixture.execute(settle).await;
     assert_eq!(fixture.texts("select running::text from lane").await, ["{2}"]);
 }
 
@@ -57,11 +65,12 @@ async fn a_rescue_leaves_live_sessions_alone_and_charges_only_the_first_job_of_a
     let fixture = prepared().await;
     fixture.sql(IN_ORDER).await;
     fixture.sql("select enqueue('k', key => 'x') from generate_series(1, 3)").await;
-    fixture.sql(CLAIM_IN_LANES).await;
-    fixture.sql("execute rescue_jobs(9, 0, 1e9)").await;
+    fixture.execute(CLAIM_IN_LANES).await;
+    let rescue = "execute rescue_jobs(leases_max => 9, ended_within_us => 1e9)";
+    fixture.execute(rescue).await;
     assert_eq!(running(&fixture).await, ["1", "2", "3"]);
     fixture.sql("update session set ended_at = now(), end_reason = 'lost'").await;
-    fixture.sql("execute rescue_jobs(9, 0, 1e9)").await;
+    fixture.execute(rescue).await;
     let attempts = "select attempt::text from job where state = 'pending' order by id";
     assert_eq!(fixture.texts(attempts).await, ["1", "0", "0"]);
 }
@@ -78,12 +87,14 @@ const BATCHES: &str = "
 async fn settled_batches_say_whether_their_lease_is_gone() {
     let fixture = prepared().await;
     fixture.sql(BATCHES).await;
-    fixture.sql(CLAIM).await;
+    fixture.execute(CLAIM).await;
     for (ids, expected) in [("{1}", &[false][..]), ("{1,3}", &[true, true])] {
         fixture.sql("begin").await;
-        let settle =
-            format!("execute settle_batches('{ids}', '{{1,1}}', '{{2,2}}', md5('a')::uuid, 0)");
-        let rows = fixture.client.query(&settle, &[]).await.unwrap();
+        let settle = format!(
+            "execute settle_batches(ids => '{ids}', tokens => '{{1,1}}', sizes => '{{2,2}}',
+               session => md5('a')::uuid)"
+        );
+        let rows = fixture.client.query(&positional(&settle), &[]).await.unwrap();
         let released: Vec<bool> = rows.iter().map(|row| row.get("is_released")).collect();
         assert_eq!(released, expected);
         assert_eq!(fixture.count("select count(*) from lease").await == 0, expected[0]);
@@ -95,7 +106,7 @@ async fn settled_batches_say_whether_their_lease_is_gone() {
 async fn a_settle_locks_batches_in_the_order_of_their_ids() {
     let fixture = prepared().await;
     fixture.sql(BATCHES).await;
-    fixture.sql(CLAIM).await;
+    fixture.execute(CLAIM).await;
     fixture.sql("set enable_indexscan = off").await;
     let other = fixture.db.client().await;
     let lock = |id| format!("select from postrider.job where id = {id} for update nowait");
@@ -109,7 +120,8 @@ async fn a_settle_locks_batches_in_the_order_of_their_ids() {
         .await;
         other.batch_execute(&format!("{}; commit", lock(3))).await.expect("it is not locked yet");
     };
-    let settle = "execute settle_batches('{3,1}', '{1,1}', '{2,2}', md5('a')::uuid, 0)";
-    tokio::join!(fixture.sql(settle), split);
+    let settle = "execute settle_batches(ids => '{3,1}', tokens => '{1,1}', sizes => '{2,2}',
+        session => md5('a')::uuid)";
+    tokio::join!(fixture.execute(settle), split);
     assert!(running(&fixture).await.is_empty());
 }

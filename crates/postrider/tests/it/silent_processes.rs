@@ -3,11 +3,12 @@
 
 use std::time::Duration;
 
-use postrider::{Database, Engine, EngineBuilder, Schema, for_tests};
+use postrider::{Database, Engine, EngineBuilder, for_tests};
 use postrider_testkit::{Proxy, wait_until};
 use tokio_postgres::Client;
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 const LONG: Duration = Duration::from_secs(3600);
@@ -93,11 +94,8 @@ async fn the_leadership_of_a_relay_goes_on_when_its_process_is_given_up() {
 
 /// Runs the statement that ends silent connections, with no patience.
 async fn end_silent(client: &Client) -> i64 {
-    let statements = for_tests::statements(&Schema::default());
-    let (_, text, types) = statements.iter().find(|(name, ..)| *name == "silent_end").unwrap();
-    let text = text.replace("'30 seconds'", "'0 seconds'");
-    let statement = client.prepare_typed(&text, types).await.unwrap();
-    client.query_one(&statement, &[&Vec::<uuid::Uuid>::new()]).await.unwrap().get(0)
+    let impatient = Statement::named("silent_end").patched("'30 seconds'", "'0 seconds'");
+    impatient.query_one(client, "lost_sessions => '{}'").await.get(0)
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -117,7 +117,7 @@ fn raises(name: &str, code: &str, all: &[Function<'_>]) -> bool {
 
 /// Returns the functions that a database role may execute.
 fn granted(role: &str) -> Vec<&'static str> {
-    let grants = include_str!("../../sql/queries/privileges/privileges.sql");
+    let grants = include_str!("../../sql/parts/privileges.sql");
     let start = format!("('{role}', 'function', '");
     let mut names =
         Vec::from_iter(grants.split(&start).skip(1).filter_map(|it| it.split('\'').next()));
@@ -163,8 +163,11 @@ fn the_page_describes_every_function_for_users_and_every_error_code() {
     let all = functions(&sql);
     let known = BTreeSet::from_iter(codes(&sql));
     let marked = all.iter().filter(|it| it.comment.starts_with(PUBLIC)).map(|it| it.name);
-    let for_users =
-        marked.chain(calls(&of_library)).chain(granted("producer")).chain(granted("consumer"));
+    let internal = ["citus", "tenant_move"]
+        .map(|folder| sources(&format!("crates/postrider/sql/calls/{folder}")))
+        .concat();
+    let called = calls(&of_library).filter(|name| calls(&internal).all(|other| other != *name));
+    let for_users = marked.chain(called).chain(granted("producer")).chain(granted("consumer"));
     let unmatched = &BTreeSet::from_iter(for_users) ^ &BTreeSet::from_iter(listed());
     assert!(unmatched.is_empty(), "{unmatched:?} must be in SECTIONS, and have `-- {PUBLIC}`");
 

@@ -1,22 +1,14 @@
 //! The watermark never passes an owed event, is saved for the next relay, and avoids rescanning
 //! dead rows that cannot be vacuumed yet.
 
-use postrider::{Schema, for_tests};
 use tokio_postgres::Client;
-use tokio_postgres::types::Type;
 
 use crate::fixture::Fixture;
+use crate::statement::Statement;
 
 const FANNED_OUT: &str = "select count(*) from postrider.fanout";
 /// As many owed rows as some minutes leave.
 const DELETED: i64 = 100_000;
-
-/// The text of a statement and the types of its parameters.
-fn statement(name: &str) -> (String, &'static [Type]) {
-    let statements = for_tests::statements(&Schema::default());
-    let (_, text, types) = statements.into_iter().find(|(known, ..)| *known == name).unwrap();
-    (text, types)
-}
 
 impl Fixture {
     /// Leaves owed rows as fan-outs do. They cannot be removed while somebody holds vacuum up.
@@ -48,10 +40,10 @@ impl Fixture {
 async fn the_watermark_does_not_count_a_number_that_was_never_drawn() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (probe, _) = statement("watermark_probe");
-    assert_eq!(fixture.count(&probe).await, 0, "before the first event");
+    let probe = &Statement::named("watermark_probe").text;
+    assert_eq!(fixture.count(probe).await, 0, "before the first event");
     fixture.record("a.b", "s").await;
-    let newest = fixture.count(&probe).await;
+    let newest = fixture.count(probe).await;
     assert_eq!(newest, fixture.count("select max(seq) from postrider.owed").await);
 }
 
@@ -59,13 +51,13 @@ async fn the_watermark_does_not_count_a_number_that_was_never_drawn() {
 async fn the_watermark_waits_for_the_newest_transaction_too() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let (look, _) = statement("watermark_snapshot");
+    let snapshot = Statement::named("watermark_snapshot");
     let watcher = fixture.db.client().await;
     // No transaction ends after the one that records, unless others use the server: its id is the
     // last one that was handed out.
     for _ in 0..20 {
         fixture.client.batch_execute("begin; select postrider.record('a.b', 's')").await.unwrap();
-        let row = watcher.query_one(&look, &[&0_i64]).await.unwrap();
+        let row = snapshot.query_one(&watcher, "watermark => 0").await;
         let next: i64 = row.get("next_id");
         let oldest: i64 = row.get("oldest_id");
         let named: Vec<i64> = row.get("running");
@@ -171,16 +163,17 @@ async fn a_later_event_of_a_key_waits_for_one_that_was_committed_below_the_water
     let watermark = fixture.count("select last_value from postrider.event_seq").await;
     writer.batch_execute("commit").await.unwrap();
     fixture.sql("select postrider.record('a.b', '2', key => 'k')").await;
-    let (share, _) = statement("routing_share");
-    let (claim, types) = statement("fanout_batch_special");
-    let claim = fixture.client.prepare_typed(&claim, types).await.unwrap();
-    let transaction = fixture.client.transaction().await.unwrap();
-    transaction.query(&share, &[&true]).await.unwrap();
-    let known = vec![watermark, watermark, id, 0];
-    let row = transaction.query_one(&claim, &[&known, &200_i32, &0_i64]).await.unwrap();
+
+    fixture.sql("begin").await;
+    Statement::named("routing_share").query(&fixture.client, "is_durable => true").await;
+    let arguments = format!(
+        "above => {watermark}, checkpoint => array[{watermark}, {id}, 0], events_max => 200"
+    );
+    let row = Statement::named("fanout_general").query_one(&fixture.client, &arguments).await;
+
     let events: i64 = row.get("events");
-    let held_back: i64 = row.get("held_back");
-    assert_eq!((events, held_back), (0, 1));
+    let deferred: i64 = row.get("deferred");
+    assert_eq!((events, deferred), (0, 1));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -4,15 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use postrider::{
-    Delivery, Engine, Handle, HandlerError, Job, Kind, OnFailure, Schema, Wait, for_tests,
-};
+use postrider::{Delivery, Engine, Handle, HandlerError, Job, Kind, OnFailure, Wait, for_tests};
 use postrider_testkit::{by_tier, wait_until};
 use serde_json::Value;
-use tokio_postgres::types::Type;
 
 use super::reads::{self, Reads};
 use crate::fixture::{Fixture, PATIENCE, event_type};
+use crate::statement::{Statement, positional};
 use crate::support::eager;
 use crate::webhooks::webhooks;
 
@@ -44,7 +42,7 @@ fn loops() -> Vec<Loop> {
     };
 
     let mut loops: Vec<Loop> = Vec::new();
-    let text = reads::file("loops.txt");
+    let text = reads::file("loops.txt").replace(",\n", ",");
     for line in text.lines().map(str::trim).filter(|line| line.starts_with(char::is_alphabetic)) {
         if let Some(name) = line.strip_prefix("loop ") {
             loops.push(Loop { name: name.to_owned(), ..Loop::default() });
@@ -67,12 +65,8 @@ fn loops() -> Vec<Loop> {
 /// Prepares the statements with the generic plans that they keep while the tables grow.
 async fn prepare(fixture: &Fixture, all: &[&Measured]) {
     fixture.sql("set plan_cache_mode = force_generic_plan").await;
-    for (name, text, types) in for_tests::statements(&Schema::default()) {
-        if all.iter().any(|measured| measured.statement == name) {
-            let types = types.iter().map(Type::name).collect::<Vec<_>>().join(", ");
-            let types = if types.is_empty() { types } else { format!("({types})") };
-            fixture.sql(&format!("prepare {name} {types} as {text}")).await;
-        }
+    for name in BTreeSet::from_iter(all.iter().map(|measured| &measured.statement)) {
+        fixture.sql(&Statement::named(name).prepare_as(name)).await;
     }
 }
 
@@ -81,7 +75,8 @@ async fn measure(fixture: &Fixture, all: &[&Measured]) -> Vec<Reads> {
     fixture.sql("begin; call add_current(); savepoint current").await;
     let mut costs = Vec::new();
     for measured in all {
-        costs.push(reads::of(fixture, &format!("execute {}", measured.call)).await);
+        let execute = positional(&format!("execute {}", measured.call));
+        costs.push(reads::of(fixture, &execute).await);
         fixture.sql("rollback to current").await;
     }
     fixture.sql("rollback").await;
@@ -154,9 +149,8 @@ async fn the_list_has_every_loop_and_every_statement_that_an_engine_runs() {
     let fixture = Fixture::new().await;
     let engine = busy_engine(&fixture).await;
     let loops = loops();
-    let statements = for_tests::statements(&Schema::default());
     let name_of: BTreeMap<&str, &str> =
-        statements.iter().map(|(name, text, _)| (text.as_str(), *name)).collect();
+        Statement::all().iter().map(|known| (known.text.as_str(), known.name)).collect();
 
     let running = for_tests::task_names(&engine);
     let mut firsts = Vec::new();
@@ -182,8 +176,7 @@ async fn the_list_has_every_loop_and_every_statement_that_an_engine_runs() {
     for one in &loops {
         let measured = one.measured.iter().map(|measured| &measured.statement);
         for name in measured.chain(&one.unmeasured) {
-            assert!(statements.iter().any(|known| known.0 == name), "no statement is named {name}");
-            run.remove(name.as_str());
+            run.remove(Statement::named(name).name);
         }
     }
     assert!(run.is_empty(), "add these statements to loops.txt: {run:?}");

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 
 use super::{HOUR, Output, declared, kind, policy, waits_for_x};
+use crate::statement::Statement;
 use crate::support::eager;
 
 #[tokio::test]
@@ -174,18 +175,22 @@ async fn a_delivery_that_has_recovered_and_sleeps_is_reported_neither_for_its_ke
         }
     }
     let fixture = declared().await;
-    let statements = postrider::for_tests::statements(&postrider::Schema::default());
-    let text = |name| statements.iter().find(|one| one.0 == name).unwrap().1.replace("$1", "0");
-    let stalls = text("alert_stalled").replace("$2", "9").replace("$3", "null");
-    let held = format!("select count(*) from ({stalls}) s where stall = 'held'");
-    let stray = format!("select max(in_default) from ({}) p", text("doctor_partitions"));
     let old_event = "select record('a', 'x'); update event set occurred_at = '2020-01-01';
         update owed set occurred_at = '2020-01-01'";
     for (sql, reported) in [(old_event, 1), ("select advance_time('2 min')", 0)] {
         fixture.sql(sql).await;
         let ordered = eager("s", &["a"], 1).policy(policy()).in_order(OnFailure::Block);
         fixture.engine().subscribe(ordered, handler).run_due().await.unwrap();
-        assert_eq!([fixture.count(&held).await, fixture.count(&stray).await], [reported; 2]);
+
+        let stalled = Statement::named("alert_stalled");
+        let stalls = stalled.query(&fixture.client, "limit => 9, subscription => null").await;
+        let held = stalls.iter().filter(|row| row.get::<_, &str>("stall") == "held").count();
+        assert_eq!(i64::try_from(held), Ok(reported));
+
+        let partitions = Statement::named("doctor_partitions");
+        let tables = partitions.query(&fixture.client, "count_max => 0").await;
+        let stray = tables.iter().filter_map(|row| row.get::<_, Option<i64>>("in_default")).max();
+        assert_eq!(stray, Some(reported));
     }
 }
 

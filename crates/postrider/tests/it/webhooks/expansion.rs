@@ -1,14 +1,17 @@
 //! Events that become deliveries in several processes at once.
 
-use postrider::{Schema, for_tests};
 use tokio_postgres::Client;
 
 use super::Stage;
 use super::receiver::Receiver;
+use crate::statement::{Statement, positional};
 
-/// A pass that takes one event and two of its endpoints.
-pub(super) const PASS: &str =
-    "execute expand (1, 2, 0, '{-infinity,-infinity,-infinity,-infinity}')";
+/// Runs a pass that takes one event and two of its endpoints, on a [`session`].
+pub(super) async fn pass(session: &Client) {
+    let pass = "execute endpoint_expand(events_max => 1, endpoints_max => 2,
+        scan_from => '{-infinity,-infinity,-infinity,-infinity}')";
+    session.batch_execute(&positional(pass)).await.unwrap();
+}
 
 /// Deliveries that wait. The job that they are made of has no key.
 pub(super) const MADE: &str = "select count(*) from postrider.job where key is not null";
@@ -20,16 +23,15 @@ const DIFFERENT: &str = "select count(distinct (event_seq, key)) from postrider.
 /// A session that can run passes. One that waits has a fault point between its look at the database
 /// and the first job that it takes: it waits there for the advisory lock 42.
 pub(super) async fn session(stage: &Stage, waits: bool) -> Client {
-    let statements = for_tests::statements(&Schema::default());
-    let text = statements.into_iter().find(|(name, ..)| *name == "endpoint_expand").unwrap().1;
-    let moment = "interval '1 microsecond' as at";
-    let held = "where exists (select from (select pg_advisory_xact_lock_shared(42)) waited)";
-    let waiting = text.replacen(moment, &format!("{moment} {held}"), 1);
-    assert_ne!(waiting, text, "the fault point is in the statement");
-    let text = if waits { waiting } else { text };
+    let mut expand = Statement::named("endpoint_expand").clone();
+    if waits {
+        let moment = "interval '1 microsecond') as at";
+        let wait = "where exists (select from (select pg_advisory_xact_lock_shared(42)) waited)";
+        expand = expand.patched(moment, &format!("{moment} {wait}"));
+    }
+
     let client = stage.fixture.db.client().await;
-    let prepare = format!("prepare expand (bigint, bigint, bigint, timestamptz[]) as {text}");
-    client.batch_execute(&prepare).await.unwrap();
+    client.batch_execute(&expand.prepare_as(expand.name)).await.unwrap();
     client
 }
 
@@ -53,16 +55,16 @@ async fn a_process_with_a_stale_read_creates_no_duplicate_deliveries() {
     let first = session(&stage, false).await;
     let late = session(&stage, true).await;
     stage.fixture.sql("select pg_advisory_lock(42)").await;
-    let late = tokio::spawn(async move { late.batch_execute(PASS).await });
+    let late = tokio::spawn(async move { pass(&late).await });
     let waiting = "select count(*) from pg_locks where locktype = 'advisory' and not granted
         and database = (select oid from pg_database where datname = current_database())";
     stage.fixture.wait_count(waiting, 1).await;
-    first.batch_execute(PASS).await.unwrap();
+    pass(&first).await;
     stage.fixture.sql("select pg_advisory_unlock(42)").await;
-    late.await.unwrap().unwrap();
+    late.await.unwrap();
     assert_eq!(stage.fixture.count(MADE).await, 2, "those of the first alone");
     for _ in 0..2 {
-        first.batch_execute(PASS).await.unwrap();
+        pass(&first).await;
     }
     let made = stage.fixture.count(MADE).await;
     let different = stage.fixture.count(DIFFERENT).await;
@@ -119,7 +121,7 @@ async fn the_filters_of_endpoints_see_the_members_that_they_name_in_a_large_even
           array(select md5(n::text) from generate_series(1, 5000) n))";
     stage.fixture.sql(enlarge).await;
 
-    session(&stage, false).await.batch_execute(PASS).await.unwrap();
+    pass(&session(&stage, false).await).await;
     assert_eq!(stage.fixture.count(MADE).await, 1);
     assert_eq!(stage.fixture.count(&format!("{MADE} and key::bigint % 2 = 0")).await, 1);
 }

@@ -8,7 +8,7 @@ use postrider::webhook::EndpointState;
 use postrider::{Delivery, Handle, Subscription};
 
 use super::Stage;
-use super::expansion::{MADE, PASS, fan_out, session};
+use super::expansion::{MADE, fan_out, pass, session};
 use super::receiver::{Receiver, with_headers};
 use crate::support::Seen;
 
@@ -237,7 +237,7 @@ async fn an_endpoint_that_was_disabled_or_deleted_after_the_fan_out_is_not_calle
     fan_out(&mut stage).await;
     let session = session(&stage, false).await;
     for _ in 0..2 {
-        session.batch_execute(PASS).await.unwrap();
+        pass(&session).await;
     }
     assert_eq!(stage.fixture.count(MADE).await, 4);
     stage.endpoints.disable(ids[0], "enough").await.unwrap();

@@ -46,7 +46,7 @@ pub(super) struct Finding {
 impl World {
     pub(super) async fn new(first: &Schedule) -> Self {
         let fixture = Fixture::new().await;
-        let texts = Texts::new();
+        let texts = Texts::default();
         let mut driver = Connection::open(&fixture.db).await;
         let observer = Connection::open(&fixture.db).await;
         observer.must("set lock_timeout = 1").await;

@@ -14,8 +14,9 @@ use tokio_postgres::error::SqlState;
 use super::connection::{Columns, describe, run};
 use super::explore::World;
 use super::spec::{Invariant, Schedule};
-use super::text::{PAUSED, Values, bind};
+use super::text::{Values, bind};
 use crate::fixture::PATIENCE;
+use crate::statement::PAUSED;
 
 /// How often the server is asked about a step that has not returned.
 const POLL: Duration = Duration::from_millis(1);

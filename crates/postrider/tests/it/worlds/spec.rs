@@ -19,6 +19,9 @@
 //! | `patch TARGET` | `- old` and `+ new` text of a statement, `function()` or file. |
 //! | `broken TARGET` | A patch, and after `= ` part of the finding that it must cause. |
 //!
+//! A patch of a statement applies to its compiled text, in which parts are expanded, but it names
+//! parameters as the source does.
+//!
 //! An error is a finding, unless the actor has the line `may fail SQLSTATE`: it then rolls back and
 //! stops. With the line `times out`, no other actor moves while this one waits for a lock.
 
@@ -58,8 +61,8 @@ pub(super) struct Invariant {
 pub(super) struct Patch {
     pub(super) target: String,
     pub(super) caught_by: String,
-    old: String,
-    new: String,
+    pub(super) old: String,
+    pub(super) new: String,
 }
 
 impl Patch {

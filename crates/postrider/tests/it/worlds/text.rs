@@ -1,6 +1,7 @@
 //! Turns the steps of a world into SQL.
 //!
-//! - `execute NAME(…)` runs the engine's statement of that name.
+//! - `execute NAME(…)` runs the engine's statement of that name, with [named
+//!   arguments](crate::statement).
 //! - `execute NAME_paused(…)` stops after taking its snapshot, when it first reads a parameter.
 //!   Continuing is a step of its own, so other actors can commit in the middle of the statement.
 //!   Likewise, a function named `NAME_paused` stops where a patch has put a call of `pause`.
@@ -10,57 +11,59 @@
 
 use std::collections::HashMap;
 
-use postrider::{Schema, for_tests};
-use tokio_postgres::types::Type;
-
 use super::spec::{Patch, Schedule};
-
-pub(super) const PAUSED: &str = "_paused";
+use crate::statement::{PAUSED, Statement, positional};
 
 /// Results by `ACTOR.COLUMN`.
 pub(super) type Values = HashMap<String, Option<String>>;
 
-/// The engine's statements, and the patches in force.
+/// The patches in force, which change the texts of statements and files.
+#[derive(Default)]
 pub(super) struct Texts {
-    statements: Vec<(&'static str, String, &'static [Type])>,
     pub(super) patches: Vec<Patch>,
 }
 
 impl Texts {
-    pub(super) fn new() -> Self {
-        Self { statements: for_tests::statements(&Schema::default()), patches: Vec::new() }
-    }
-
-    fn patched(&self, target: &str, text: &str) -> String {
-        let patches = self.patches.iter().filter(|patch| patch.target == target);
-        patches.fold(text.to_owned(), |text, patch| patch.apply(&text))
+    fn patches_of<'a>(&'a self, target: &'a str) -> impl Iterator<Item = &'a Patch> {
+        self.patches.iter().filter(move |patch| patch.target == target)
     }
 
     /// Returns the SQL that prepares a statement, if the engine has one of that name.
     pub(super) fn preparation(&self, name: &str) -> Option<String> {
-        let plain = name.trim_end_matches(PAUSED);
-        let (_, text, types) = self.statements.iter().find(|found| found.0 == plain)?;
-        let mut text = self.patched(plain, text);
-        if plain != name {
-            text = replace_words(&text, '$', |number| Some(format!("(pause(${number}))")));
+        let mut statement = Statement::find(name.trim_end_matches(PAUSED))?.clone();
+        for patch in self.patches_of(statement.name) {
+            statement = statement.patched(&patch.old, &patch.new);
         }
-        let types = types.iter().map(Type::name).collect::<Vec<_>>().join(", ");
-        let types = if types.is_empty() { types } else { format!("({types})") };
-        Some(format!("prepare {name} {types} as {text}"))
+
+        if name.ends_with(PAUSED) {
+            let pause = |number: &str| Some(format!("(pause(${number}))"));
+            statement = statement.with_text(replace_words(&statement.text, '$', pause));
+        }
+        Some(statement.prepare_as(name))
     }
 
-    /// Replaces definitions and files.
+    /// Replaces definitions and files, and orders the arguments of statements.
     pub(super) fn expand(&self, schedule: &Schedule, text: &str) -> String {
+        positional(&self.include(schedule, text))
+    }
+
+    fn include(&self, schedule: &Schedule, text: &str) -> String {
         let mut parts = text.split('{');
         let mut sql = parts.next().unwrap_or_default().to_owned();
         for part in parts {
             let (name, rest) = part.split_once('}').unwrap_or_default();
-            let found = match name.contains('/') {
-                true => Some(std::fs::read_to_string(format!("sql/{name}.sql")).expect(name)),
-                false => schedule.definitions.get(name).cloned(),
+            let found = if name.contains('/') {
+                Some(std::fs::read_to_string(format!("sql/{name}.sql")).expect(name))
+            } else {
+                schedule.definitions.get(name).cloned()
             };
+
             match found {
-                Some(text) => sql += &(self.expand(schedule, &self.patched(name, &text)) + rest),
+                Some(text) => {
+                    let patched =
+                        self.patches_of(name).fold(text, |text, patch| patch.apply(&text));
+                    sql += &(self.include(schedule, &patched) + rest);
+                }
                 None => sql.extend(["{", part]),
             }
         }
