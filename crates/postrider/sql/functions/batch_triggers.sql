@@ -33,10 +33,8 @@ begin
           (select e.key::text from {schema}.event_at(j.event_seq, j.event_occurred_at) e))
         from {schema}.subscription s where s.id = j.subscription_id)
       where j.id = any((old.batch).ids[2:])
-      returning j.lane_id)
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-    select distinct old.subscription_id, m.lane_id, old.due_at from moved m
-    where m.lane_id is not null;
+      returning j.subscription_id, j.lane_id)
+    {call_lanes(jobs => moved, due_at => old.due_at)};
   end if;
 
   return null;

@@ -84,17 +84,18 @@ begin
       set (batch_size, batch) = (select p.batch_size, p.batch from part p where p.id = b.id)
     where j.id = b.id
   )
-  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, due_at,
-    created_at, lease_token, started_at, subscription_id, attempt, state, origin, priority,
-    lane_id, place)
-  select p.*, b.due_at, b.created_at, b.lease_token, b.started_at, b.subscription_id,
-    b.attempt, b.state, b.origin, b.priority, b.lane_id, b.place
-  from part p where p.id <> b.id;
+  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch,
+    {kept_columns},
+    due_at, lease_token, started_at, attempt, state, lane_id, place)
+  select p.*,
+    {kept_columns},
+    b.due_at, b.lease_token, b.started_at, b.attempt, b.state, b.lane_id, b.place
+  from part p, (select b.*) whole
+  where p.id <> b.id;
 
   -- Calls the lane again, because a claim that has not seen the new rows may think it is empty.
   if b.lane_id is not null then
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-      values (b.subscription_id, b.lane_id, now());
+    {call_lanes(jobs => (select b.subscription_id, b.lane_id), due_at => now())};
   end if;
 end
 $$;
@@ -171,11 +172,13 @@ create or replace function {schema}.restore_completed(
   b {schema}.job_history, chosen bigint[], omitted bigint)
   returns void language sql as $$
   insert into {schema}.job_history (id, event_seq, event_occurred_at, tenant, batch_size, batch,
-    finished_at, started_at, created_at, session_id, subscription_id, attempt, extra_attempts,
-    state, origin, priority)
-  select p.*, b.finished_at, b.started_at, b.created_at, b.session_id, b.subscription_id, b.attempt,
-    b.extra_attempts, b.state, b.origin, b.priority
-  from {schema}.batch_parts(b.batch, chosen, 1) p where p.id is distinct from omitted
+    {kept_columns},
+    state, finished_at, started_at, session_id, attempt, extra_attempts)
+  select p.*,
+    {kept_columns},
+    b.state, b.finished_at, b.started_at, b.session_id, b.attempt, b.extra_attempts
+  from {schema}.batch_parts(b.batch, chosen, 1) p, (select (b).*) whole
+  where p.id is distinct from omitted
 $$;
 
 -- Takes completed jobs out of their batches, so that each has its own row in `job_history`.

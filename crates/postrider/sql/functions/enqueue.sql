@@ -324,6 +324,7 @@ declare
   at timestamptz := clock_timestamp();
   due timestamptz := at;
   lane bigint;
+  new_idempotency_key uuid;
 begin
   select s.id, s.priority, s.max_attempts, s.lane_by, s.lane_on_failure into found_kind
     from {schema}.subscription s
@@ -371,9 +372,7 @@ begin
       where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';
     if found then
       enqueue.result := 'replaced';
-      insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-        select j.subscription_id, j.lane_id, j.due_at from {schema}.job j
-        where j.id = standing and j.lane_id is not null;
+      {call_lanes(jobs => (select * from {schema}.job j where j.id = standing))};
     end if;
 
     return;
@@ -383,19 +382,33 @@ begin
     lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, tenant, key, false);
   end if;
 
-  insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
-      extra_attempts, arguments, headers, idempotency_key, key, lane_id, place)
-    values (enqueue.job_id, due, at, found_kind.id, 'enqueue',
-      coalesce(array_position('{high,normal,low,bulk}'::text[], enqueue.priority)::smallint,
-        found_kind.priority),
-      enqueue.tenant, coalesce(enqueue.max_attempts - found_kind.max_attempts, 0),
-      enqueue.arguments, nullif(enqueue.headers, '{}'), gen_random_uuid(), enqueue.key, lane,
-      -- Ordered jobs run in the order in which they were enqueued.
-      case when found_kind.lane_on_failure is not null then enqueue.job_id end);
+  -- Draws the key outside the insert, where a volatile function would add a step to the plan.
+  new_idempotency_key := gen_random_uuid();
+
+  -- Inserts and calls in two statements, so that a job without a lane pays only for the first.
+  {insert_jobs(
+    source => (select) one_row,
+    id => enqueue.job_id,
+    subscription_id => found_kind.id,
+    origin => 'enqueue',
+    priority => coalesce(
+      array_position('{high,normal,low,bulk}'::text[], enqueue.priority)::smallint,
+      found_kind.priority),
+    tenant => enqueue.tenant,
+    created_at => at,
+    due_at => due,
+    arguments => enqueue.arguments,
+    headers => nullif(enqueue.headers, '{}'),
+    idempotency_key => new_idempotency_key,
+    key => enqueue.key,
+    extra_attempts => coalesce(enqueue.max_attempts - found_kind.max_attempts, 0),
+    lane_id => lane,
+    place => case when found_kind.lane_on_failure is not null then enqueue.job_id end)};
 
   if lane is not null then
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-      values (found_kind.id, lane, due);
+    {call_lanes(
+      jobs => (select found_kind.id as subscription_id, lane as lane_id),
+      due_at => due)};
   end if;
 
   -- As in `record`, notify only if a relay is asleep. Jobs due later are found by polling.

@@ -123,17 +123,23 @@ begin
       select * from {schema}.subscription s
       where s.name = e.job ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null limit 1) s
         on true
-  ), inserted as (
-    insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
-      extra_attempts, arguments, headers, idempotency_key, key, lane_id, place)
-    select b.id, b.due_at, at, b.subscription_id, 'enqueue', b.priority, b.tenant, b.extra_attempts,
-      b.arguments, b.headers, gen_random_uuid(), b.key, b.lane_id,
-      case when b.is_ordered then b.id end
-    from batch b where b.subscription_id is not null
-  ), called as (
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-    select distinct b.subscription_id, b.lane_id, b.due_at from batch b where b.lane_id is not null
-  )
+  ),
+  {add_jobs(
+    source => batch b where b.subscription_id is not null,
+    id => b.id,
+    subscription_id => b.subscription_id,
+    origin => 'enqueue',
+    priority => b.priority,
+    tenant => b.tenant,
+    created_at => at,
+    due_at => b.due_at,
+    arguments => b.arguments,
+    headers => b.headers,
+    idempotency_key => gen_random_uuid(),
+    key => b.key,
+    extra_attempts => b.extra_attempts,
+    lane_id => b.lane_id,
+    place => case when b.is_ordered then b.id end)}
   select array_agg(b.id), bool_or(b.due_at <= at),
     min(b.place) filter (where b.subscription_id is null)
     into ids, is_due, kind_missing from batch b;

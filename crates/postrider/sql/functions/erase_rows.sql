@@ -163,20 +163,14 @@ begin
 
   with gone as (
     delete from {schema}.job j where j.id = any(held) and j.state = 'pending' returning j.*
-  ), called as (
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-    select distinct g.subscription_id, g.lane_id, now() from gone g where g.lane_id is not null
-  )
-  insert into {schema}.job_history
-    (id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
-     extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments,
-     key, tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, now(), g.created_at, g.subscription_id, g.attempt,
-    g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
-    coalesce(g.last_error, 'cancelled by an erasure'), g.arguments, g.key, g.tick_at
-  from gone g;
+  ),
+  {end_pending_jobs(
+    jobs => gone,
+    state => 'cancelled',
+    at => now(),
+    error => coalesce(j.last_error, 'cancelled by an erasure'))}
+  select jsonb_build_object('cancelled_jobs', cardinality(held)) into counts;
 
-  counts := jsonb_build_object('cancelled_jobs', cardinality(held));
   select format('job %s, which %s', j.id, case j.state
     when 'running' then 'is running and was asked to stop'
       else 'an open transaction holds' end)

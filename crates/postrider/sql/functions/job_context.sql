@@ -1,7 +1,7 @@
 -- A job's context: its headers and its idempotency key.
 --
--- Two triggers take them along when a job is discarded, cancelled or retried. They serve every such
--- statement, also those of a program that knows neither column.
+-- The part `kept_columns` takes them along when a job ends or is retried. Two triggers do the same
+-- for the statements of version 0.1.1, which knows neither column.
 
 -- Returns the key of a job, or null for one that a fan-out created, whose event identifies it.
 --

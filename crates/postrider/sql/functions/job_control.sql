@@ -44,17 +44,13 @@ begin
     return query select 'running', null::bigint;
   elsif g.state = 'pending' then
     delete from {schema}.job j where j.id = job_id;
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-      select g.subscription_id, g.lane_id, at where g.lane_id is not null;
-    insert into {schema}.job_history
-      (id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
-        extra_attempts,
-       attempts_before, state, origin, priority, tenant, last_error, arguments, headers,
-       idempotency_key, key, tick_at)
-    values (g.id, g.event_seq, g.event_occurred_at, at, g.created_at, g.subscription_id, g.attempt,
-      g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
-      coalesce(g.last_error, reason), g.arguments, g.headers, g.idempotency_key, g.key, g.tick_at);
-    return query select 'pending', g.lane_id;
+    return query
+    with {end_pending_jobs(
+      jobs => (select g.*),
+      state => 'cancelled',
+      at => at,
+      error => coalesce(j.last_error, reason))}
+    select 'pending', g.lane_id;
   end if;
 end
 $$;

@@ -13,15 +13,12 @@ create or replace function {schema}.past_events(
   language sql stable as $$
   select e.seq, e.occurred_at, e.tenant::text, e.subject::text, e.key::text,
     f.fanned_out_at, f.routing_version, f.subscription_ids,
-    case when filter is not null then
-      {schema}.filter_verdict(filter, jsonb_build_object('id', e.id, 'type', e.type,
-        'tenant', e.tenant, 'subject', e.subject, 'key', e.key, 'occurred_at', e.occurred_at,
-        'data', e.data, 'headers', coalesce(e.headers, '{}'))) end
+    {filter_verdict(filter => filter, event => e)}
   from {schema}.event e
   join {schema}.fanout f on f.seq = e.seq and f.seq > after and f.seq <= up_to
     and f.occurred_at >= since and f.occurred_at < until
   where e.seq > after and e.seq <= up_to and e.occurred_at >= since and e.occurred_at < until
-    and e.type = any(types) and (of_tenant is null or e.tenant = of_tenant)
+    and e.type = any(types) and {serves_tenant(own => of_tenant, tenant => e.tenant)}
     and not f.skipped and e.headers -> 'postrider-erased' is null
 $$;
 

@@ -155,22 +155,32 @@ begin
     select e.*, nextval('{schema_in_literal}.job_id_seq') as job_id,
       {schema}.lane_of(s.id, s.lane_by, e.tenant, e.key, s.batch_max is not null) as lane_id
     from {schema}.replay_events(r, batch_end, most) e
-  ), jobs as (
-    insert into {schema}.job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
-      origin, priority, tenant, lane_id, place)
-    select w.job_id, w.seq, w.occurred_at, job_due_at, at, s.id, 'replay', job_priority, w.tenant,
-      w.lane_id, case when s.lane_on_failure is not null then w.seq end
-    from wanted w where w.failure is null
-  ), called as (
-    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-    select distinct s.id, w.lane_id, job_due_at from wanted w
-    where w.lane_id is not null and w.failure is null
-  ), failed_filters as (
-    insert into {schema}.job_history (id, event_seq, event_occurred_at, finished_at, created_at,
-      subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
-    select w.job_id, w.seq, w.occurred_at, at, at, s.id, 0, 0, 'discarded', 'replay', job_priority,
-      w.tenant, w.failure
-    from wanted w where w.failure is not null
+  ),
+  {add_jobs(
+    source => wanted w where w.failure is null,
+    id => w.job_id,
+    subscription_id => s.id,
+    origin => 'replay',
+    priority => job_priority,
+    tenant => w.tenant,
+    created_at => at,
+    due_at => job_due_at,
+    event_seq => w.seq,
+    event_occurred_at => w.occurred_at,
+    lane_id => w.lane_id,
+    place => case when s.lane_on_failure is not null then w.seq end)},
+  failed_filters as (
+    {discard_unmatched(
+      source => wanted w where w.failure is not null,
+      id => w.job_id,
+      subscription_id => s.id,
+      origin => 'replay',
+      priority => job_priority,
+      tenant => w.tenant,
+      event_seq => w.seq,
+      event_occurred_at => w.occurred_at,
+      at => at,
+      error => w.failure)}
   ), recorded as (
     insert into {schema}.replay_job (event_seq, replay_id, job_id)
       select w.seq, r.id, w.job_id from wanted w

@@ -26,16 +26,11 @@ begin
     where j.id = any((select ids)::bigint[]) and j.lease_token = complete_rows.token
       and (batches or j.batch_size is null) returning j.*
   ), kept as (
-    insert into {schema}.job_history
-      (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
-       subscription_id, attempt, extra_attempts, state, origin, priority, tenant,
-       last_error, output, arguments, headers, idempotency_key, key, tick_at, batch_size, batch)
-    select g.id, g.event_seq, g.event_occurred_at, clock_timestamp(), g.started_at, g.created_at,
-      (select l.session_id from {schema}.lease l where l.token = complete_rows.token),
-      g.subscription_id, g.attempt, g.extra_attempts, 'completed', g.origin, g.priority, g.tenant,
-      g.last_error, complete_rows.output, g.arguments,
-      g.headers, g.idempotency_key, g.key, g.tick_at, {schema}.count_batch(g.batch_size), g.batch
-    from gone g
+    {record_completed(
+      jobs => gone,
+      session => (select l.session_id from {schema}.lease l where l.token = complete_rows.token),
+      at => clock_timestamp(),
+      output => complete_rows.output)}
   )
   select coalesce(sum(coalesce(g.batch_size, 1)), 0) into jobs from gone g;
 

@@ -187,8 +187,7 @@ begin
     update {schema}.job j set lane_id = null, place = null
       where j.id = any(array(select b.id from blocking b))
   )
-  insert into {schema}.lane_call select distinct b.subscription_id, b.lane_id, now()
-    from blocking b;
+  {call_lanes(jobs => blocking, due_at => now())};
 end
 $$;
 

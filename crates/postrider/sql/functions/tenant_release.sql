@@ -31,8 +31,7 @@ begin
     where s.finished_at is null and s.subject_hash is not null
   )
   -- Calls each lane at once, because a job that is due later may have stood in front of due ones.
-  insert into {schema}.lane_call select distinct f.subscription_id, f.lane_id, now() from freed f
-    where f.lane_id is not null;
+  {call_lanes(jobs => freed, due_at => now())};
 end
 $$;
 

@@ -358,8 +358,7 @@ begin
   w.listed_up_to := {schema}.last_listed(w.subject_hash);
   perform {schema}.finish_wait(w, judged.event);
   update {schema}.job j set due_at = least(j.due_at, at) where j.id = w.job_id;
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-    select woken.subscription_id, woken.lane_id, at where woken.lane_id is not null;
+  {call_lanes(jobs => (select woken.subscription_id, woken.lane_id), due_at => at)};
   return true;
 end
 $$;

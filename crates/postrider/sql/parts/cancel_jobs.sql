@@ -38,23 +38,8 @@ asked as (
   returning j.id
 ),
 
--- Calls the lanes of the deleted jobs, so that their next jobs get a turn.
-called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select distinct g.subscription_id, g.lane_id, {now}
-  from gone g
-  where g.lane_id is not null
-),
-
--- Writes the deleted jobs to the history.
-kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, started_at, created_at, subscription_id, attempt,
-    extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments, key,
-    tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, {now}, null, g.created_at, g.subscription_id,
-    g.attempt, g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
-    coalesce(g.last_error, 'cancelled by a person'),
-    g.arguments, g.key, g.tick_at
-  from gone g
-)
+{end_pending_jobs(
+  jobs => gone,
+  state => 'cancelled',
+  at => {now},
+  error => coalesce(j.last_error, 'cancelled by a person'))}

@@ -35,9 +35,10 @@ gone as (
   delete from {schema}.job j
   where j.id = any((select {ids})::bigint[])
     and (j.id, j.lease_token) in (select id, token from pair)
-  returning j.id, j.event_seq, j.event_occurred_at, j.lease_token, j.started_at, j.created_at,
-    j.subscription_id, j.attempt, j.extra_attempts, j.origin, j.priority, j.tenant, j.last_error,
-    j.arguments, j.headers, j.idempotency_key, j.key, j.tick_at, j.batch_size, j.batch
+  -- Names the columns that `record_completed` reads, because each further one slows every settle.
+  returning j.id, j.event_seq, j.event_occurred_at, j.tenant,
+    {kept_columns},
+    j.lease_token, j.started_at, j.attempt, j.extra_attempts, j.last_error, j.batch_size, j.batch
 ),
 
 -- Deletes the leases that have no job but those deleted here.

@@ -1,5 +1,6 @@
--- Inserts jobs. A claim finds a job in a lane only through a lane call, so whoever passes
--- `lane_id` also includes `call_lanes`; `add_jobs` does both.
+-- Inserts new jobs. Prefer `add_jobs`, which also calls their lanes: a claim finds a job in a lane
+-- only through such a call. This part alone serves jobs that cannot have a lane, and the fan-outs
+-- and `enqueue`, which include `call_lanes` themselves where that is cheaper.
 --
 -- Takes a FROM clause, and an expression over it for each column of `job`:
 --   {source}  what follows `from`, with its conditions
@@ -24,8 +25,6 @@
 --   {started_at} = null
 --   {attempt} = 0
 --   {extra_attempts} = 0
---   {attempts_before} = null
---   {last_error} = null
 --   {batch_size} = null
 --   {batch} = null
 --
@@ -34,9 +33,9 @@ insert into {schema}.job (
   id, subscription_id, origin, priority, tenant, created_at, due_at,
   event_seq, event_occurred_at, arguments, headers, idempotency_key, key, tick_at,
   lane_id, place, state, lease_token, started_at,
-  attempt, extra_attempts, attempts_before, last_error, batch_size, batch)
+  attempt, extra_attempts, batch_size, batch)
 select {id}, {subscription_id}, {origin}, {priority}, {tenant}, {created_at}, {due_at},
   {event_seq}, {event_occurred_at}, {arguments}, {headers}, {idempotency_key}, {key}, {tick_at},
   {lane_id}, {place}, {state}, {lease_token}, {started_at},
-  {attempt}, {extra_attempts}, {attempts_before}, {last_error}, {batch_size}, {batch}
+  {attempt}, {extra_attempts}, {batch_size}, {batch}
 from {source}

@@ -41,11 +41,15 @@ marked as (
   where a.id = u.id
 )
 
-insert into {schema}.job (
-  due_at, created_at, subscription_id, origin, priority, tenant, key, arguments
-)
-select {now}, {now}, k.id, 'enqueue', k.priority, '', u.id::text,
-  jsonb_build_object(
+{insert_jobs(
+  source => unsent u cross join kind k,
+  subscription_id => k.id,
+  origin => 'enqueue',
+  priority => k.priority,
+  tenant => '',
+  created_at => {now},
+  key => u.id::text,
+  arguments => jsonb_build_object(
     'alert_id', u.id,
     'change', u.change,
     'cause', u.cause,
@@ -54,8 +58,5 @@ select {now}, {now}, k.id, 'enqueue', k.priority, '', u.id::text,
     'raised_at', u.raised_at,
     'cleared_at', u.cleared_at,
     'database', :database,
-    'schema', :schema
-  )
-from unsent u
-cross join kind k
+    'schema', :schema))}
 returning id

@@ -91,26 +91,20 @@ wanted as materialized (
     )
 ),
 
-jobs as (
-  insert into {schema}.job (
-    event_seq, event_occurred_at, due_at, created_at, subscription_id, origin, priority, tenant,
-    key, lane_id
-  )
-  select w.seq, w.occurred_at,
-    now() + (:clock_shift + :first_delay_us + w.place * :interval_us) * interval '1 microsecond',
-    {now}, w.id, 'redeliver', w.priority, w.tenant, :endpoint_id::text, w.lane_id
-  from wanted w
-  where not :dry_run
-  returning due_at, lane_id, subscription_id
-),
-
--- Tells the endpoint's lane when its first new job is due.
-called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select j.subscription_id, j.lane_id, min(j.due_at)
-  from jobs j
-  group by j.subscription_id, j.lane_id
-)
+-- One call, for the first of the jobs, is enough for the endpoint's lane.
+{add_jobs(
+  source => wanted w where not :dry_run,
+  subscription_id => w.id,
+  origin => 'redeliver',
+  priority => w.priority,
+  tenant => w.tenant,
+  created_at => {now},
+  due_at => {now} + (:first_delay_us + w.place * :interval_us) * interval '1 microsecond',
+  event_seq => w.seq,
+  event_occurred_at => w.occurred_at,
+  key => :endpoint_id::text,
+  lane_id => w.lane_id,
+  call_at => min(j.due_at) over ())}
 
 select r.events as looked_at, r.last_seq,
   (select count(*) from wanted) as meant,

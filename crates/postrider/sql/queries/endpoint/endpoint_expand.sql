@@ -107,22 +107,13 @@ wanted as materialized (
     case
       when w.filter is not null
         then (
-          select {schema}.filter_verdict(
-            w.filter,
-            jsonb_build_object(
-              'id', e.id,
-              'type', e.type,
-              'tenant', e.tenant,
-              'subject', e.subject,
-              'key', e.key,
-              'occurred_at', e.occurred_at,
-              'data', case
-                when pg_column_size(e.data) <= 65536 then e.data
-                else (select r.data from reduced r where r.stage_job_id = w.stage_job_id)
-              end,
-              'headers', coalesce(e.headers, '{}')
-            )
-          )
+          select {filter_verdict(
+            filter => w.filter,
+            event => e,
+            data => case
+              when pg_column_size(e.data) <= 65536 then e.data
+              else (select r.data from reduced r where r.stage_job_id = w.stage_job_id)
+            end)}
           from {schema}.event_at(w.event_seq, w.event_occurred_at) e
         )
     end as failure
@@ -139,38 +130,32 @@ delivery as materialized (
   where w.failure is distinct from 'no'
 ),
 
-jobs as (
-  insert into {schema}.job (
-    id, event_seq, event_occurred_at, due_at, created_at, subscription_id, origin, priority, tenant,
-    key, lane_id
-  )
-  select d.job_id, d.event_seq, d.event_occurred_at, (select at from moment),
-    (select at from moment), (select delivery_id from stage), d.origin, d.priority, d.tenant,
-    d.endpoint_id::text, d.lane_id
-  from delivery d
-  where d.failure is null
-  returning 1
-),
+{add_jobs(
+  source => delivery d where d.failure is null,
+  id => d.job_id,
+  subscription_id => (select delivery_id from stage),
+  origin => d.origin,
+  priority => d.priority,
+  tenant => d.tenant,
+  created_at => (select at from moment),
+  event_seq => d.event_seq,
+  event_occurred_at => d.event_occurred_at,
+  key => d.endpoint_id::text,
+  lane_id => d.lane_id)},
 
--- Tells each endpoint's lane that it has a due job.
-called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select distinct (select delivery_id from stage), d.lane_id, (select at from moment)
-  from delivery d
-  where d.failure is null
-),
-
--- Records a discarded delivery for each filter that failed.
 failed_filters as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
-    extra_attempts, state, origin, priority, tenant, last_error, key
-  )
-  select d.job_id, d.event_seq, d.event_occurred_at, (select at from moment),
-    (select at from moment), (select delivery_id from stage), 0, 0, 'discarded', d.origin,
-    d.priority, d.tenant, d.failure, d.endpoint_id::text
-  from delivery d
-  where d.failure is not null
+  {discard_unmatched(
+    source => delivery d where d.failure is not null,
+    id => d.job_id,
+    subscription_id => (select delivery_id from stage),
+    origin => d.origin,
+    priority => d.priority,
+    tenant => d.tenant,
+    event_seq => d.event_seq,
+    event_occurred_at => d.event_occurred_at,
+    key => d.endpoint_id::text,
+    at => (select at from moment),
+    error => d.failure)}
 ),
 
 -- The fan-out jobs with more endpoints to serve, and the last endpoint served.
@@ -214,18 +199,18 @@ gone as (
 ),
 
 kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, started_at, created_at, subscription_id, attempt,
-    extra_attempts, state, origin, priority, tenant
-  )
-  select g.id, g.event_seq, g.event_occurred_at, (select at from moment), (select at from moment),
-    g.created_at, g.subscription_id, 1, g.extra_attempts, 'completed', g.origin, g.priority,
-    g.tenant
-  from gone g
+  {end_jobs(
+    jobs => gone,
+    state => 'completed',
+    at => (select at from moment),
+    error => null,
+    started_at => (select at from moment),
+    attempt => 1,
+    attempts_before => null)}
 )
 
 select (select count(*) from taken) as events,
-  (select count(*) from jobs) as deliveries,
+  (select count(*) from added) as deliveries,
   exists (select from cut) as has_more,
   h.priority as head_priority, h.due_at as head_due_at,
   array(select g.subscription_id from gone g) as completed

@@ -32,23 +32,7 @@ gone as (
   returning j.*
 ),
 
--- Tells the lane that its jobs have changed.
-called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select s.id, s.lane_id, {now}
-  from stage s
-  where exists (select from gone)
-),
-
-kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
-    extra_attempts, attempts_before, state, origin, priority, tenant, last_error, key
-  )
-  select g.id, g.event_seq, g.event_occurred_at, {now}, g.created_at, g.subscription_id, g.attempt,
-    g.extra_attempts, g.attempts_before, 'discarded', g.origin, g.priority, g.tenant, :reason, g.key
-  from gone g
-)
+{end_pending_jobs(jobs => gone, state => 'discarded', at => {now}, error => :reason)}
 
 select count(*) as ended
 from gone

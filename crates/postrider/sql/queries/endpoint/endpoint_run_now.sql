@@ -42,6 +42,4 @@ made_due as (
   returning j.subscription_id, j.lane_id, j.due_at
 )
 
-insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-select distinct d.subscription_id, d.lane_id, d.due_at
-from made_due d
+{call_lanes(jobs => made_due)}

@@ -47,14 +47,12 @@ gone as (
 
 -- Writes those to the history as cancelled.
 kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
-    extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments, key,
-    tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, {now}, g.created_at, g.subscription_id,
-    g.attempt - 1, g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
-    g.last_error, g.arguments, g.key, g.tick_at
-  from gone g
+  {end_jobs(
+    jobs => gone,
+    state => 'cancelled',
+    at => {now},
+    started_at => null,
+    attempt => j.attempt - 1)}
 )
 
 select array(select token from lost) as tokens,

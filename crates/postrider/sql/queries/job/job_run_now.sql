@@ -21,10 +21,7 @@ made_due as (
 
 -- Calls the job's lane, so that it gets a turn.
 called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select distinct h.subscription_id, h.lane_id, {now}
-  from made_due h
-  where h.lane_id is not null
+  {call_lanes(jobs => made_due, due_at => {now})}
 )
 
 select was_due

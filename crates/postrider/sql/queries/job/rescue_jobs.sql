@@ -169,15 +169,12 @@ parked as (
 
 -- Writes the jobs that end to the history.
 kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
-    subscription_id, attempt, extra_attempts, attempts_before, state, origin, priority, tenant,
-    last_error, arguments, key, tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, {now}, g.started_at, g.created_at, g.session_id,
-    g.subscription_id, g.attempt, g.extra_attempts, g.attempts_before,
-    g.final_state::{schema}.job_state, g.origin, g.priority, g.tenant, g.error, g.arguments, g.key,
-    g.tick_at
-  from gone g
+  {end_jobs(
+    jobs => gone,
+    state => j.final_state::{schema}.job_state,
+    at => {now},
+    error => j.error,
+    session => j.session_id)}
 ),
 
 -- Logs the lost attempt of each job that had started.

@@ -71,15 +71,12 @@ moved as (
   where j.ctid = w.spot
     and w.id = any(array(select id from free))
     and j.state = 'pending'
-  returning j.lane_id, j.due_at
+  returning j.subscription_id, j.lane_id, j.due_at
 ),
 
 -- Calls the new lanes, so that they get a turn.
 called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select :subscription_id, m.lane_id, min(m.due_at)
-  from moved m
-  group by m.lane_id
+  {call_lanes(jobs => moved, due_at => min(j.due_at) over (partition by j.lane_id))}
 )
 
 select least(coalesce(max(l.jobs), 0), :jobs_max) as looked_at,

@@ -42,16 +42,13 @@ asked as (
     and j.state = 'running'
 ),
 
--- Writes the deleted jobs to the history.
+-- Writes the deleted jobs to the history. Their lanes get no call, because nothing claims there.
 kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, started_at, created_at, subscription_id, attempt,
-    extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments, key,
-    tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, {now}, null, g.created_at, g.subscription_id,
-    g.attempt, g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
-    coalesce(g.last_error, 'the subscription was deleted'), g.arguments, g.key, g.tick_at
-  from gone g
+  {end_jobs(
+    jobs => gone,
+    state => 'cancelled',
+    at => {now},
+    error => coalesce(j.last_error, 'the subscription was deleted'))}
 )
 
 -- Cancelling a batch only splits it, so `looked_at` then asks the caller for another round.

@@ -42,22 +42,20 @@ marked as (
   from ticks t
 ),
 
-jobs as (
-  insert into {schema}.job (
-    id, due_at, created_at, subscription_id, origin, priority, tenant, arguments, idempotency_key,
-    key, tick_at, lane_id, place)
-  select t.job_id, {now}, {now}, k.id, 'enqueue', k.priority, '', d.arguments, gen_random_uuid(),
-    d.name, t.tick_at, k.lane_id, case when k.in_order then t.job_id end
-  from ticks t, kind k, due d
-),
-
--- Tells the jobs' lane that it has work.
-called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select k.id, k.lane_id, {now}
-  from kind k
-  where k.lane_id is not null and exists (select from ticks)
-),
+{add_jobs(
+  source => ticks t, kind k, due d,
+  id => t.job_id,
+  subscription_id => k.id,
+  origin => 'enqueue',
+  priority => k.priority,
+  tenant => '',
+  created_at => {now},
+  arguments => d.arguments,
+  idempotency_key => gen_random_uuid(),
+  key => d.name,
+  tick_at => t.tick_at,
+  lane_id => k.lane_id,
+  place => case when k.in_order then t.job_id end)},
 
 -- Advances the schedule. A new job resets the result of the last one.
 moved as (

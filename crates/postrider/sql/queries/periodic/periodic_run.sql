@@ -17,31 +17,26 @@ with wanted as materialized (
   where p.name = :name
 ),
 
-job as (
-  insert into {schema}.job (
-    id, due_at, created_at, subscription_id, origin, priority, tenant, arguments, idempotency_key,
-    key, lane_id, place)
-  select w.job_id, {now}, {now}, w.kind_id, 'enqueue', w.priority, '', w.arguments,
-    gen_random_uuid(), w.name, w.lane_id, case when w.in_order then w.job_id end
-  from wanted w
-  where w.kind_id is not null
-  returning id
-),
-
--- Tells the job's lane that it has work.
-called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select w.kind_id, w.lane_id, {now}
-  from wanted w
-  where w.lane_id is not null
-),
+{add_jobs(
+  source => wanted w where w.kind_id is not null,
+  id => w.job_id,
+  subscription_id => w.kind_id,
+  origin => 'enqueue',
+  priority => w.priority,
+  tenant => '',
+  created_at => {now},
+  arguments => w.arguments,
+  idempotency_key => gen_random_uuid(),
+  key => w.name,
+  lane_id => w.lane_id,
+  place => case when w.in_order then w.job_id end)},
 
 -- Makes the new job the schedule's last one.
 noted as (
   update {schema}.periodic p
   set last_job_id = j.id, last_state = null, last_finished_at = null, last_error = null
-  from wanted w, job j
+  from wanted w, added j
   where p.id = w.id
 )
 
-select exists (select from wanted) as is_known, (select id from job) as job_id
+select exists (select from wanted) as is_known, (select id from added) as job_id

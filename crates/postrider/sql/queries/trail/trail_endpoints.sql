@@ -98,13 +98,12 @@ described as materialized (
 filtered as materialized (
   -- The event as the filters get it. Each filter gets a copy, so a large payload is cut down to
   -- what they name.
-  select jsonb_build_object(
-    'id', e.id, 'type', e.type, 'tenant', e.tenant, 'subject', e.subject, 'key', e.key,
-    'occurred_at', e.occurred_at, 'headers', coalesce(e.headers, '{}'),
-    'data', case
+  select {filter_document(
+    event => e,
+    data => case
       when pg_column_size(e.data) <= 65536 then e.data
       else {schema}.data_for_filters(e.data, array(select d.deciding_filter from described d))
-    end) as event
+    end)} as event
   from fact e
 )
 

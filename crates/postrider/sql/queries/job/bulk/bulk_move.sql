@@ -28,10 +28,7 @@ changed as (
 
 -- Calls the jobs' lanes, so that their next turns follow the new due times.
 called as (
-  insert into {schema}.lane_call (subscription_id, lane_id, due_at)
-  select distinct c.subscription_id, c.lane_id, {now}
-  from changed c
-  where c.lane_id is not null
+  {call_lanes(jobs => changed, due_at => {now})}
 )
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,

@@ -33,13 +33,7 @@ gone as (
 
 -- Writes each batch to the history as one row.
 kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
-    subscription_id, attempt, extra_attempts, state, origin, priority, tenant, batch_size, batch)
-  select g.id, g.event_seq, g.event_occurred_at, {now}, g.started_at, g.created_at, :session,
-    g.subscription_id, g.attempt, g.extra_attempts, 'completed', g.origin, g.priority, g.tenant,
-    {schema}.count_batch(g.batch_size), g.batch
-  from gone g
+  {record_completed(jobs => gone, session => :session)}
 ),
 
 -- Deletes the leases whose jobs were all in these batches.

@@ -13,12 +13,7 @@ with {delete_completed(
   ids => :ids,
   tokens => :tokens,
   session => :session,
-  emptied_tokens => :emptied_tokens)},
+  emptied_tokens => :emptied_tokens)}
 
-done as (
-  select g.*, null::jsonb as output
-  from gone g
-)
-
-{record_completed(jobs => done, session => :session)}
+{record_completed(jobs => gone, session => :session)}
 returning id

@@ -31,17 +31,20 @@ gone as (
   returning j.*
 ),
 
--- Writes the jobs to the history.
-kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
-    subscription_id, attempt, extra_attempts, attempts_before, state, origin, priority, tenant,
-    last_error, arguments, key, tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, {now}, g.started_at, g.created_at, :session,
-    g.subscription_id, g.attempt, g.extra_attempts, g.attempts_before, r.state::{schema}.job_state,
-    g.origin, g.priority, g.tenant, coalesce(r.error, g.last_error), g.arguments, g.key, g.tick_at
+-- Each of those jobs with its result.
+ended as not materialized (
+  select g.*, r.state::{schema}.job_state as final_state, r.error
   from gone g
   join result r on r.id = g.id and r.token = g.lease_token
+),
+
+kept as (
+  {end_jobs(
+    jobs => ended,
+    state => j.final_state,
+    at => {now},
+    error => coalesce(j.error, j.last_error),
+    session => :session)}
 ),
 
 -- Logs their attempts.

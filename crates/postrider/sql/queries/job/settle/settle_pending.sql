@@ -94,16 +94,12 @@ gone as (
 
 -- Writes those to the history as cancelled.
 kept as (
-  insert into {schema}.job_history (
-    id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
-    subscription_id, attempt, extra_attempts, attempts_before, state, origin, priority, tenant,
-    last_error, arguments, key, tick_at)
-  select g.id, g.event_seq, g.event_occurred_at, {now}, g.started_at, g.created_at, :session,
-    g.subscription_id, g.attempt, g.extra_attempts, g.attempts_before, 'cancelled', g.origin,
-    g.priority, g.tenant,
-    coalesce((select h.error from held h where h.id = g.id limit 1), g.last_error),
-    g.arguments, g.key, g.tick_at
-  from gone g
+  {end_jobs(
+    jobs => gone,
+    state => 'cancelled',
+    at => {now},
+    error => coalesce((select h.error from held h where h.id = j.id limit 1), j.last_error),
+    session => :session)}
 ),
 
 -- Logs the attempts that had started.

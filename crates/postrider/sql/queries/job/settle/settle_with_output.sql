@@ -24,5 +24,5 @@ done as (
     and r.token = g.lease_token
 )
 
-{record_completed(jobs => done, session => :session)}
+{record_completed(jobs => done, session => :session, output => j.output)}
 returning id

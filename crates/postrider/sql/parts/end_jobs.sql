@@ -1,0 +1,32 @@
+-- Writes jobs that were deleted from `job` to the history. The lanes of running jobs are freed by
+-- `lanes_free`; for pending jobs, `end_pending_jobs` also calls their lanes.
+--
+-- Deleting a batch's row means only its first job: the trigger `split_changed` gives the other jobs
+-- new rows. So only that job ends, unless the transaction has called `keep_batches_whole` and says
+-- so in `whole_batches`. Only completed jobs may share a row of the history.
+--
+-- Takes a table, and expressions over its rows, which are `j`:
+--   {jobs}                                 the deleted rows
+--   {state}                                'completed', 'discarded' or 'cancelled'
+--   {at}                                   when the jobs ended
+--   {error} = j.last_error
+--   {output} = null
+--   {session} = null                       the session that ran the job
+--   {started_at} = j.started_at
+--   {attempt} = j.attempt
+--   {attempts_before} = j.attempts_before
+--   {whole_batches} = false                whether a batch's row ends with all its jobs
+--
+-- Gives an insert, to which `returning` may be added.
+insert into {schema}.job_history (
+  id, event_seq, event_occurred_at, tenant,
+  {kept_columns},
+  state, finished_at, last_error, output, session_id, started_at,
+  attempt, extra_attempts, attempts_before, batch_size, batch)
+select j.id, j.event_seq, j.event_occurred_at, j.tenant,
+  {kept_columns},
+  {state}, {at}, {error}, {output}, {session}, {started_at},
+  {attempt}, j.extra_attempts, {attempts_before},
+  case when {whole_batches} then {schema}.count_batch(j.batch_size) end,
+  case when {whole_batches} then j.batch end
+from {jobs} j
