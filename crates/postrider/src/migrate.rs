@@ -226,6 +226,7 @@ const FUNCTIONS: &[&str] = &[
     function!("lanes"),
     function!("batches"),
     function!("batch_claims"),
+    function!("batch_leases"),
     function!("batch_triggers"),
     function!("past"),
     function!("replay"),
@@ -278,7 +279,7 @@ const FUNCTIONS_REVISION: i32 = 44;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x703d_51d6_0e85_3df8;
+const FUNCTIONS_HASH: u64 = 0x001e_3fef_03dc_da94;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

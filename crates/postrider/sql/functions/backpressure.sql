@@ -123,15 +123,16 @@ begin
      where f.is_behind or f.retry_at is distinct from 'infinity' order by f.seq desc limit 2000000)
     union
     -- Replays and redeliveries must not stop business writes.
-    (select unnest(coalesce((j.batch).seqs, array[j.event_seq])),
-       unnest(coalesce((j.batch).times, array[j.event_occurred_at])) from {schema}.job j
-     where j.origin = 'fanout' and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
-       -- Suspended jobs must not stop business writes either, since they may be waiting for them.
-       and j.due_at < (select {schema}.tenant_horizon())
-       and (j.due_at <= now()
-         or (select true from {schema}.job_step s
-           where s.job_id = j.id and s.finished_at is null limit 1) is null)
-     order by j.id desc limit 2000000)
+    select live.event_seq, live.event_occurred_at from (
+      select {jobs_in_row(row => j)} from {schema}.job j
+      where j.origin = 'fanout'
+        and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
+        -- Suspended jobs must not stop business writes either, since they may be waiting for them.
+        and j.due_at < (select {schema}.tenant_horizon())
+        and (j.due_at <= now()
+          or (select true from {schema}.job_step s
+            where s.job_id = j.id and s.finished_at is null limit 1) is null)
+      order by j.id desc limit 2000000) live
   ), described as (
     select e.tenant, e.type from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e
     where u.seq <= last_seq and u.occurred_at >= recent_from

@@ -8,29 +8,20 @@
 create or replace function {schema}.is_job_selected(w jsonb, job_id bigint) returns boolean
   language plpgsql stable as $$
 declare
-  row_id bigint := {schema}.row_of(job_id);
-  j record;
+  job record;
 begin
-  select u.tenant, u.key, u.arguments, coalesce(m.event_seq, u.event_seq) as event_seq,
-      coalesce(m.event_occurred_at, u.event_occurred_at) as event_occurred_at
-    into j from (
-      select o.tenant, o.key, o.arguments, o.event_seq, o.event_occurred_at, o.batch
-      from {schema}.job o where o.id = row_id
-      union all
-      select h.tenant, h.key, h.arguments, h.event_seq, h.event_occurred_at, h.batch
-      from {schema}.job_history h where h.id = row_id
-      limit 1) u
-    left join {schema}.members(u.batch) m on m.id = job_id;
+  select o.tenant, o.key, o.arguments, o.event_seq, o.event_occurred_at into job
+  from {find_job(id => job_id)} o;
   if not found then
     return null;
-  elsif j.event_seq is null then
-    return {schema}.is_selected(w, j.tenant, null, j.key, j.arguments, null) is true;
+  elsif job.event_seq is null then
+    return {schema}.is_selected(w, job.tenant, null, job.key, job.arguments, null) is true;
   end if;
 
   return (
     select {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers) is true
       and not {schema}.is_too_new(w, e.seq, e.headers)
-    from {schema}.event_at(j.event_seq, j.event_occurred_at) e);
+    from {schema}.event_at(job.event_seq, job.event_occurred_at) e);
 end
 $$;
 

@@ -37,34 +37,53 @@ $$;
 -- in its tenant, so it is selected if it has a result.
 create or replace function {schema}.selected_jobs(w jsonb, source text, after bigint,
   out last bigint, out ids bigint[]) language plpgsql as $$
+declare
+  needs_no_event boolean := not w ?| '{subject,payload}';
+  former_names text[] := {schema}.former_subscriptions(w);
 begin
-  execute format($query$
-    with scanned as materialized (
-      (select j.id, j.subscription_id, j.tenant, j.key, j.arguments, j.event_seq, j.event_occurred_at,
-        %3$s as has_result
-      from %1$s.%2$I j where j.id > $2 and j.batch_size is null order by j.id limit 2000)
-      union all
-      select m.id, j.subscription_id, case m.id when j.id then j.tenant else m.tenant end, null, null,
-        m.event_seq, m.event_occurred_at, false
-      from %1$s.%2$I j cross join %1$s.members(j.batch) m
-      where j.id = any((select %1$s.next_batches(%2$L, $2, 2000))::bigint[]) and m.id > $2
-      order by id limit 2000)
-    select (select max(id) from scanned having count(*) = 2000), array(
-      select j.id from scanned j where case
-        when j.subscription_id in (select id from %1$s.subscription where name = 'webhook.alert')
-          then $3 and ($1 -> 'delete')::boolean and (j.arguments ->> 'about' = any($4)
-            or j.arguments #>> '{details,tenant}' = $1 ->> 'tenant')
-        when j.tenant <> $1 ->> 'tenant' or j.event_seq > ($1 -> 'last_seq')::bigint and %1$s.is_too_new($1, j.event_seq,
-          (select e.headers from %1$s.event_at(j.event_seq, j.event_occurred_at) e)) then false
-        when $3 or j.event_seq is null then %1$s.is_selected($1, j.tenant, null, j.key, j.arguments, null)
-        else coalesce((select %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers) is true
-          from %1$s.event e where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at), j.has_result) end)
-    $query$, {schema_literal}, source, case source when 'job' then 'false'
-      else format(
-        $if$not %1$s.is_moved_job(j.state, j.last_error) and (j.output is not null or j.last_error <> '[erased]' or j.attempt > 1
-        or (select true from %1$s.job_step s where s.job_id = j.id limit 1))$if$,
-          {schema_literal}) end)
-    into last, ids using w, after, not w ?| '{subject,payload}', {schema}.former_subscriptions(w);
+  with unfinished as (
+    {job_chunk(
+      table => job,
+      table_name => 'job',
+      columns => j.subscription_id, j.key, j.arguments, false as has_result,
+      after_id => after,
+      jobs_max => 2000)}
+  ), finished as (
+    {job_chunk(
+      table => job_history,
+      table_name => 'job_history',
+      columns => j.subscription_id, j.key, j.arguments,
+        not {schema}.is_moved_job(j.state, j.last_error)
+          and (j.output is not null or j.last_error <> '[erased]' or j.attempt > 1
+            or (select true from {schema}.job_step s where s.job_id = j.id limit 1)),
+      after_id => after,
+      jobs_max => 2000)}
+  ), scanned as materialized (
+    select * from unfinished where source = 'job'
+    union all
+    select * from finished where source = 'job_history'
+  )
+  select (select max(id) from scanned having count(*) = 2000), array(
+    select j.id
+    from scanned j
+    where case
+      when j.subscription_id in (select id from {schema}.subscription where name = 'webhook.alert')
+        then needs_no_event and (w -> 'delete')::boolean
+          and (j.arguments ->> 'about' = any(former_names)
+            or j.arguments #>> '{details,tenant}' = w ->> 'tenant')
+      when j.tenant <> w ->> 'tenant'
+        or j.event_seq > (w -> 'last_seq')::bigint and {schema}.is_too_new(w, j.event_seq,
+          (select e.headers from {schema}.event_at(j.event_seq, j.event_occurred_at) e))
+        then false
+      when needs_no_event or j.event_seq is null
+        then {schema}.is_selected(w, j.tenant, null, j.key, j.arguments, null)
+      else coalesce(
+        (select {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers) is true
+         from {schema}.event e
+         where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at),
+        j.has_result)
+    end)
+  into last, ids;
 end
 $$;
 

@@ -62,7 +62,7 @@ begin
     order by 4
   loop
     select count(*) as jobs, max(j.id) as last_id into live from (
-      select unnest(coalesce((j.batch).ids, array[j.id])) as id from {schema}.job j
+      select {jobs_in_row(row => j)} from {schema}.job j
       where j.subscription_id = r.subscription_id and j.origin = 'fanout'
       order by j.id limit r.excused) j;
     last_ids := last_ids || jsonb_build_object(r.subscription_id, live.last_id);

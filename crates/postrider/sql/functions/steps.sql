@@ -1,23 +1,5 @@
 -- Stores and reads the steps of a job. Every write locks the job and checks its lease token.
 
--- Locks a running job against its settle and its rescue, and returns its tenant.
-create or replace function {schema}.hold_job(job_id bigint, token bigint) returns text
-  language plpgsql as $$
-declare
-  tenant text;
-begin
-  for try in 1..2 loop
-    select j.tenant into tenant from {schema}.job j
-      where j.id = job_id and j.lease_token = token and j.batch_size is null for share;
-    if found then
-      return tenant;
-    end if;
-    perform {schema}.split_whole(job_id, token);
-  end loop;
-  perform {schema}.refuse_stale(job_id, token);
-end
-$$;
-
 -- Returns when a job that completes today will have left the history. The day's steps are spread
 -- over an hour, so that each chunk of retention can start at a later time.
 create or replace function {schema}.next_step_check(at timestamptz) returns timestamptz
@@ -79,8 +61,9 @@ create or replace function {schema}.load_steps(job_id bigint, token bigint)
   returns table (name text, output jsonb) language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  if not exists (select from {schema}.job j
-      where j.id = job_id and j.lease_token = token and j.batch_size is null) then
+  -- The count is one only for a job that is leased under the token and has a row of its own.
+  if (select c.jobs <> 1 from ({count_jobs(which => j.id = job_id and j.lease_token = token)}) c)
+  then
     perform {schema}.hold_job(job_id, token);
   end if;
   return query select s.name::text collate "default", coalesce(s.output, 'null')

@@ -7,7 +7,7 @@
 -- Returns whether a finished job of the moving tenant goes with it.
 create or replace function {schema}.tenant_history_moves(h {schema}.job_history) returns boolean
   language sql stable as $$
-  select h.tick_at is null and h.batch_size is null
+  select {can_move(row => h)}
     and not {schema}.is_moved_job(h.state, h.last_error)
     and {schema}.tenant_subscription_moves(h.subscription_id)
 $$;

@@ -52,10 +52,10 @@ begin
 end
 $$;
 
--- Returns whether an unfinished job moves. Ticks belong to their database.
+-- Returns whether an unfinished job moves.
 create or replace function {schema}.tenant_job_moves(j {schema}.job, moving text, shard bigint)
   returns boolean language sql stable as $$
-  select j.tick_at is null and j.batch_size is null
+  select {can_move(row => j)}
     and {schema}.tenant_moves(j.tenant, moving, shard)
     and {schema}.tenant_subscription_moves(j.subscription_id)
 $$;

@@ -106,7 +106,8 @@ begin
   select * into last, ids from {schema}.tenant_window(m, 'job');
   perform {schema}.cancel_unfinished(j.id, 'its tenant has moved, and its recipient is deleted',
     now())
-    from {schema}.job j where j.id = any(ids) and j.event_seq is not null and j.batch_size is null;
+    from {schema}.job j
+    where j.id = any(ids) and j.event_seq is not null and {can_move(row => j)};
 end
 $$;
 

@@ -70,23 +70,6 @@ begin
 end
 $$;
 
--- Like `tenant_window`, for the jobs in the next batches of `job` or `job_history`.
-create or replace function {schema}.tenant_batch_window(m {schema}.tenant_move, source text,
-  out last text, out ids bigint[]) language plpgsql as $$
-begin
-  execute format('with scanned as materialized (
-        select * from (
-          select t.id, t.batch, t.batch_size, sum(t.batch_size) over (order by t.id) - t.batch_size as before
-          from %1$s.%2$I t where t.batch_size is not null and t.id > $1 order by t.id limit $2) t
-        where t.before < $2)
-      select (select max(id) from scanned having sum(batch_size) >= $2),
-        array(select b.id from scanned s, %1$s.members(s.batch) b where %1$s.tenant_moves(b.tenant, $3, $4))',
-      {schema_literal}, source)
-    into last, ids using coalesce(m.after_key::bigint, 0), {schema}.tenant_rows_max(),
-      m.tenant, m.shard;
-end
-$$;
-
 -- Holds the events that await fan-out. The newest go first, so that none overtakes a held one of
 -- its key.
 create or replace function {schema}.tenant_pass_hold_events(
@@ -134,8 +117,7 @@ $$;
 create or replace function {schema}.tenant_unheld_jobs(ids bigint[]) returns setof {schema}.job
   language sql stable as $$
   select * from {schema}.job j
-  where j.id = any(ids) and j.due_at < (select {schema}.tenant_horizon()) and j.tick_at is null
-    and j.batch_size is null
+  where j.id = any(ids) and j.due_at < (select {schema}.tenant_horizon()) and {can_move(row => j)}
     and (j.subscription_id in (select s.id from {schema}.subscription s
       where {schema}.tenant_subscription_moves(s.id))) is true
 $$;

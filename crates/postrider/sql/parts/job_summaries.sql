@@ -1,28 +1,11 @@
--- Lists jobs with the columns that are displayed, newest first. `shown` refines the state 'pending'
--- by the due time: a job that is not due is 'scheduled' or 'retryable'.
+-- Lists jobs with the columns that are displayed, newest first.
 --
 -- Takes:
---   {jobs}  a table with the columns of `page` in `job_list`
+--   {jobs}  a table with the columns of `find_job`
 --
 -- Gives a query.
 select p.id, p.state::text as state,
-  case
-    when p.state <> 'pending' or p.due_at <= {now} then p.state::text
-    -- A job that is snoozed until the deadline of a sleep or wait has got past its earlier
-    -- failures.
-    when (
-      select true
-      from {schema}.job_step x
-      where x.job_id = p.id
-        and x.finished_at is null
-        and x.due_at between {now} and p.due_at + interval '1 second'
-      limit 1)
-      then 'scheduled'
-    -- Checks the error too, because an attempt that did not reach its receiver leaves an error
-    -- without being counted.
-    when p.attempt = 0 and p.last_error is null then 'scheduled'
-    else 'retryable'
-  end as shown,
+  {shown_state(job => p)} as shown,
   s.name as subscription,
   s.deleted_at is not null as subscription_deleted,
   s.queue, p.origin::text as origin, p.tenant, p.priority, p.attempt,

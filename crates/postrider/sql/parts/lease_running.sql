@@ -1,7 +1,8 @@
 -- Finds the rows of running jobs through their leases.
 --
 -- Takes:
---   {ids_max}  how many job ids to look up, including those of a batch's other jobs
+--   {ids_max} = null  how many job ids to look up, including those of a batch's other jobs; null
+--                     for all
 --
 -- Gives the CTEs `leased (session_id, token, id)` and `running (session_id, id, subscription_id,
 -- due_at, started_at, jobs)`. More jobs may be running if `leased` has over `ids_max` rows.

@@ -18,8 +18,8 @@ const SUMMARIZED_MAX: i64 = 500;
 /// The rows read to count a state that has no index of its own.
 const STATE_SCAN_MAX: i64 = 2_000;
 
-/// Makes a statement that includes the part `job_list` from that part's parameters.
-type OfList = for<'a> fn(sql::JobList<'a>) -> Query<'a>;
+/// Makes a statement that includes the part `job_filter` from that part's parameters.
+type OfList = for<'a> fn(sql::JobFilter<'a>) -> Query<'a>;
 
 impl Store {
     /// A page of jobs, newest first, plus an extra row if another page follows. Also returns where
@@ -29,7 +29,7 @@ impl Store {
         filter: &JobFilter,
         search: &JobSearch,
     ) -> Result<(Vec<JobSummary>, Option<i64>), Error> {
-        let page: OfList = |job_list| sql::JobPage { job_list }.into();
+        let page: OfList = |job_filter| sql::JobPage { job_filter }.into();
         let (rows, scanned_to) = self.scan_jobs(page, filter, search, filter.limit + 1).await?;
         Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
@@ -40,7 +40,7 @@ impl Store {
         filter: &JobFilter,
         search: &JobSearch,
     ) -> Result<ErrorGroups, Error> {
-        let errors: OfList = |job_list| sql::JobErrors { job_list }.into();
+        let errors: OfList = |job_filter| sql::JobErrors { job_filter }.into();
         let (rows, scanned_to) = self.scan_jobs(errors, filter, search, GROUPED_MAX).await?;
         let groups = error_groups(&rows, GROUPED_MAX)?;
         Ok(ErrorGroups { is_partial: groups.is_partial || scanned_to.is_some(), ..groups })
@@ -108,7 +108,7 @@ impl Store {
         let object = arguments.filter(|text| is_json_object(text));
         let text = arguments.filter(|_| object.is_none());
 
-        let job_list = sql::JobList {
+        let job_filter = sql::JobFilter {
             before_id: &filter.before,
             states: &stored,
             due: &due,
@@ -123,7 +123,7 @@ impl Store {
             arguments_json: &object,
             error: &search.error,
         };
-        Ok((self.query(statement(job_list)).await?, scanned_to))
+        Ok((self.query(statement(job_filter)).await?, scanned_to))
     }
 }
 

@@ -7,15 +7,12 @@
 --
 -- Indexes: the primary keys of fanout, job and job_history. No row: no subscription got a job.
 select s.name as subscription, u.job_id,
-  coalesce(j.state, h.state)::text as state,
+  (select j.state::text from {find_job(id => u.job_id)} j) as state,
   u.coalesced_seq,
   (select c.id from {schema}.event c where c.seq = u.coalesced_seq limit 1) as coalesced_id
 from {schema}.fanout f
 cross join lateral unnest(f.subscription_ids, f.job_ids, f.coalesced_into)
   u(subscription_id, job_id, coalesced_seq)
 join {schema}.subscription s on s.id = u.subscription_id
-cross join {schema}.row_of(u.job_id) r(id)
-left join {schema}.job j on j.id = r.id
-left join {schema}.job_history h on h.id = r.id
 where f.seq = :seq and f.occurred_at = :occurred_at
 order by s.name

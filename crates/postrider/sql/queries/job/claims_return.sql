@@ -35,7 +35,7 @@ back as (
     due_at = {now},
     attempt = j.attempt - 1
   where j.id = any(array(select id from held where not is_cancelled))
-  returning coalesce(j.batch_size, 1) as jobs
+  returning j.*
 ),
 
 -- Deletes the jobs that were asked to stop.
@@ -56,6 +56,6 @@ kept as (
 )
 
 select array(select token from lost) as tokens,
-  (select coalesce(sum(jobs), 0) from back) as jobs,
+  (select c.jobs from ({count_jobs(table => back)}) c) as jobs,
   -- `keep_batches_whole` lets `back` update a batch without splitting it.
   {schema}.keep_batches_whole(true)

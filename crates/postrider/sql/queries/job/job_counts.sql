@@ -35,13 +35,7 @@ later as materialized (
     cross join lateral (
       select (j.attempt > 0 or j.last_error is not null)
         and ((select max(x.job_id) from {schema}.job_step x) is null
-          or (
-            select true
-            from {schema}.job_step x
-            where x.job_id = j.id
-              and x.finished_at is null
-              and x.due_at between {now} and j.due_at + interval '1 second'
-            limit 1) is null) as was_tried
+          or not {is_suspended(job => j)}) as was_tried
       from {schema}.job j
       where j.subscription_id = s.id
         and j.priority = p.priority
@@ -81,21 +75,16 @@ from (
     case
       when b.is_exact or b.is_bound and indexed.jobs > :count_max then indexed.jobs
       else (
-        select coalesce(sum(coalesce(j.batch_size, 1)), 0)
+        select c.jobs
         from (
-          select j.batch_size
-          from interest s
-          cross join generate_series(1, 4) p(priority)
-          cross join lateral (
-            select j.batch_size
-            from {schema}.job j
-            where j.subscription_id = s.id
+          {count_jobs(
+            for_each => interest s cross join generate_series(1, 4) p(priority),
+            which => j.subscription_id = s.id
               and j.priority = p.priority
               and j.state = 'pending'
               and j.due_at <= {now}
-            order by j.due_at desc, j.id desc
-            limit (select :count_max + 1)) j
-          limit :count_max + 1) j)
+              order by j.due_at desc, j.id desc,
+            rows_max => (select :count_max + 1))}) c)
     end as jobs,
     false as is_cut
   from by_index b, indexed
@@ -109,15 +98,13 @@ from (
   select 'running', jobs, (select count(*) > :count_max from leased)
   from started
   union all
-  select 'completed',
-    coalesce(sum(h.jobs) filter (where h.subscription_id in (select id from interest)), 0),
-    count(*) = :scan_max
+  select 'completed', c.jobs, c.rows_read = :scan_max
   from (
-    select h.subscription_id, coalesce(h.batch_size, 1) as jobs
-    from {schema}.job_history h
-    where h.state = 'completed'
-    order by h.id desc
-    limit (select :scan_max)) h
+    {count_jobs(
+      table => {schema}.job_history,
+      which => j.state = 'completed' order by j.id desc,
+      rows_max => (select :scan_max),
+      only => j.subscription_id in (select id from interest))}) c
   union all
   select 'discarded', count(*), false
   from (

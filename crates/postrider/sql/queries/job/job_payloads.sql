@@ -46,24 +46,8 @@ select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
         or w.output is not null
         or (select true from {schema}.job_step s where s.job_id = w.id limit 1)))
     is not true as is_complete
-from (
-  select n.id, j.subscription_id, j.attempt, j.last_error, j.output, j.arguments, j.headers,
-    coalesce(m.event_seq, j.event_seq) as event_seq,
-    coalesce(m.event_occurred_at, j.event_occurred_at) as event_occurred_at
-  from (select distinct unnest(:ids) as id) n
-  cross join {schema}.row_of(n.id) r(id)
-  cross join lateral (
-    select j.subscription_id, j.attempt, j.last_error, null::jsonb as output, j.event_seq,
-      j.event_occurred_at, j.arguments, j.headers, j.batch
-    from {schema}.job j
-    where j.id = r.id
-    union all
-    select h.subscription_id, h.attempt, h.last_error, h.output, h.event_seq, h.event_occurred_at,
-      h.arguments, h.headers, h.batch
-    from {schema}.job_history h
-    where h.id = r.id
-    limit 1) j
-  left join {schema}.members(j.batch) m on m.id = n.id) w
+from (select distinct unnest(:ids) as id) asked
+cross join lateral {find_job(id => asked.id)} w
 left join {schema}.event_at(w.event_seq, w.event_occurred_at) e on true
 cross join lateral (
   select case

@@ -9,18 +9,13 @@
 -- No row for a job that is not pending.
 with {subscription_handled},
 
--- The running jobs of each queue, counted through their leases. It is evaluated only if a job's
--- queue has a limit.
+{lease_running},
+
+-- The running jobs of each queue. It is evaluated only if a job's queue has a limit.
 busy as materialized (
-  select s.queue, sum(coalesce(j.batch_size, 1)) as jobs
-  from {schema}.lease l
-  cross join unnest(l.job_ids) u(id)
-  cross join lateral (
-    select j.subscription_id, j.batch_size
-    from {schema}.job j
-    where j.id = u.id and j.lease_token = l.token
-    limit 1) j
-  join {schema}.subscription s on s.id = j.subscription_id
+  select s.queue, sum(r.jobs) as jobs
+  from running r
+  join {schema}.subscription s on s.id = r.subscription_id
   group by s.queue
 )
 

@@ -34,16 +34,7 @@ page as (
   cross join lateral (
     select j.id, j.subscription_id, j.state,
       -- Hides the error of a job that a step has suspended, because that job is not retryable.
-      case
-        when (
-          select true
-          from {schema}.job_step x
-          where x.job_id = j.id
-            and x.finished_at is null
-            and x.due_at between a.now and j.due_at + interval '1 second'
-          limit 1) is null
-          then j.last_error
-      end
+      case when not {is_suspended(job => j, at => a.now)} then j.last_error end
     from {schema}.job j
     where j.subscription_id = a.id
       and j.priority = p.priority

@@ -11,7 +11,7 @@
 select l.id, s.name as subscription, l.tenant, l.key, l.held::text as held, l.held_reason,
   l.held_job_id, l.held_at,
   nullif(l.held_until, 'infinity') as held_until,
-  w.waiting
+  least(ordered.jobs + unordered.jobs, :count_max + 1) as waiting
 from {schema}.subscription s
 cross join lateral (
   select *
@@ -23,21 +23,13 @@ cross join lateral (
   order by l.held_at, l.id
   limit :rows_max) l
 cross join lateral (
-  select least(count(*) + coalesce(sum(j.batch_size - 1), 0), :count_max + 1) as waiting
-  from (
-    (select j.batch_size
-     from {schema}.job j
-     where j.lane_id = l.id
-       and j.place is not null
-       and j.state = 'pending'
-     limit :count_max + 1)
-    union all
-    (select j.batch_size
-     from {schema}.job j
-     where j.lane_id = l.id
-       and j.place is null
-       and j.state = 'pending'
-     limit :count_max + 1)) j) w
+  {count_jobs(
+    which => j.lane_id = l.id and j.place is not null and j.state = 'pending',
+    rows_max => :count_max + 1)}) ordered
+cross join lateral (
+  {count_jobs(
+    which => j.lane_id = l.id and j.place is null and j.state = 'pending',
+    rows_max => :count_max + 1)}) unordered
 where s.deleted_at is null
   and (:subscription is null or s.name = :subscription)
 order by l.held_at, l.id

@@ -13,20 +13,9 @@ select p.id, p.data, p.body, p.arguments
 from (
   select j.id, e.data, e.body, j.arguments, z.size, sum(z.size) over (order by j.id) as total
   from (
-    select j.id, j.event_seq, j.event_occurred_at, j.arguments
+    select {jobs_in_row(row => j)}, j.arguments
     from {schema}.job j
-    where j.id = any(:ids)
-      and j.lease_token = :token
-      and j.batch_size is null
-    union all
-    select m.id, m.event_seq, m.event_occurred_at, null
-    from {schema}.job j
-    cross join {schema}.members(j.batch) m
-    where j.batch_size is not null
-      and j.lease_token = :token
-      and m.id = any(:ids)
-      and j.id > (select min(i) - 1000 from unnest(:ids) i)
-      and j.id <= (select max(i) from unnest(:ids) i)) j
+    where j.id = any({rows_of_jobs(ids => :ids)}) and j.lease_token = :token) j
   left join {schema}.event_at(j.event_seq, j.event_occurred_at) e on true
   cross join lateral (
     -- Wrapping a value in an array yields its uncompressed size. A payload that is large even when
@@ -37,6 +26,7 @@ from (
       case
         when pg_column_size(e.data) > 262144 then :bytes_max
         else pg_column_size(array[coalesce(e.data, j.arguments)])
-      end) as size) z) p
+      end) as size) z
+  where j.id = any(:ids)) p
 where p.total <= :bytes_max or p.total = p.size
 order by p.id

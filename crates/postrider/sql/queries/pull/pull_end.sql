@@ -9,12 +9,14 @@ with left_over as (
   update {schema}.queue_share h
   set places = least(
     h.places,
-    (select coalesce(sum(coalesce(j.batch_size, 1)), 0)
-     from {schema}.lease l
-     cross join unnest(l.job_ids) u(id)
-     cross join lateral (
-       select j.lease_token, j.batch_size from {schema}.job j where j.id = u.id limit 1) j
-     where l.session_id = h.session_id and j.lease_token = l.token))
+    (select c.jobs
+     from (
+       {count_jobs(
+         for_each => (
+           select l.token, unnest(l.job_ids) as id
+           from {schema}.lease l
+           where l.session_id = h.session_id) leased,
+         which => j.id = leased.id and j.lease_token = leased.token)}) c))
   where h.session_id = any(:sessions)
     and exists (select from {schema}.lease l where l.session_id = h.session_id)
 )

@@ -13,7 +13,7 @@ select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_befo
   s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms, j.subscription_id,
   date_part('epoch', now() - j.started_at) as held_s,
   j.cancel_requested_at is not null as is_cancelled,
-  j.batch_size is not null as is_batched,
+  m.is_batched,
   s.batch_max is not null as takes_batches,
   s.batch_max is not null
     and (select cardinality(n.running) > 1 from {schema}.lane n where n.id = j.lane_id)
@@ -25,18 +25,8 @@ join {schema}.lease l on l.token = j.lease_token
 join {schema}.session p on p.id = l.session_id and p.version = :pull_version
 -- The limit keeps the planner from finding the jobs by their subscription.
 cross join lateral (select * from {schema}.subscription s where s.id = j.subscription_id limit 1) s
-cross join lateral (select unnest(coalesce((j.batch).ids, array[j.id])) as id) m
-where j.id = any(
-    :job_ids
-    || array(
-      select b.id
-      from (select min(i), max(i) from unnest(:job_ids) i group by i / 1000) r
-      cross join lateral (
-        select b.id
-        from {schema}.job b
-        where b.batch_size is not null
-          and b.id > greatest(r.min, 0) - 1000
-          and b.id <= r.max offset 0) b))
+cross join lateral (select {jobs_in_row(row => j)}) m
+where j.id = any({rows_of_jobs(ids => :job_ids)})
   and (
     (m.id, l.token, l.session_id) in (
       select r.id, r.token, r.session_id

@@ -16,7 +16,7 @@ cross join lateral (
     array_agg(j.id) filter (where j.cancel_requested_at is not null) as cancelled
   from unnest(l.job_ids) u(id)
   cross join lateral (
-    select unnest(coalesce((j.batch).ids, array[j.id])) as id, j.lease_token, j.cancel_requested_at
+    select {jobs_in_row(row => j)}, j.lease_token, j.cancel_requested_at
     from {schema}.job j
     where j.id = u.id) j
   where j.lease_token = l.token) held

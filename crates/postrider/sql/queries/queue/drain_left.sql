@@ -29,13 +29,9 @@ select
        select from {schema}.fanout_failure f
        where f.seq <= :last_seq and f.poisoned_at is null
        limit :count_max + 1) f) as events,
-  (select least(count(*) + coalesce(sum(j.batch_size - 1), 0), :count_max + 1)
+  (select least(c.jobs, :count_max + 1)
    from (
-     select j.batch_size
-     from meant m
-     cross join lateral (
-       select j.batch_size
-       from {schema}.job j
-       where j.subscription_id = m.id and j.id <= :last_job_id
-       limit :count_max + 1) j
-     limit :count_max + 1) j) as jobs
+     {count_jobs(
+       for_each => meant m,
+       which => j.subscription_id = m.id and j.id <= :last_job_id,
+       rows_max => :count_max + 1)}) c) as jobs

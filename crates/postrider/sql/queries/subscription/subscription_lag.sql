@@ -31,13 +31,12 @@ counted as materialized (
     case
       when b.is_exact or b.is_bound and indexed.jobs > :count_max then indexed.jobs
       else (
-        select coalesce(sum(coalesce(j.batch_size, 1)), 0)
+        select c.jobs
         from (
-          select j.batch_size
-          from {schema}.job j
-          where j.subscription_id = s.id and j.state = 'pending'
-          order by j.priority, j.due_at, j.id
-          limit :count_max + 1) j)
+          {count_jobs(
+            which => j.subscription_id = s.id and j.state = 'pending'
+              order by j.priority, j.due_at, j.id,
+            rows_max => :count_max + 1)}) c)
     end as jobs
   from by_index b
   cross join (
@@ -60,17 +59,15 @@ select s.id, s.jobs,
     when s.jobs > :count_max
       then greatest(
         s.jobs,
-        -- Multiplies by the average size of a batch, because the statistics count a batch as one.
+        -- Multiplies by the average number of jobs in a row, because the statistics count rows.
         (select e.jobs from estimate e where e.subscription_id = s.id) * case
           when (select is_exact from by_index) then 1
           else (
-            select avg(coalesce(j.batch_size, 1))
+            select c.jobs::numeric / nullif(c.rows_read, 0)
             from (
-              select j.batch_size
-              from {schema}.job j
-              where j.subscription_id = s.id
-              order by j.priority
-              limit 100) j)
+              {count_jobs(
+                which => j.subscription_id = s.id order by j.priority,
+                rows_max => 100)}) c)
         end)::bigint
   end as about,
   case

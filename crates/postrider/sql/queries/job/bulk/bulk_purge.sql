@@ -26,14 +26,14 @@ locked as materialized (
   for no key update skip locked
 ),
 
--- Deletes the jobs.
+-- Deletes the jobs that have rows of their own, which `bulk_split_completed` has given them.
 changed as (
   delete from {schema}.job_history h
-  where h.batch_size is null
-    and h.id = any(array(
-      select id
-      from picked
-      except (select job_id from keyed except select job_id from locked)))
+  where h.id = any(array(
+    select id
+    from picked
+    where not is_batched
+    except (select job_id from keyed except select job_id from locked)))
   returning h.id, h.state, h.origin
 ),
 

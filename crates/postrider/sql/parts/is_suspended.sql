@@ -1,0 +1,14 @@
+-- Decides whether a step has suspended a pending job until the deadline of a sleep or a wait. Such
+-- a job has got past its earlier failures.
+--
+-- Takes:
+--   {job}         a row with `id` and `due_at`
+--   {at} = {now}
+--
+-- Gives a condition. Its subquery has a limit, so that `job_step` is probed and never joined.
+((select true
+  from {schema}.job_step x
+  where x.job_id = {job}.id
+    and x.finished_at is null
+    and x.due_at between {at} and {job}.due_at + interval '1 second'
+  limit 1) is not null)
