@@ -233,7 +233,7 @@ async fn check_schema(
     };
 
     match checks.await {
-        // A role that cannot read the tables is a finding, so that the server's are still reported.
+        // A missing privilege is a finding, not an error, so that the other findings are reported.
         Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {
             let advice = "connect as a role that can read the tables";
             let unchecked = Finding::problem("inside", format!("not checked: {error}"), advice);

@@ -68,7 +68,7 @@ impl Admin {
             let erased = if dry_run {
                 self.preview_chunk(erasure, &mut cursor).await?
             } else {
-                self.store.erase_batch(erasure, false, &mut cursor).await?
+                self.store.erase_chunk(erasure, false, &mut cursor).await?
             };
 
             if erased.next.is_none() || started.elapsed() >= time_limit {
@@ -83,7 +83,7 @@ impl Admin {
     /// Counts the next chunk of a preview. Once nothing is left to erase, searches for mentions.
     async fn preview_chunk(&self, erasure: &Erasure, cursor: &mut Cursor) -> Result<Erased, Error> {
         if !cursor.is_at_mentions() {
-            let erased = self.store.erase_batch(erasure, true, cursor).await?;
+            let erased = self.store.erase_chunk(erasure, true, cursor).await?;
             if !erased.is_clean() {
                 return Ok(erased);
             }

@@ -3,7 +3,7 @@
 //! A sleeping database has no engine. Its owner starts one only when `fleet_visit.sql` finds work,
 //! so a loop whose work that statement does not know would never run there. Every loop is therefore
 //! started under a [`Loop`], and a new one does not compile until [`Loop::while_asleep`] covers it.
-//! `tests/it/fleet/sleeping.rs` creates work for each condition that is named there, and checks
+//! `tests/it/fleet/visits.rs` creates work for each condition that is named there, and checks
 //! that a visit finds it.
 
 /// A task of the engine that runs until shutdown.

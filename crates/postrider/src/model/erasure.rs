@@ -121,38 +121,38 @@ impl Erased {
 #[derive(Debug, Default)]
 pub(crate) struct Cursor {
     /// How far the erasure has come, as `sql/functions/erase.sql` describes it.
-    pub(crate) place: [i64; 4],
+    pub(crate) position: [i64; 4],
     pub(crate) counts: ErasureCounts,
 }
 
 impl Cursor {
     /// Returns a cursor in the search for mentions, from a table's number and the last id read.
     pub(crate) fn at_mentions(table: i64, after: i64) -> Self {
-        Self { place: [-1, table, after, 0], counts: ErasureCounts::default() }
+        Self { position: [-1, table, after, 0], counts: ErasureCounts::default() }
     }
 
     pub(crate) fn is_at_mentions(&self) -> bool {
-        self.place[0] == -1
+        self.position[0] == -1
     }
 
     pub(crate) fn parse(text: &str) -> Result<Self, Invalid> {
         let numbers: Option<Vec<i64>> = text.split('.').map(|part| part.parse().ok()).collect();
         let numbers = numbers.and_then(|numbers| <[i64; 10]>::try_from(numbers).ok());
-        let [place @ .., events, skipped_events, jobs, cancelled_jobs, endpoints, other_rows] =
+        let [position @ .., events, skipped_events, jobs, cancelled_jobs, endpoints, other_rows] =
             numbers
                 .ok_or_else(|| Invalid::new("after", "is not the `next` value of an erasure"))?;
 
         let counts =
             ErasureCounts { events, skipped_events, jobs, cancelled_jobs, endpoints, other_rows };
-        Ok(Self { place, counts })
+        Ok(Self { position, counts })
     }
 
     pub(crate) fn text(&self) -> String {
         let ErasureCounts { events, skipped_events, jobs, cancelled_jobs, endpoints, other_rows } =
             self.counts;
-        let place = self.place.map(|number| number.to_string()).join(".");
+        let position = self.position.map(|number| number.to_string()).join(".");
         format!(
-            "{place}.{events}.{skipped_events}.{jobs}.{cancelled_jobs}.{endpoints}.{other_rows}"
+            "{position}.{events}.{skipped_events}.{jobs}.{cancelled_jobs}.{endpoints}.{other_rows}"
         )
     }
 }

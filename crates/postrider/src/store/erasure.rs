@@ -1,4 +1,4 @@
-//! Table `erasure`: runs the batches of an erasure, and finds those that were left unfinished.
+//! Table `erasure`: runs the chunks of an erasure, and finds erasures that were left unfinished.
 
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -13,8 +13,8 @@ use crate::sql;
 use crate::{Error, ErrorKind};
 
 impl Store {
-    /// Runs the batch at `cursor` in its own transaction, and advances the cursor.
-    pub(crate) async fn erase_batch(
+    /// Runs the chunk at `cursor` in its own transaction, and advances the cursor.
+    pub(crate) async fn erase_chunk(
         &self,
         erasure: &Erasure,
         dry_run: bool,
@@ -22,8 +22,9 @@ impl Store {
     ) -> Result<Erased, Error> {
         let store = self.unaudited();
         let (actor, via) = self.author().unzip();
-        let place = cursor.place.to_vec();
+        let position = cursor.position.to_vec();
         let counts = Json(cursor.counts);
+
         let query = sql::ErasureNext {
             tenant: &erasure.tenant,
             subject: &erasure.subject,
@@ -33,16 +34,18 @@ impl Store {
             reference: &erasure.reference,
             actor: &actor,
             via: &via.unwrap_or(Via::Program.as_str()),
-            cursor: &place,
+            cursor: &position,
             counts: &counts,
             all_tenants: &erasure.all_tenants,
         };
         let row = store.only_row(query).await?;
-        let place: Vec<i64> = row.try_get("place")?;
-        let malformed = |_| Error::new(ErrorKind::Bug, "an erasure returned a malformed place");
-        cursor.place = <[i64; 4]>::try_from(place).map_err(malformed)?;
+
+        let position: Vec<i64> = row.try_get("place")?;
+        let malformed = |_| Error::new(ErrorKind::Bug, "an erasure returned a malformed cursor");
+        cursor.position = <[i64; 4]>::try_from(position).map_err(malformed)?;
         cursor.counts = row.try_get::<_, Json<ErasureCounts>>("counts")?.0;
         let is_done: bool = row.try_get("is_done")?;
+
         Ok(Erased {
             counts: cursor.counts,
             next: (!is_done).then(|| cursor.text()),
@@ -52,7 +55,7 @@ impl Store {
         })
     }
 
-    /// Searches the batch at `cursor` for mentions of the customer, and advances the cursor.
+    /// Searches the chunk at `cursor` for mentions of the customer, and advances the cursor.
     pub(crate) async fn find_mentions(
         &self,
         erasure: &Erasure,
@@ -64,14 +67,16 @@ impl Store {
             payload: &erasure.payload.as_deref().map(RawValue::get),
             deletes: &erasure.delete,
             all_tenants: &erasure.all_tenants,
-            cursor: &&cursor.place[1..3],
+            cursor: &&cursor.position[1..3],
         };
         let row = self.only_row(query).await?;
+
         let mut next = None;
         if let Some(&[table, after]) = row.try_get::<_, Option<Vec<i64>>>("place")?.as_deref() {
             *cursor = Cursor::at_mentions(table, after);
             next = Some(cursor.text());
         }
+
         let counts = ErasureCounts::default();
         let mentions = row.try_get("mentions")?;
         Ok(Erased { counts, next, waits_for: None, receipt: None, mentions })

@@ -15,7 +15,7 @@ use crate::model::fleet::{FleetOverview, Load, Report, Reporter};
 use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
 
-/// What the processes of a fleet know of each other.
+/// A process of a fleet, as the other processes know it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Peer {
     pub(crate) id: Uuid,
@@ -33,28 +33,32 @@ pub(crate) struct Duties {
     pub(crate) maintains: bool,
 }
 
-/// What the holder of a database's lease found there.
-#[derive(Debug, Clone, Copy)]
+/// What the owner of a database found there.
+#[derive(Debug, Clone)]
 pub(crate) struct Visit {
-    /// The time until it has work; a day at most.
+    /// The time until the owner has work there; a day at most.
     pub(crate) work_in: Duration,
+    /// The name that `fleet_visit.sql` gives to the first work, if there is any.
+    pub(crate) condition: Option<String>,
     /// Whether a session is late, or has ended with jobs.
     pub(crate) needs_rescue: bool,
     pub(crate) load: Load,
 }
 
 impl Store {
-    /// Renews a process for `lifetime`. Returns those that were live before.
+    /// Renews a process for `lifetime`. Returns the processes that were live before.
     pub(crate) async fn beat(
         &self,
-        (own, name): (&Peer, &str),
+        process: &Peer,
+        name: &str,
         lifetime: Duration,
         list_problem: Option<&str>,
         reports: Option<&[Report]>,
     ) -> Result<Vec<Peer>, Error> {
         let lifetime = micros(lifetime);
         let reports = reports.map(Json);
-        let Peer { id, service, list, failing } = own;
+        let Peer { id, service, list, failing } = process;
+
         let query = sql::FleetBeat {
             id,
             service,
@@ -65,6 +69,7 @@ impl Store {
             reports: &reports,
             failing,
         };
+
         let peer = |row: &Row| {
             let id = row.try_get("id")?;
             let service = row.try_get("service")?;
@@ -83,23 +88,22 @@ impl Store {
                 reports: row.try_get::<_, Json<_>>("reports")?.0,
             })
         };
+
         let rows = self.query(sql::FleetProcesses).await?;
         Ok(FleetOverview::of(&rows.iter().map(reporter).collect::<Result<Vec<_>, Error>>()?))
     }
 
     /// The number of rows ever inserted into each of these databases of the server.
     pub(crate) async fn inserts(&self, databases: &[u32]) -> Result<Vec<i64>, Error> {
-        Ok(self
-            .fleet_row(sql::FleetInserts { database_oids: &databases }.into())
-            .await?
-            .try_get(0)?)
+        let query = sql::FleetInserts { database_oids: &databases };
+        Ok(self.fleet_row(query.into()).await?.try_get(0)?)
     }
 
-    /// Whether a process of `service` holds this database.
-    pub(crate) async fn is_held(&self, service: &str) -> Result<bool, Error> {
-        let row =
-            self.fleet_row(sql::FleetStanding { name: &"", service: &service }.into()).await?;
-        Ok(row.try_get("is_held")?)
+    /// Whether a process of `service` owns this database.
+    pub(crate) async fn is_owned(&self, service: &str) -> Result<bool, Error> {
+        let query = sql::FleetStanding { name: &"", service: &service };
+        let row = self.fleet_row(query.into()).await?;
+        Ok(row.try_get("is_owned")?)
     }
 
     /// Takes the lease on this database. Returns the database's id on its server if that worked.
@@ -107,12 +111,12 @@ impl Store {
         &self,
         service: &str,
         session: Uuid,
-        even_if_held: bool,
+        even_if_owned: bool,
     ) -> Result<Option<u32>, Error> {
         let query = sql::FleetTake {
             service: &service,
             session_id: &session,
-            even_if_owned: &even_if_held,
+            even_if_owned: &even_if_owned,
         };
         let rows = self.query(query).await?;
         Ok(rows.first().map(|row| row.try_get("oid")).transpose()?)
@@ -121,12 +125,14 @@ impl Store {
     /// Renews the lease on this database, and looks for work. Returns `None` if the lease is lost.
     pub(crate) async fn visit(
         &self,
-        (session, lifetime): (Uuid, Duration),
+        session: Uuid,
+        lifetime: Duration,
         Duties { sinks, relays, maintains }: &Duties,
         late: Duration,
     ) -> Result<Option<Visit>, Error> {
         let lifetime = micros(lifetime);
         let late = micros(late);
+
         let query = sql::FleetVisit {
             session_id: &session,
             lifetime_us: &lifetime,
@@ -137,9 +143,11 @@ impl Store {
             count_max: &COUNT_MAX,
         };
         let rows = self.query(query).await?;
+
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(Visit {
             work_in: Duration::from_micros(row.try_get::<_, i64>("work_in_us")?.unsigned_abs()),
+            condition: row.try_get("condition")?,
             needs_rescue: row.try_get("needs_rescue")?,
             load: Load {
                 owed: row.try_get("owed")?,
@@ -158,6 +166,7 @@ impl Store {
             let name = DeclarationName { sort, name: row.try_get("name")? };
             Ok((name, Fingerprint { hash: row.try_get("hash")?, secrets: row.try_get("secrets")? }))
         };
+
         let rows = self.query(sql::FleetCompare).await?;
         rows.iter().map(declaration).collect::<Result<_, Error>>().map(Declarations)
     }
@@ -169,9 +178,10 @@ impl Store {
         if self.fleet_row(standing.into()).await?.try_get("has_joined")? {
             return Ok(false);
         }
+
         match self.acting("fleet.join", listed.name()).copy(main, listed.name()).await {
             Ok(None) => {
-                // It has joined, so a failed comparison costs only the warning.
+                // The database has joined, so a failed comparison costs only the warning.
                 let _ = self.warn_of_own_settings(main, listed.name()).await;
                 Ok(true)
             }
@@ -205,18 +215,22 @@ impl Store {
         Ok(())
     }
 
-    /// Returns the name of a plan that must still be applied.
+    /// Copies the declarations of `main`. Returns the name of a plan that must still be applied.
     async fn copy(&self, main: &Self, name: &str) -> Result<Option<String>, Error> {
         let row = main.fleet_row(sql::FleetDeclarations.into()).await?;
         let declarations: Json<Box<RawValue>> = row.try_get(0)?;
+
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
+
         let join = sql::FleetJoin { declarations: &declarations, name: &name };
         let row = only(self.query_on(&transaction, join).await?)?;
+
         let types = row.try_get("types")?;
         let ids: Vec<i32> = row.try_get("subscriptions")?;
         let change = Change { types, created: ids.len(), subscriptions: ids.into_iter().collect() };
+
         self.reroute(&transaction, change).await?;
         transaction.commit().await?;
         Ok(row.try_get("file")?)

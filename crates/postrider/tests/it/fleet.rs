@@ -5,6 +5,8 @@ mod lists;
 mod shared_pooler;
 mod sharing;
 mod sleeping;
+#[cfg(feature = "webhook")]
+mod visits;
 
 use std::time::Duration;
 

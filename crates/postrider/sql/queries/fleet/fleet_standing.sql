@@ -10,4 +10,4 @@ select exists (select from {schema}.fleet_join j where j.name = :name) as has_jo
     select from {schema}.fleet_lease l
     join {schema}.session s on s.id = l.session_id
     where l.service = :service and s.ended_at is null and s.expires_at > now()
-  ) as is_held
+  ) as is_owned

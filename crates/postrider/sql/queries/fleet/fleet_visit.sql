@@ -14,7 +14,7 @@
 with {watermark_checkpoint},
 
 -- The owner's session, if it still has the lease.
-held as materialized (
+owner as materialized (
   select s.id, s.expires_at, {now} as at
   from {schema}.fleet_lease l
   join {schema}.session s on s.id = l.session_id
@@ -25,10 +25,10 @@ held as materialized (
 renewed as (
   update {schema}.session s
   set expires_at = now() + :lifetime_us * interval '1 microsecond'
-  from held h
-  where s.id = h.id
+  from owner
+  where s.id = owner.id
     and s.ended_at is null
-    and h.expires_at < now() + :lifetime_us * interval '1 microsecond' * 0.8
+    and owner.expires_at < now() + :lifetime_us * interval '1 microsecond' * 0.8
 ),
 
 -- Ends the expired leases of services that have died. Their sessions have no leased jobs, so ending
@@ -38,9 +38,9 @@ abandoned as (
   set ended_at = now(), end_reason = 'lost'
   where s.id in (
     select o.id
-    from held h, {schema}.fleet_lease l
+    from owner, {schema}.fleet_lease l
     join {schema}.session o on o.id = l.session_id
-    where o.ended_at is null and o.expires_at < now() and h.expires_at > now()
+    where o.ended_at is null and o.expires_at < now() and owner.expires_at > now()
     for no key update of o skip locked
   )
 ),
@@ -119,90 +119,94 @@ rescue as materialized (
   ) + :clock_shift * interval '1 microsecond' as at
 ),
 
--- When each loop of the engine next has work. Every loop needs a branch here, or a sleeping
--- database would never run it.
-work(at) as (
-  select j.at
+-- The conditions on which a sleeping database gets an engine, each with the time from which it
+-- applies. `Loop::while_asleep` in `engine/loops.rs` names those that each loop relies on.
+work(condition, at) as (
+  select 'due_job', j.at
   from next_job j
   where j.is_own
 
   union all
 
-  select r.at
+  select 'late_session', r.at
   from rescue r
 
   union all
 
-  select now()
+  select 'owed_event', now()
   where :relays and (select o.events > 0 from owed o)
 
   union all
 
-  select min(f.retry_at)
+  select 'failed_fanout', min(f.retry_at)
   from {schema}.fanout_failure f
   where :relays and f.poisoned_at is null
 
   union all
 
-  select min(p.next_due_at)
+  select 'periodic_tick', min(p.next_due_at)
   from {schema}.periodic p
   where :relays and p.paused_at is null
 
   union all
 
-  select min(r.due_at)
+  select 'replay', min(r.due_at)
   from {schema}.replay r
   where :relays and r.finished_at is null and r.paused_at is null
 
   union all
 
-  select now()
+  select 'refusing_limit', now()
   from {schema}.backlog_limit b
   where :maintains and b.is_refusing
 
   union all
 
-  select now()
+  select 'wait_feed', now()
   from {schema}.next_wait_feeds(1)
 
   union all
 
-  select now()
+  select 'wait_call', now()
   from {schema}.next_wait_calls(1, 'infinity')
 
   union all
 
-  select now()
+  select 'group_call', now()
   from {schema}.next_group_calls(1, 0)
+),
+
+first_work as (
+  select w.condition, w.at from work w where w.at is not null order by w.at limit 1
 )
 
 select
   (extract(epoch from
-    greatest(least((select min(w.at) from work w), h.at + interval '1 day'), h.at) - h.at
+    greatest(least(w.at, owner.at + interval '1 day'), owner.at) - owner.at
   ) * 1000000)::bigint as work_in_us,
-  (select r.at <= h.at from rescue r) is true as needs_rescue,
+  w.condition,
+  (select r.at <= owner.at from rescue r) is true as needs_rescue,
   o.events as owed,
   (
-    select least(coalesce(sum(coalesce(counted.batch_size, 1)), 0), :count_max + 1)
+    select least(counted.jobs, :count_max + 1)
     from (
-      select j.batch_size
-      from active s, generate_series(1, 4) p(priority),
-        lateral (
-          select j.batch_size
-          from {schema}.job j
-          where j.subscription_id = s.id
-            and j.priority = p.priority
-            and j.due_at <= h.at
-            and j.state = 'pending'
-          order by j.due_at limit :count_max + 1
-        ) j
-      limit :count_max + 1
+      {count_jobs(
+        for_each => active s cross join generate_series(1, 4) p(priority),
+        which => j.subscription_id = s.id
+          and j.priority = p.priority
+          and j.due_at <= owner.at
+          and j.state = 'pending'
+          order by j.due_at,
+        rows_max => :count_max + 1)}
     ) counted
   ) as due,
   (
     extract(
-      epoch from h.at - least(h.at, o.at, (select min(j.at) from next_job j where isfinite(j.at)))
+      epoch from owner.at
+        - least(owner.at, o.at, (select min(j.at) from next_job j where isfinite(j.at)))
     ) * 1000
   )::bigint as lag_ms,
   (select count(*) from {schema}.alert a where a.cleared_at is null) as alerts
-from held h, owed o
+from owner
+cross join owed o
+left join first_work w on true

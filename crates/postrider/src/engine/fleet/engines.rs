@@ -136,16 +136,18 @@ impl<'a> DatabaseEngines<'a> {
             return Ok(());
         }
 
-        self.try_to_wake().await
+        self.try_to_wake(visit).await
     }
 
     /// Starts an engine if the budget grants its connections, and otherwise stays in line for them.
-    async fn try_to_wake(&mut self) -> Result<(), Error> {
+    async fn try_to_wake(&mut self, visit: &Visit) -> Result<(), Error> {
         let mut reservation = self.request.take().unwrap_or_else(|| self.budget.request());
         if !reservation.try_take(self.service.pool_size + DEDICATED) {
             self.request = Some(reservation);
             return Ok(());
         }
+
+        tracing::debug!(condition = visit.condition.as_deref(), "waking a database");
 
         // `pool_size` counts the heartbeat's connection, which is outside the shared pool.
         self.parts.store.resize(self.service.pool_size - 1);

@@ -135,7 +135,7 @@ impl Keeper {
     /// Whether a process of this service has the lease.
     async fn has_owner(&self) -> Result<bool, Error> {
         let store = Store::new(self.listed.database(), &self.service.main.store.schema)?;
-        let asking = async { store.unnamed_statements().is_held(&self.service.id).await };
+        let asking = async { store.unnamed_statements().is_owned(&self.service.id).await };
         match self.on_visit_connection(asking).await {
             Err(error) if error.is_transient() => Err(error),
             // Any other error, such as a missing schema, is left to `open` to mend or to explain.
@@ -268,7 +268,7 @@ impl Keeper {
     ) -> Result<Option<Visit>, Error> {
         let store = &lease.parts.store;
         let Service { timing, duties, main, .. } = &*self.service;
-        let visit = store.visit((lease.session, timing.lease), duties, main.lease / 3);
+        let visit = store.visit(lease.session, timing.lease, duties, main.lease / 3);
         if has_connections { visit.await } else { self.on_visit_connection(visit).await }
     }
 

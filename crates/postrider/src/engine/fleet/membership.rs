@@ -85,8 +85,9 @@ impl Membership {
             (self.stored_reports.take().as_ref() != Some(&reports)).then_some(&reports[..]);
 
         let main = &self.service.main;
-        let own = (&self.this_process, main.config.name.as_str());
-        let beat = main.store.beat(own, lifetime, self.list_problem.as_deref(), changed);
+        let name = &main.config.name;
+        let list_problem = self.list_problem.as_deref();
+        let beat = main.store.beat(&self.this_process, name, lifetime, list_problem, changed);
         let live = timeout(ANSWER_WITHIN, beat).await.unwrap_or_else(|_| Err(main.direct.silent()));
         self.note_health(&reports, &live);
 

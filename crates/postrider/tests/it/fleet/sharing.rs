@@ -16,8 +16,8 @@ use crate::support::Seen;
 const RUNNING: &str = "select count(*) from postrider.job where state = 'running'";
 
 /// Waits until the lease is the only session, and one of these processes has it.
-async fn held_by(database: &Fixture, names: &str) -> String {
-    wait_until("one process holds the database", PATIENCE, async || {
+async fn owned_by(database: &Fixture, names: &str) -> String {
+    wait_until("one process owns the database", PATIENCE, async || {
         let sql = "select s.name || case when l.service is null then '!' else '' end
             from postrider.session s left join postrider.fleet_lease l on l.session_id = s.id
             where s.ended_at is null";
@@ -55,9 +55,9 @@ async fn a_transactional_handler_works_in_the_database_of_its_event() {
 async fn a_process_that_joins_takes_its_share_and_inherits_that_of_one_that_dies() {
     let stage = Stage::new(1).await;
     let start = async |name: &str| stage.engine().name(name).start().await.unwrap();
-    let mut holder = start("<0>").await;
+    let mut owner = start("<0>").await;
     let database = &stage.listed[0];
-    held_by(database, "<0>").await;
+    owned_by(database, "<0>").await;
     // Each newcomer is the owner by chance. If it is not, it inherits.
     let mut was_taken = false;
     let mut was_inherited = false;
@@ -67,9 +67,9 @@ async fn a_process_that_joins_takes_its_share_and_inherits_that_of_one_that_dies
         let newcomer = start(&name).await;
         // An owner on a busy machine may be slow to take over, so later rounds wait longer.
         renewals(&stage, &name, (4 * round.saturating_sub(3)).clamp(4, 60)).await;
-        let is_taken = held_by(database, &format!("<{}>{name}", round - 1)).await == name;
-        drop(std::mem::replace(&mut holder, newcomer));
-        held_by(database, &name).await;
+        let is_taken = owned_by(database, &format!("<{}>{name}", round - 1)).await == name;
+        drop(std::mem::replace(&mut owner, newcomer));
+        owned_by(database, &name).await;
         stage.until(|fleet| fleet.processes.len() == 1 && fleet.processes[0].databases == 1).await;
         was_taken = was_taken || is_taken;
         was_inherited = was_inherited || !is_taken;
@@ -77,7 +77,7 @@ async fn a_process_that_joins_takes_its_share_and_inherits_that_of_one_that_dies
             break;
         }
     }
-    holder.shutdown().await;
+    owner.shutdown().await;
 }
 
 /// Waits until a process has renewed itself that often.
@@ -107,7 +107,7 @@ async fn a_dead_process_is_replaced_even_while_the_main_database_is_down() {
     stage.until(|fleet| fleet.processes.len() == 2).await;
     stage.until_asleep().await;
     proxy.cut();
-    let (dead, heir) = match held_by(database, "ab").await.as_str() {
+    let (dead, heir) = match owned_by(database, "ab").await.as_str() {
         "a" => (first, second),
         _ => (second, first),
     };
