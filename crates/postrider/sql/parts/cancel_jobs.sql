@@ -1,15 +1,17 @@
--- Cancels pending jobs and asks running jobs to stop.
+-- Cancels pending jobs of a chunk, asks running ones to stop, and reports what it did.
 --
 -- Takes:
---   {jobs}  a table with the `id` of each job
+--   {scanned}           a table with the `id` of each job of the chunk
+--   {jobs} = {scanned}  those of them to cancel
 --
--- Gives the CTEs `held` (the jobs that it locked), `gone` (cancelled) and `asked` (asked to stop),
--- and the helpers `called` and `kept`.
+-- Gives the rest of a statement: CTEs, and a query with one row. That has the chunk's last id and
+-- size, the number of jobs changed, the lanes that `lanes_free` must recheck, and the jobs that
+-- were skipped because others had locked them.
 
 -- Locks the jobs. The state comes from the locked row, because a job may have been claimed since
 -- the statement began. Jobs that others have locked are skipped: waiting could deadlock with a
 -- business transaction that has locked one job and wants another.
-held as materialized (
+locked as materialized (
   select j.id, j.state
   from {schema}.job j
   where j.id = any(array(select id from {jobs}))
@@ -20,8 +22,8 @@ held as materialized (
 -- Deletes the pending jobs.
 gone as (
   delete from {schema}.job j
-  using held h
-  where j.id = h.id and h.state = 'pending'
+  using locked k
+  where j.id = k.id and k.state = 'pending'
   returning j.*
 ),
 
@@ -33,8 +35,8 @@ asked as (
   set cancel_requested_at = case j.state
     when 'running' then coalesce(j.cancel_requested_at, now())
   end
-  from held h
-  where j.id = h.id and h.state = 'running'
+  from locked k
+  where j.id = k.id and k.state = 'running'
   returning j.id
 ),
 
@@ -43,3 +45,12 @@ asked as (
   state => 'cancelled',
   at => {now},
   error => coalesce(j.last_error, 'cancelled by a person'))}
+
+select max(l.id) as last_id, count(*) as looked_at,
+  (select count(*) from gone) + (select count(*) from asked) as changed,
+  array(select distinct lane_id from gone where lane_id is not null) as lanes,
+  array(
+    select p.id
+    from {jobs} p
+    where p.id not in (select k.id from locked k)) as locked_by_others
+from {scanned} l

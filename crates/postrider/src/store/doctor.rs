@@ -281,7 +281,7 @@ impl Store {
                     application: row.try_get("application")?,
                     detail: row.try_get::<_, Option<String>>("detail")?.unwrap_or_default(),
                     transactions: row.try_get("transactions")?,
-                    held_ms: row.try_get("held_ms")?,
+                    held_ms: row.try_get("open_ms")?,
                     query_ms: row.try_get("query_ms")?,
                 })
             })

@@ -83,7 +83,7 @@ impl Store {
         Ok(Batch {
             last_id: row.try_get("last_id")?,
             changed: row.try_get("changed")?,
-            left: if skips_locked { row.try_get("held_by_others")? } else { Vec::new() },
+            left: if skips_locked { row.try_get("locked_by_others")? } else { Vec::new() },
             is_last: looked_at < BATCH,
         })
     }

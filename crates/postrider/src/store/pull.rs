@@ -198,7 +198,7 @@ impl Store {
         let ids: Vec<i64> = named.iter().map(|(_, lease)| lease.job_id).collect();
         let tokens: Vec<i64> = named.iter().map(|(_, lease)| lease.token).collect();
         let sessions: Vec<Uuid> = named.iter().map(|(session, _)| *session).collect();
-        let query = sql::PullHeld {
+        let query = sql::PullLeased {
             job_ids: &ids,
             tokens: &tokens,
             sessions: &sessions,
@@ -214,7 +214,7 @@ impl Store {
                 let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
                 let left = RetryState {
                     subscription_id: row.try_get("subscription_id")?,
-                    held_for: Duration::try_from_secs_f64(row.try_get("held_s")?).ok(),
+                    held_for: Duration::try_from_secs_f64(row.try_get("leased_s")?).ok(),
                     budget,
                     policy,
                     lane,

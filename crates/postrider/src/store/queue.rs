@@ -92,7 +92,7 @@ impl Store {
         let rows = answers.into_iter().nth(1).unwrap_or_default();
         rows.iter()
             .map(|row| {
-                let slots: i32 = row.try_get("places")?;
+                let slots: i32 = row.try_get("slots")?;
                 let slots = usize::try_from(slots).unwrap_or(0);
                 Ok((row.try_get("name")?, Share { slots, has_limit: row.try_get("has_limit")? }))
             })

@@ -219,7 +219,7 @@ const CASES: &[Case] = &[
     ("worker_leases", "worker => '{S}', old_after_us => 30000000", &["job_pkey"]),
     ("worker_renew", "worker => '{S}', lease_us => 30000000", &[]),
     (
-        "pull_held",
+        "pull_leased",
         "job_ids => '{1,2}', tokens => '{1,1}', sessions => '{{S},{S}}', pull_version => 'pull'",
         &["job_pkey"],
     ),

@@ -50,7 +50,7 @@ suspect as materialized (
   select g.id,
     g.closed_at is not null as is_closed,
     g.awaited_job_id,
-    row_number() over (partition by g.closed_at is null order by g.id) as place
+    row_number() over (partition by g.closed_at is null order by g.id) as nth
   from unfinished g
   where coalesce(g.closed_at < now() - interval '1 minute', g.created_at < now() - interval '1 day')
     and (select true from {schema}.job j where j.id = g.awaited_job_id) is null
@@ -60,7 +60,7 @@ suspect as materialized (
 judged as materialized (
   select g.id, g.is_closed,
     case
-      when g.place > 20 then 'unknown'
+      when g.nth > 20 then 'unknown'
       when exists (
         select
         from (

@@ -55,7 +55,7 @@ scanned as materialized (
 -- The events in these bounds that match the endpoint and are to be sent again.
 wanted as materialized (
   select e.seq, e.occurred_at, s.id, s.priority, s.tenant, s.lane_id,
-    row_number() over (order by e.seq) - 1 as place,
+    row_number() over (order by e.seq) - 1 as jobs_before,
     :which <> 'all'
       and greatest(e.fanned_out_at, h.ended_at)
         < {now} - (select t.completed_retention from {schema}.setting t) as is_unverified
@@ -99,7 +99,7 @@ wanted as materialized (
   priority => w.priority,
   tenant => w.tenant,
   created_at => {now},
-  due_at => {now} + (:first_delay_us + w.place * :interval_us) * interval '1 microsecond',
+  due_at => {now} + (:first_delay_us + w.jobs_before * :interval_us) * interval '1 microsecond',
   event_seq => w.seq,
   event_occurred_at => w.occurred_at,
   key => :endpoint_id::text,

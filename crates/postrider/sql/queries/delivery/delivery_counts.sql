@@ -8,11 +8,7 @@
 --   :count_max    bigint  the most rows to read per state; `is_cut` says that there may be more
 --
 -- Indexes: job_of_endpoint, job_history_of_endpoint, lane_pkey, job_pkey. One row per state.
-with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, :tenant, :endpoint_id::text, false) as lane_id
-  from {schema}.subscription d
-  where d.name = 'webhook.delivery' and d.deleted_at is null
-)
+with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)}
 
 select 'pending' as state,
   count(*) filter (where j.state = 'pending') as counted,

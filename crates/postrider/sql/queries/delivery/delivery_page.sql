@@ -9,13 +9,7 @@
 --   :seqs         bigint[]  only these events, or null for all
 --
 -- Indexes: job_of_endpoint, job_history_of_endpoint, job_attempt_of_job, event_is_one.
-with
--- The job kind of deliveries, and the endpoint's lane.
-stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, :tenant, :endpoint_id::text, false) as lane_id
-  from {schema}.subscription d
-  where d.name = 'webhook.delivery' and d.deleted_at is null
-),
+with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)},
 
 -- The newest of the unfinished and the finished deliveries.
 page as (

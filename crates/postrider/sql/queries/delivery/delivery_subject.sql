@@ -9,11 +9,7 @@
 --
 -- Indexes: job_of_endpoint, job_history_of_endpoint, event_is_one.
 -- Always one row: the events, and the last event scanned if the limit was reached.
-with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, :tenant, :endpoint_id::text, false) as lane_id
-  from {schema}.subscription d
-  where d.name = 'webhook.delivery' and d.deleted_at is null
-),
+with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)},
 
 scanned as materialized (
   (

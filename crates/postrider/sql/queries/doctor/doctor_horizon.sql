@@ -1,16 +1,16 @@
 -- Lists the sessions, prepared transactions, replication slots and standbys that keep the vacuum
 -- horizon from advancing, oldest first. Omits this session, and sessions of other databases, which
--- do not matter here. `held_ms` is the transaction's age, or null if that is unknown; `query_ms` is
+-- do not matter here. `open_ms` is the transaction's age, or null if that is unknown; `query_ms` is
 -- the time since the last statement began or ended.
 select who.kind, who.name, who.application, who.detail,
   age(who.xid)::bigint as transactions,
-  who.held_ms, who.query_ms
+  who.open_ms, who.query_ms
 from (
   select 'session' as kind, a.pid::text as name,
     coalesce(a.application_name, '') as application,
     concat_ws(', ', nullif(a.usename, ''), a.datname, a.state) as detail,
     coalesce(a.backend_xmin, a.backend_xid) as xid,
-    (extract(epoch from clock_timestamp() - a.xact_start) * 1000)::bigint as held_ms,
+    (extract(epoch from clock_timestamp() - a.xact_start) * 1000)::bigint as open_ms,
     (extract(epoch from clock_timestamp()
       - case a.state when 'active' then a.query_start else a.state_change end
     ) * 1000)::bigint as query_ms

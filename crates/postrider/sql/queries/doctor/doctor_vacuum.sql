@@ -14,7 +14,7 @@ select t.name as table, coalesce(s.n_dead_tup, 0) as dead,
       * greatest(c.reltuples, 0)
   )::bigint as threshold
 from unnest(array['owed', 'job', 'lease', 'session', 'fanout_failure'])
-  with ordinality t(name, place)
+  with ordinality t(name, nth)
 join pg_class c on c.oid = to_regclass({schema_literal} || '.' || quote_ident(t.name))
 left join pg_stat_user_tables s on s.relid = c.oid
 cross join lateral (
@@ -26,4 +26,4 @@ cross join lateral (
       as scale
   from pg_options_to_table(c.reloptions) p
 ) o
-order by t.place
+order by t.nth

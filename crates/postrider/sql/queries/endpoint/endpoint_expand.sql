@@ -31,7 +31,7 @@ taken as materialized (
   select j.*
   from generate_series(1, 4) p(priority)
   cross join lateral (
-    select j.id, j.ctid as version, j.event_seq, j.event_occurred_at, j.priority, j.origin,
+    select j.id, j.ctid as address, j.event_seq, j.event_occurred_at, j.priority, j.origin,
       j.created_at, j.due_at
     from {schema}.job j
     where j.subscription_id = (select fanout_id from stage)
@@ -50,7 +50,7 @@ taken as materialized (
 picked as materialized (
   select t.*
   from taken t
-  cross join lateral (select j.id from {schema}.job j where j.ctid = t.version limit 1) j
+  cross join lateral (select j.id from {schema}.job j where j.ctid = t.address limit 1) j
 ),
 
 -- Each job's event, and the last endpoint that an earlier run has served.
@@ -67,7 +67,7 @@ fact as materialized (
 found as materialized (
   select f.id as stage_job_id, f.event_seq, f.event_occurred_at, f.priority, f.origin, f.tenant,
     n.id as endpoint_id, n.filter,
-    row_number() over (partition by f.id order by n.id) as place
+    row_number() over (partition by f.id order by n.id) as nth
   from fact f
   cross join lateral (
     select distinct on (n.id) n.id, n.filter
@@ -118,7 +118,7 @@ wanted as materialized (
         )
     end as failure
   from found w
-  where w.place <= :endpoints_max
+  where w.nth <= :endpoints_max
 ),
 
 -- The deliveries whose filter matched or failed, with their lanes.
@@ -160,14 +160,14 @@ failed_filters as (
 
 -- The fan-out jobs with more endpoints to serve, and the last endpoint served.
 cut as materialized (
-  select w.stage_job_id, max(w.endpoint_id) filter (where w.place <= :endpoints_max) as after_id
+  select w.stage_job_id, max(w.endpoint_id) filter (where w.nth <= :endpoints_max) as after_id
   from found w
   group by w.stage_job_id
-  having max(w.place) > :endpoints_max
+  having max(w.nth) > :endpoints_max
 ),
 
 -- Saves the progress of these jobs.
-kept_place as (
+progress_saved as (
   insert into {schema}.endpoint_fanout as x (job_id, after_endpoint_id)
   select c.stage_job_id, c.after_id
   from cut c
@@ -183,7 +183,7 @@ moved_on as (
 ),
 
 -- Deletes the saved progress of the jobs that are complete.
-gone_place as (
+progress_deleted as (
   delete from {schema}.endpoint_fanout x
   where x.job_id = any(array(select f.id from fact f where f.after_id > 0))
     and x.job_id not in (select stage_job_id from cut)

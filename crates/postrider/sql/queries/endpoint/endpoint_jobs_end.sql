@@ -7,13 +7,7 @@
 --   :limit        bigint
 --
 -- Index: job_due_in_lane. Always one row: the number discarded.
-with
--- The job kind of deliveries, and the endpoint's lane.
-stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, :tenant, :endpoint_id::text, false) as lane_id
-  from {schema}.subscription d
-  where d.name = 'webhook.delivery' and d.deleted_at is null
-),
+with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)},
 
 doomed as materialized (
   select j.id

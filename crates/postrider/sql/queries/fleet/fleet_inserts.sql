@@ -6,6 +6,6 @@
 -- Always one row: an array in the order of the databases.
 select array(
   select pg_stat_get_db_tuples_inserted(d.oid)
-  from unnest(:database_oids) with ordinality d(oid, place)
-  order by d.place
+  from unnest(:database_oids) with ordinality d(oid, nth)
+  order by d.nth
 ) as inserts

@@ -64,9 +64,9 @@ pick as materialized (
 
 -- Locks the earliest due rows of that subscription and priority. A claim never waits, so it skips
 -- locked rows. Where rows may be batches, `rows_to_claim` says how many of them fit `jobs_max`. The
--- column `place` is the address of the locked version.
+-- column `address` finds the locked version.
 claimed as materialized (
-  select j.id, j.ctid as place
+  select j.id, j.ctid as address
   from {schema}.job j
   where j.subscription_id = (select id from pick)
     and j.priority = (select priority from pick)
@@ -109,7 +109,7 @@ running as (
     started_at = {now}
   -- Finds each job by the address of its locked version. If a job changed after this statement
   -- began, that version is not visible, so the job stays untouched and the lease has one job fewer.
-  where j.ctid = any(array(select place from claimed))
+  where j.ctid = any(array(select address from claimed))
   returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant,
     j.key, j.tick_at, j.arguments, j.headers, j.idempotency_key
 )

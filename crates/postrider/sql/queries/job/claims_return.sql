@@ -16,7 +16,7 @@ lost as materialized (
 ),
 
 -- Locks their jobs.
-held as materialized (
+locked as materialized (
   select j.id, j.cancel_requested_at is not null as is_cancelled
   from {schema}.job j
   where j.id = any(array(select unnest(job_ids) from lost))
@@ -34,14 +34,14 @@ back as (
     cancel_requested_at = null,
     due_at = {now},
     attempt = j.attempt - 1
-  where j.id = any(array(select id from held where not is_cancelled))
+  where j.id = any(array(select id from locked where not is_cancelled))
   returning j.*
 ),
 
 -- Deletes the jobs that were asked to stop.
 gone as (
   delete from {schema}.job j
-  where j.id = any(array(select id from held where is_cancelled))
+  where j.id = any(array(select id from locked where is_cancelled))
   returning j.*
 ),
 

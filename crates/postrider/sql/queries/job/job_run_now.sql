@@ -4,7 +4,7 @@
 --   :id  bigint  the job
 --
 -- Index: job_pkey. No row: the job is not pending.
-with held as materialized (
+with locked as materialized (
   select j.id, j.due_at <= {now} as was_due
   from {schema}.job j
   where j.id = :id and j.state = 'pending'
@@ -14,9 +14,9 @@ with held as materialized (
 made_due as (
   update {schema}.job j
   set due_at = least(j.due_at, {now})
-  from held h
-  where j.id = h.id and j.state = 'pending'
-  returning h.was_due, j.subscription_id, j.lane_id
+  from locked k
+  where j.id = k.id and j.state = 'pending'
+  returning k.was_due, j.subscription_id, j.lane_id
 ),
 
 -- Calls the job's lane, so that it gets a turn.

@@ -64,7 +64,7 @@ crowded as materialized (
 ),
 
 -- Locks the jobs that are still leased under these tokens.
-held as materialized (
+locked as materialized (
   select j.*, d.session_id, d.name,
     cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others
   from dead d
@@ -81,41 +81,41 @@ held as materialized (
 
 -- Decides about each job. `final_state` is null if the job becomes pending again.
 judged as materialized (
-  select h.id, h.session_id, h.attempt, h.started_at, h.subscription_id,
+  select k.id, k.session_id, k.attempt, k.started_at, k.subscription_id,
     case
-      when h.cancel_requested_at is not null then 'cancelled'
+      when k.cancel_requested_at is not null then 'cancelled'
       when s.lane_on_failure = 'block' or b.is_behind or p.is_spared or x.is_excused then null
-      when h.attempt >= s.max_attempts::bigint + h.extra_attempts then 'discarded'
+      when k.attempt >= s.max_attempts::bigint + k.extra_attempts then 'discarded'
     end as final_state,
-    s.lane_on_failure = 'park' as parks, h.lane_id, h.event_seq, h.event_occurred_at, h.tenant,
-    h.key, b.is_behind, p.is_spared, x.is_excused, c.is_suspect,
+    s.lane_on_failure = 'park' as parks, k.lane_id, k.event_seq, k.event_occurred_at, k.tenant,
+    k.key, b.is_behind, p.is_spared, x.is_excused, c.is_suspect,
     format(
-      'attempt %s of %s died with its process (%s)%s', h.attempt,
-      s.max_attempts::bigint + h.extra_attempts, h.name,
+      'attempt %s of %s died with its process (%s)%s', k.attempt,
+      s.max_attempts::bigint + k.extra_attempts, k.name,
       case
-        when h.crashes >= 2 and not c.had_neighbours
+        when k.crashes >= 2 and not c.had_neighbours
           then '; the job ran alone, so it is the likely cause'
       end) as error
-  from held h
-  join {schema}.subscription s on s.id = h.subscription_id
-  cross join lateral (select s.batch_max is not null and h.ran_with_others as is_spared) p
+  from locked k
+  join {schema}.subscription s on s.id = k.subscription_id
+  cross join lateral (select s.batch_max is not null and k.ran_with_others as is_spared) p
   cross join lateral (
-    select h.place is not null
+    select k.place is not null
       and not p.is_spared
       and exists (
         select from {schema}.job o
-        where o.lane_id = h.lane_id
+        where o.lane_id = k.lane_id
           and o.place is not null
-          and (o.place, o.id) < (h.place, h.id)
-          and o.lease_token = h.lease_token) as is_behind) b
+          and (o.place, o.id) < (k.place, k.id)
+          and o.lease_token = k.lease_token) as is_behind) b
   cross join lateral (
     select not b.is_behind and exists (select from handled a where a.id = s.id) as is_suspect,
-      h.session_id in (select session_id from crowded) as had_neighbours) c
+      k.session_id in (select session_id from crowded) as had_neighbours) c
   cross join lateral (
     select c.is_suspect
       and c.had_neighbours
       and not p.is_spared
-      and coalesce(h.crashes, 0) < 10 as is_excused) x
+      and coalesce(k.crashes, 0) < 10 as is_excused) x
 ),
 
 -- Makes jobs pending again.
@@ -187,7 +187,7 @@ logged as (
 )
 
 select array(select token from dead) as tokens, (select count(*) from judged) as rescued,
-  exists (select from held where batch_size is not null) as has_split,
+  exists (select from locked where batch_size is not null) as has_split,
   (select count(*) from judged where final_state is not null) as ended,
   array(select subscription_id from judged where final_state is null and not is_behind) as retried,
   array(select subscription_id from judged where final_state = 'discarded') as discarded

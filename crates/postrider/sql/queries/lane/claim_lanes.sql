@@ -65,10 +65,10 @@ pick as materialized (
 ),
 
 -- Locks the lanes of that subscription whose turn has come, earliest first. A claim never waits, so
--- it skips locked lanes. `spot` is the address of the locked version. For a batched subscription,
+-- it skips locked lanes. `address` finds the locked version. For a batched subscription,
 -- `lanes_to_claim` estimates how many lanes yield `jobs_max` jobs.
 turn as materialized (
-  select l.id, l.version, l.ctid as spot
+  select l.id, l.version, l.ctid as address
   from {schema}.lane l
   where l.subscription_id = (select id from pick)
     and l.turn_at <= (select at from moment)
@@ -89,7 +89,7 @@ turn as materialized (
 -- The lock returned the lane's newest version, but its jobs are read from this statement's
 -- snapshot. A lane whose `version` differs between the two is left for the next claim.
 served as materialized (
-  select l.id, l.ctid as spot, cardinality(l.running) as running, n.running_max, n.rate_jobs,
+  select l.id, l.ctid as address, cardinality(l.running) as running, n.running_max, n.rate_jobs,
     n.rate_per, n.full_at,
     case
       -- An ordered lane without a rate starts nothing while a job of it is leased. Otherwise it
@@ -119,7 +119,7 @@ served as materialized (
     -- an old snapshot keeps alive.
     select l.ctid, l.*
     from {schema}.lane l
-    where l.ctid = t.spot and l.version = t.version
+    where l.ctid = t.address and l.version = t.version
     limit 1) l
   cross join pick p
   cross join moment m
@@ -303,7 +303,7 @@ moved as (
     token_at = r.full_then - r.rate_per + r.rate_per / r.rate_jobs
   from result r
   -- Finds the lane by the address of its locked version.
-  where l.ctid = r.spot and not r.is_over
+  where l.ctid = r.address and not r.is_over
 )
 
 -- `looked_at` counts the lanes that had their turn, and `more` those with further due jobs.

@@ -18,7 +18,7 @@ s as materialized (
 -- The next rows of `job`, with the lane and place that those of the subscription should have.
 -- `jobs` is the running total of their jobs.
 scanned as materialized (
-  select j.ctid as spot, j.id, j.state, j.lane_id, j.place, j.due_at, j.jobs,
+  select j.ctid as address, j.id, j.state, j.lane_id, j.place, j.due_at, j.jobs,
     case
       when j.subscription_id = :subscription_id
         then {schema}.lane_of(
@@ -68,7 +68,7 @@ moved as (
   update {schema}.job j
   set lane_id = w.new_id, place = w.new_place
   from wrong w
-  where j.ctid = w.spot
+  where j.ctid = w.address
     and w.id = any(array(select id from free))
     and j.state = 'pending'
   returning j.subscription_id, j.lane_id, j.due_at

@@ -12,9 +12,9 @@
 --
 -- Always one row: the number of calls left, and the due time of the first call found.
 with
--- Locks the due calls. The column `place` is the address of each.
+-- Locks the due calls.
 due as materialized (
-  select c.ctid as place, c.subscription_id, c.lane_id, c.due_at
+  select c.ctid as address, c.subscription_id, c.lane_id, c.due_at
   from unnest(:subscriptions::integer[]) w(id)
   cross join lateral (
     select c.ctid, c.*
@@ -72,7 +72,7 @@ new as (
 drained as (
   delete from {schema}.lane_call c
   where c.ctid = any(array(
-    select d.place
+    select d.address
     from due d
     -- `is true` makes this condition a hash lookup, whatever the estimated number of lanes.
     where (d.lane_id in (select id from known union all select id from new)) is true))

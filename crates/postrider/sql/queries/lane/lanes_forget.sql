@@ -27,10 +27,10 @@ over as materialized (
 
 -- The addresses of their calls.
 unheard as materialized (
-  select c.place
+  select c.address
   from {schema}.subscription s
   cross join lateral (
-    select c.ctid as place
+    select c.ctid as address
     from {schema}.lane_call c
     where c.subscription_id = s.id
     limit :rows_max
@@ -47,7 +47,7 @@ gone as (
 
 silent as (
   delete from {schema}.lane_call c
-  where c.ctid = any(array(select place from unheard))
+  where c.ctid = any(array(select address from unheard))
   returning 1
 )
 

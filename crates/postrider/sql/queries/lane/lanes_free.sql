@@ -15,7 +15,7 @@ with moment as materialized (
 -- time of those that are pending again. `goes_on` says that its hold ends: the job that blocked it
 -- has left `job`, or the job that parked it is back there.
 left_running as materialized (
-  select l.id, l.ctid as spot, l.next_due_at, l.bucket_full_at, r.due_again_at,
+  select l.id, l.ctid as address, l.next_due_at, l.bucket_full_at, r.due_again_at,
     case
       when r.has_batch then {schema}.jobs_of_rows(r.rows_running)
       else r.rows_running
@@ -53,7 +53,7 @@ left_running as materialized (
 -- The new state of each lane. An empty lane stays until the bucket of its rate is full. `is_plain`
 -- means that it has no limits of its own and no hold that must be kept.
 result as materialized (
-  select f.id, f.spot, f.still,
+  select f.id, f.address, f.still,
     cardinality(f.still) >= f.running_max as is_full,
     coalesce(
       least(f.next_due_at, f.due_again_at, case when f.goes_on then (select at from moment) end),
@@ -94,5 +94,5 @@ set running = r.still,
   held_job_id = case when not r.goes_on then l.held_job_id end
 from result r
 -- Finds the lane by its address, which is stable because the lane is locked.
-where l.ctid = r.spot
+where l.ctid = r.address
   and not (r.is_plain and r.still = '{}' and r.next_due_at is null)

@@ -40,16 +40,16 @@ expired as materialized (
 
 -- The addresses of a chunk of their members.
 members as materialized (
-  select m.place
+  select m.address
   from expired e
   cross join lateral (
-    select m.ctid as place from {schema}.group_member m where m.group_id = e.id limit :rows_max) m
+    select m.ctid as address from {schema}.group_member m where m.group_id = e.id limit :rows_max) m
   limit :rows_max
 ),
 
 emptied as (
   delete from {schema}.group_member m
-  where m.ctid = any(array(select place from members))
+  where m.ctid = any(array(select address from members))
 ),
 
 -- Deletes the groups, unless they may have more members than that chunk.

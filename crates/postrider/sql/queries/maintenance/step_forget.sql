@@ -6,7 +6,7 @@
 --
 -- Indexes: job_step_to_check, the primary keys of job and job_history, one probe per step.
 with due as materialized (
-  select s.ctid as place, s.job_id, s.check_at
+  select s.ctid as address, s.job_id, s.check_at
   from {schema}.job_step s
   where s.check_at >= coalesce(:scan_bound, '-infinity')
     and s.check_at < {now}
@@ -15,7 +15,7 @@ with due as materialized (
 
 -- Whether each step's job still exists, unfinished or in the history.
 judged as materialized (
-  select d.place,
+  select d.address,
     coalesce(
       (select true from {schema}.job j where j.id = d.job_id),
       (select true from {schema}.job_history h where h.id = d.job_id limit 1),
@@ -25,13 +25,13 @@ judged as materialized (
 
 forgotten as (
   delete from {schema}.job_step s
-  where s.ctid = any(array(select place from judged where not is_kept))
+  where s.ctid = any(array(select address from judged where not is_kept))
 ),
 
 kept as (
   update {schema}.job_step s
   set check_at = {now} + interval '1 day'
-  where s.ctid = any(array(select place from judged where is_kept))
+  where s.ctid = any(array(select address from judged where is_kept))
 )
 
 select count(*) as looked_at, (select min(d.check_at) from due d) as bound

@@ -8,10 +8,10 @@
 with {privileges(role_kind => :role_kind)}
 
 select n.object,
-  string_agg(p.privilege, ', ' order by p.place) as privileges,
+  string_agg(p.privilege, ', ' order by p.nth) as privileges,
   quote_ident(current_user) as role
 from of_role n
-cross join regexp_split_to_table(n.privileges, ', ') with ordinality p(privilege, place)
+cross join regexp_split_to_table(n.privileges, ', ') with ordinality p(privilege, nth)
 where not case n.kind
   when 'schema' then has_schema_privilege(n.oid, p.privilege)
   when 'table' then has_table_privilege(n.oid, p.privilege)

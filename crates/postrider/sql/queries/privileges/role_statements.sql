@@ -8,7 +8,7 @@ with {privileges(role_kind => :role_kind)}
 
 select s.statement
 from (
-  select 0 as place, format('create role %I login', :role::text) as statement
+  select 0 as nth, format('create role %I login', :role::text) as statement
   where not exists (select from pg_roles r where r.rolname = :role)
   union all
   -- A non-superuser can create a schema only for a role that it is a member of.
@@ -24,9 +24,9 @@ from (
   from of_role n
   union all
   -- Each node of a Citus cluster has its own Postrider, but a role is created on all of them.
-  select c.place, c.statement
+  select c.nth, c.statement
   from pg_extension e,
     (values (1.5, 'set citus.enable_ddl_propagation = off'),
-       (4, 'reset citus.enable_ddl_propagation')) c(place, statement)
+       (4, 'reset citus.enable_ddl_propagation')) c(nth, statement)
   where e.extname = 'citus') s
-order by s.place, s.statement
+order by s.nth, s.statement

@@ -7,8 +7,8 @@
 -- Indexes: session_live, lease_of_session, job_pkey. No row: the worker has no lease.
 select l.session_id, l.token,
   l.claimed_at < now() - :old_after_us * interval '1 microsecond' as is_old,
-  coalesce(held.ids, '{}') as job_ids,
-  coalesce(held.cancelled, '{}') as cancelled_ids
+  coalesce(leased.ids, '{}') as job_ids,
+  coalesce(leased.cancelled, '{}') as cancelled_ids
 from {schema}.session s
 cross join lateral (select * from {schema}.lease l where l.session_id = s.id offset 0) l
 cross join lateral (
@@ -19,5 +19,5 @@ cross join lateral (
     select {jobs_in_row(row => j)}, j.lease_token, j.cancel_requested_at
     from {schema}.job j
     where j.id = u.id) j
-  where j.lease_token = l.token) held
+  where j.lease_token = l.token) leased
 where s.worker_id = :worker and s.ended_at is null

@@ -23,9 +23,9 @@ with clients as materialized (
       select from {schema}.session o where o.id = :session and o.version = :pull_version) as ask
 ),
 
--- The current shares of live sessions.
-held as materialized (
-  select h.queue, w.id as session_id, sum(h.places)::integer as places
+-- The current shares of live sessions. The column `queue_share.places` counts slots.
+shares as materialized (
+  select h.queue, w.id as session_id, sum(h.places)::integer as slots
   from {schema}.queue_share h
   join {schema}.session o on o.id = h.session_id and o.ended_at is null
   cross join lateral (
@@ -44,7 +44,7 @@ asked as materialized (
     case
       when c.ask
         then coalesce(
-          (select h.places from held h where h.queue = q.name and h.session_id = c.id), 0)
+          (select h.slots from shares h where h.queue = q.name and h.session_id = c.id), 0)
       else a.wanted
     end as taken,
     not c.ask and q.pull_waited_at > now() - interval '30 seconds' as others_pull
@@ -56,11 +56,11 @@ asked as materialized (
 -- The sessions that share each queue: the caller, the others with a share, and pull clients that
 -- were recently refused.
 living as materialized (
-  select a.name as queue, a.session_id, 0 as places
+  select a.name as queue, a.session_id, 0 as slots
   from asked a
   union all
-  select h.queue, h.session_id, h.places
-  from held h
+  select h.queue, h.session_id, h.slots
+  from shares h
   join asked a on a.name = h.queue
   where h.session_id <> a.session_id
   union all
@@ -68,17 +68,17 @@ living as materialized (
   from asked a
   cross join clients c
   where a.others_pull
-    and not exists (select from held h where h.queue = a.name and h.session_id = c.id)
+    and not exists (select from shares h where h.queue = a.name and h.session_id = c.id)
 ),
 
 -- For each queue, the remainder of an equal division, and the slots that no other session has.
 counted as materialized (
   select a.*, l.sessions,
     a.running_max % l.sessions as left_over,
-    greatest(0, a.running_max - l.places) as free
+    greatest(0, a.running_max - l.slots) as free
   from asked a
   cross join lateral (
-    select count(*)::integer as sessions, sum(v.places)::integer as places
+    select count(*)::integer as sessions, sum(v.slots)::integer as slots
     from living v
     where v.queue = a.name) l
 ),
@@ -187,7 +187,7 @@ judged as materialized (
       when c.is_paused then 0
       when c.is_pull then greatest(0, least(c.wanted, least(f.fair, c.free) - c.taken))
       else least(f.fair, c.free)
-    end as places,
+    end as slots,
     least(f.fair, c.free) as share
   from counted c
   left join ranked r on r.queue = c.name and r.session_id = c.session_id
@@ -199,10 +199,10 @@ judged as materialized (
 -- Stores the caller's share.
 kept as (
   insert into {schema}.queue_share as h (queue, session_id, places)
-  select j.name, :session, case when j.is_pull then j.places else greatest(j.taken, j.share) end
+  select j.name, :session, case when j.is_pull then j.slots else greatest(j.taken, j.share) end
   from judged j
   where j.running_max is not null
-    and (j.places > 0 or not j.is_pull)
+    and (j.slots > 0 or not j.is_pull)
     and exists (select from {schema}.session o where o.id = :session and o.ended_at is null)
   on conflict (queue, session_id) do update
   set places = excluded.places
@@ -216,10 +216,10 @@ noted as (
   set pull_waited_at = now()
   from judged j
   where j.is_pull
-    and j.places = 0
+    and j.slots = 0
     and j.share is not null
     and q.name = j.name
     and coalesce(q.pull_waited_at, '-infinity') < now() - interval '10 seconds'
 )
 
-select j.name, j.places, j.running_max is not null as has_limit from judged j
+select j.name, j.slots, j.running_max is not null as has_limit from judged j

@@ -5,7 +5,7 @@
 --   :after_id   bigint  the chunk starts after this job
 --   :jobs_max   bigint  the size of the chunk
 --
--- Index: job_next. Always one row, which `cancel_summary` describes.
+-- Index: job_next. Always one row, which `cancel_jobs` describes.
 with scanned as materialized (
   select j.id
   from {schema}.replay r
@@ -18,11 +18,6 @@ with scanned as materialized (
   limit :jobs_max
 ),
 
-picked as (
-  select id
-  from scanned
-),
-
 -- Notes in the replay's own list which of its jobs are cancelled.
 noted as (
   update {schema}.replay_job m
@@ -31,14 +26,7 @@ noted as (
     and m.event_seq = any(array(
       select j.event_seq
       from {schema}.job j
-      where j.id = any(array(select id from picked)) and j.state = 'pending'))
+      where j.id = any(array(select id from scanned)) and j.state = 'pending'))
 ),
 
-{cancel_jobs(jobs => picked)}
-
-{cancel_summary(
-  scanned => scanned,
-  picked => picked,
-  locked => held,
-  cancelled => gone,
-  asked => asked)}
+{cancel_jobs(scanned => scanned)}

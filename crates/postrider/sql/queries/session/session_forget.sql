@@ -12,12 +12,12 @@ woken as (
   from (
     select o.id, o.ended_at,
       max(coalesce(o.ended_at, 'infinity'))
-        over (partition by o.name order by o.started_at) as held_until
+        over (partition by o.name order by o.started_at) as alive_until
     from {schema}.session o
     where o.version <> 'pull'
       and o.end_reason is distinct from 'lost'
       and exists (select from {schema}.fleet_lease)) w
-  where w.ended_at < w.held_until
+  where w.ended_at < w.alive_until
   order by w.ended_at desc offset 1000
 ),
 

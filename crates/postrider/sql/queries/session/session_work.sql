@@ -51,7 +51,7 @@ named as materialized (
 ),
 
 -- The running jobs of each session. Those of a worker's pulls count for the worker.
-held as materialized (
+busy as materialized (
   select coalesce(o.worker_id, o.id) as session_id,
     sum(r.jobs) as jobs,
     array_agg(r.id order by r.started_at, r.id) as ids,
@@ -68,11 +68,11 @@ select o.id, o.host, o.is_piped is true as is_piped, o.started_at,
   coalesce(n.subscriptions[: :names_max], '{}')::text[] as subscriptions,
   coalesce(n.kinds[: :names_max], '{}')::text[] as kinds,
   coalesce(n.queues[: :names_max], '{}')::text[] as queues,
-  coalesce(h.jobs, 0) as jobs,
+  coalesce(b.jobs, 0) as jobs,
   (select count(*) > :count_max from leased) as is_cut,
-  coalesce(h.ids[: :jobs_max], '{}') as job_ids,
-  coalesce(h.names[: :jobs_max], '{}')::text[] as job_names,
-  coalesce(h.starts[: :jobs_max], '{}') as job_starts
+  coalesce(b.ids[: :jobs_max], '{}') as job_ids,
+  coalesce(b.names[: :jobs_max], '{}')::text[] as job_names,
+  coalesce(b.starts[: :jobs_max], '{}') as job_starts
 from asked o
 left join named n on n.session_id = o.id
-left join held h on h.session_id = o.id
+left join busy b on b.session_id = o.id

@@ -8,7 +8,7 @@
 select n.object, n.name
 from (
   select d.object, d.name,
-    row_number() over (partition by d.object order by length(d.name), d.name) as place
+    row_number() over (partition by d.object order by length(d.name), d.name) as nth
   from (
     select s.source as object, s.name
     from {schema}.subscription s
@@ -18,5 +18,5 @@ from (
     from {schema}.event_type t) d
   where strpos(lower(d.name), lower(:text collate "C")) > 0
     and d.name not like 'postrider.%') n
-where n.place <= :rows_max
-order by n.place
+where n.nth <= :rows_max
+order by n.nth

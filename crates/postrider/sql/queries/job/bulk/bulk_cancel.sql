@@ -2,14 +2,7 @@
 --
 -- `job_selection` declares the parameters. Indexes: job_pkey and job_batches, a range of each.
 --
--- Always one row, which `cancel_summary` describes.
+-- Always one row, which `cancel_jobs` describes.
 with {selected_unfinished},
 
-{cancel_jobs(jobs => picked)}
-
-{cancel_summary(
-  scanned => scanned,
-  picked => picked,
-  locked => held,
-  cancelled => gone,
-  asked => asked)}
+{cancel_jobs(scanned => scanned, jobs => picked)}

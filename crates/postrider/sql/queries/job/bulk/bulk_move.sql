@@ -6,12 +6,12 @@
 -- Indexes: job_pkey and job_batches, a range of each.
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
--- `held_by_others` lists the jobs that were skipped.
+-- `locked_by_others` lists the jobs that were skipped.
 with {selected_unfinished},
 
 -- Locks the jobs. Those that others have locked are skipped, because waiting could deadlock with a
 -- business transaction.
-held as materialized (
+locked as materialized (
   select j.id
   from {schema}.job j
   where j.id = any(array(select id from picked))
@@ -22,7 +22,7 @@ held as materialized (
 changed as (
   update {schema}.job j
   set due_at = :run_at
-  where j.id = any(array(select id from held)) and j.state = 'pending'
+  where j.id = any(array(select id from locked)) and j.state = 'pending'
   returning j.id, j.subscription_id, j.lane_id
 ),
 
@@ -32,5 +32,5 @@ called as (
 )
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
-  array(select p.id from picked p where p.id not in (select h.id from held h)) as held_by_others
+  array(select p.id from picked p where p.id not in (select k.id from locked k)) as locked_by_others
 from scanned l

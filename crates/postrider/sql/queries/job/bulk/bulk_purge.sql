@@ -5,7 +5,7 @@
 -- job_history_batches, a range in each partition.
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
--- `held_by_others` lists the jobs that were skipped.
+-- `locked_by_others` lists the jobs that were skipped.
 with {selected_finished},
 
 -- The unique keys that are kept beyond the end of these jobs.
@@ -49,5 +49,5 @@ noted as (
 )
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
-  array(select job_id from keyed except select job_id from locked) as held_by_others
+  array(select job_id from keyed except select job_id from locked) as locked_by_others
 from scanned l

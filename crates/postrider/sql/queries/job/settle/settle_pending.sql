@@ -24,7 +24,7 @@ with result as materialized (
 ),
 
 -- Locks the jobs that are still leased under their tokens.
-held as materialized (
+locked as materialized (
   select j.id, j.attempt, j.started_at,
     j.cancel_requested_at is not null as cancelled,
     r.delay, replace(r.outcome, 'crash ', '') as outcome, r.outcome like 'crash %' as has_crashed,
@@ -47,8 +47,8 @@ held as materialized (
 -- The outcomes without their reports, which can be large, because `back` reads this once for each
 -- job.
 decided as materialized (
-  select h.id, h.delay, h.outcome, h.has_crashed, h.error, h.report is not null as has_report
-  from held h
+  select k.id, k.delay, k.outcome, k.has_crashed, k.error, k.report is not null as has_report
+  from locked k
 ),
 
 -- Makes the jobs pending. It uses a subquery, because a join would read all of `job` if the table
@@ -63,32 +63,32 @@ back as (
         case
           -- The unstarted rest of a batch keeps its due time, and so its position among the due
           -- jobs.
-          when h.outcome = 'unstarted' and current_setting('postrider.batches', true) = 'whole'
+          when k.outcome = 'unstarted' and current_setting('postrider.batches', true) = 'whole'
             then j.due_at
-          else now() + (:clock_shift + h.delay) * interval '1 microsecond'
+          else now() + (:clock_shift + k.delay) * interval '1 microsecond'
         end,
-        case when h.outcome = 'retry' then j.attempt else j.attempt - 1 end,
+        case when k.outcome = 'retry' then j.attempt else j.attempt - 1 end,
         case
-          when h.has_crashed then least(coalesce(j.crashes, 0) + 1, 100)
-          when h.outcome not in ('retry', 'snoozed') then j.crashes
+          when k.has_crashed then least(coalesce(j.crashes, 0) + 1, 100)
+          when k.outcome not in ('retry', 'snoozed') then j.crashes
         end,
         case
-          when h.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
+          when k.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
           -- A snooze without a report may come from the engine, and says nothing about the
           -- receiver.
-          when h.outcome <> 'retry' and not h.has_report then j.unreached_since
+          when k.outcome <> 'retry' and not k.has_report then j.unreached_since
         end,
-        coalesce(h.error, j.last_error)
-      from decided h
-      where h.id = j.id
+        coalesce(k.error, j.last_error)
+      from decided k
+      where k.id = j.id
       limit 1)
-  where j.id = any(array(select h.id from held h where not h.cancelled))
+  where j.id = any(array(select k.id from locked k where not k.cancelled))
 ),
 
 -- Deletes the jobs that were asked to stop.
 gone as (
   delete from {schema}.job j
-  where j.id = any(array(select h.id from held h where h.cancelled))
+  where j.id = any(array(select k.id from locked k where k.cancelled))
   returning j.*
 ),
 
@@ -98,7 +98,7 @@ kept as (
     jobs => gone,
     state => 'cancelled',
     at => {now},
-    error => coalesce((select h.error from held h where h.id = j.id limit 1), j.last_error),
+    error => coalesce((select k.error from locked k where k.id = j.id limit 1), j.last_error),
     session => :session)}
 ),
 
@@ -106,16 +106,16 @@ kept as (
 logged as (
   insert into {schema}.job_attempt
     (job_id, attempt, started_at, finished_at, session_id, outcome, error, report)
-  select h.id, h.attempt, h.started_at, {now}, :session,
+  select k.id, k.attempt, k.started_at, {now}, :session,
     case
-      when h.cancelled then 'cancelled'
-      when h.outcome = 'unreached' then 'snoozed'
-      else h.outcome
+      when k.cancelled then 'cancelled'
+      when k.outcome = 'unreached' then 'snoozed'
+      else k.outcome
     end,
-    h.error, h.report
-  from held h
-  where h.outcome <> 'unstarted'
+    k.error, k.report
+  from locked k
+  where k.outcome <> 'unstarted'
 )
 
 select id
-from held
+from locked
