@@ -27,6 +27,7 @@ pub(crate) mod job_context;
 pub(crate) mod job_documents;
 pub(crate) mod job_search;
 pub(crate) mod names;
+pub(crate) mod pace;
 pub(crate) mod page;
 pub(crate) mod periodic;
 pub(crate) mod replay;

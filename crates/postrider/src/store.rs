@@ -76,6 +76,8 @@ mod source;
 #[cfg(feature = "webhook")]
 pub(crate) mod source_settings;
 mod state_counts;
+#[cfg(test)]
+pub(crate) mod stopped_clock;
 mod subscription;
 mod subscription_secret;
 mod tally;

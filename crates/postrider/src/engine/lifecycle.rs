@@ -299,7 +299,7 @@ impl Handle {
         let _housekeeping = self.signals.housekeeping.lock().await;
         let _checking = self.signals.checking.lock().await;
         self.store.housekeeping().await?;
-        alerts::check(&self.store, true).await
+        alerts::Checks::new().run(&self.store, true).await
     }
 
     /// Enqueues the jobs of periodic jobs that are due now, with the engine's clock. Every process

@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use self::recovery::Cause;
+use self::recovery::{Cause, RetrySearch};
 use self::wake_lock::WakeLock;
 use self::watermark::{Claim, Watermark};
 use super::claim::Handover;
@@ -90,6 +90,7 @@ pub(crate) struct Relay {
     outage: Option<Cause>,
     /// Events whose attempt has yet to be refunded, for example because the database is down.
     refunds: Vec<i64>,
+    retry_search: RetrySearch,
     /// The earliest start of the next pass, after a partial batch.
     rests_until: Option<Instant>,
     /// Successful fan-outs since the last failed pass or round of retries. While some events
@@ -126,6 +127,7 @@ impl Relay {
             wake_lock_refused: false,
             outage: None,
             refunds: Vec::new(),
+            retry_search: RetrySearch::new(),
             rests_until: None,
             succeeded: 0,
             last_help,
@@ -211,9 +213,7 @@ impl Relay {
             // that woke the relay.
             self.wake_lock.release().await;
         }
-        if self.try_failures(stop).await? {
-            self.try_behind(stop).await?;
-        }
+        self.retry_if_due(stop).await?;
         Ok(more)
     }
 
@@ -336,7 +336,7 @@ impl Relay {
     async fn idle(&mut self) {
         self.wake_lock.release().await;
         let search = self.watermark.until_search().unwrap_or(Duration::MAX);
-        let sweep = jittered(self.config.sweep).min(search);
+        let sweep = jittered(self.config.sweep).min(search).min(self.retry_search.sleep_max());
         if !self.config.uses_sessions {
             tokio::time::sleep(sweep).await;
             return;

@@ -37,6 +37,12 @@ const FULL_SCAN_MIN: Duration = Duration::from_millis(50);
 /// The minimum delay between an empty bounded scan and the following full scan.
 const SCAN_AGAIN: Duration = Duration::from_millis(1);
 
+/// The duration from which an empty full scan sets bounds. A faster one is due again by the next
+/// poll anyway.
+const SLOW_SCAN: Duration = Duration::from_millis(100);
+/// How far this process's clock may be ahead of the database's before jobs wait for a full scan.
+const CLOCK_SKEW: Duration = Duration::from_secs(60);
+
 /// The due time at which a claim starts, per priority. The epoch means no bound.
 pub(crate) type Since = [OffsetDateTime; PRIORITIES];
 
@@ -94,6 +100,17 @@ impl Bounds {
         let Some(bound) = self.from.get_mut(index) else { return };
         // A full scan may lower the bound: more jobs can follow the job that it found.
         *bound = if was_full { reached } else { reached.max(*bound) };
+    }
+
+    /// Raises the bounds to shortly before `now`, if a slow full scan has found no job. An idle
+    /// worker would otherwise repeat that scan at every poll, since only a job gives it a bound.
+    ///
+    /// Not for lanes: their bound also becomes a lane's turn, which only the database's clock may
+    /// decide.
+    pub(crate) fn record_no_job(&mut self, from: Since, took: Duration, now: OffsetDateTime) {
+        if from == FROM_THE_BEGINNING && took >= SLOW_SCAN {
+            self.from = self.from.map(|bound| bound.max(now - CLOCK_SKEW));
+        }
     }
 
     /// How long the caller may sleep after an empty scan that started at `from`.
@@ -172,6 +189,24 @@ mod tests {
         assert_eq!(bounds.next()[1], at(900), "a bound does not go back by itself");
         tokio::time::advance(Duration::from_millis(300)).await;
         assert_eq!(bounds.next(), FROM_THE_BEGINNING, "ten times what the full scan took");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_worker_that_has_never_found_a_job_paces_its_slow_full_scans_too() {
+        let mut bounds = Bounds::default();
+        let mut scan_in_vain = |took| {
+            let from = bounds.next();
+            bounds.record_scan(from, took, None);
+            bounds.record_no_job(from, took, at(60_000));
+            from
+        };
+
+        assert_eq!(scan_in_vain(Duration::from_millis(1)), FROM_THE_BEGINNING);
+        assert_eq!(scan_in_vain(Duration::from_millis(500)), FROM_THE_BEGINNING, "one was fast");
+        tokio::time::advance(Duration::from_millis(4_999)).await;
+        assert_eq!(scan_in_vain(Duration::ZERO), [at(0); PRIORITIES]);
+        tokio::time::advance(Duration::from_millis(1)).await;
+        assert_eq!(scan_in_vain(Duration::ZERO), FROM_THE_BEGINNING);
     }
 
     #[tokio::test(start_paused = true)]

@@ -3,12 +3,14 @@
 //! One statement enqueues a schedule's jobs and advances its next tick, so a tick gets at most one
 //! job across all processes.
 
+use std::time::Duration;
+
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::Store;
+use super::{Store, micros};
 use crate::model::periodic::PeriodicInfo;
 use crate::periodic::schedule::Plan;
 use crate::sql;
@@ -90,9 +92,13 @@ impl Store {
         })
     }
 
-    /// The schedules that are due, at most a hundred.
-    pub(crate) async fn due_periodic(&self) -> Result<Vec<DuePeriodic>, Error> {
-        let rows = self.query(sql::PeriodicDue).await?;
+    /// At most a hundred due schedules, without those that are due for longer than `overdue_max`.
+    pub(crate) async fn due_periodic(
+        &self,
+        overdue_max: Option<Duration>,
+    ) -> Result<Vec<DuePeriodic>, Error> {
+        let overdue_max_us = overdue_max.map(micros);
+        let rows = self.query(sql::PeriodicDue { overdue_max_us: &overdue_max_us }).await?;
         let due = rows.iter().map(|row| {
             Ok(DuePeriodic {
                 id: row.try_get("id")?,

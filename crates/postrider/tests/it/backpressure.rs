@@ -107,3 +107,26 @@ async fn an_engine_counts_undelivered_events_once_and_accepts_again_at_nine_tent
     fixture.sql(&format!("{old}; {MEASURE}")).await;
     assert_eq!(admin.backlog_limits().await.unwrap()[0].backlog, 18);
 }
+
+#[tokio::test]
+async fn a_slow_measurement_is_repeated_only_after_twenty_times_its_duration() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a"]).await;
+    fixture.admin().await.limit_backlog(BacklogScope::Type, "a", 1).await.unwrap();
+
+    // The trigger stands for the deleted jobs that a measurement reads beside an old snapshot.
+    let slow = "create function slow() returns trigger language plpgsql
+          as 'begin perform pg_sleep(0.1); return null; end';
+        create trigger slow before update on postrider.backlog_limit execute function slow()";
+    fixture.sql(&format!("{slow}; {MEASURE}")).await;
+    fixture
+        .sql("create table first as select measured_at, due_at from postrider.backlog_limit")
+        .await;
+
+    let repeated = "select count(*) from postrider.backlog_limit l, first f
+        where l.measured_at > f.measured_at";
+    for (at, repeats) in [("measured_at + '1.99 seconds'", 0), ("due_at", 1)] {
+        fixture.sql(&format!("select postrider.measure_backlogs({at}) from first")).await;
+        assert_eq!(fixture.count(repeated).await, repeats, "at {at}");
+    }
+}

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep_until};
 use super::server::Server;
 use super::service::Service;
 use crate::Error;
-use crate::engine::upkeep::alerts;
+use crate::engine::upkeep::alerts::Checks;
 use crate::jitter::chance;
 use crate::store::Store;
 
@@ -48,6 +48,7 @@ impl DatabaseUpkeep {
         let mut rounds_since_check = 0;
         let mut rounds_since_housekeeping = HOUSEKEEPING_EVERY;
         let mut failures = 0_u32;
+        let mut checks = Checks::new();
 
         loop {
             sleep_until(next).await;
@@ -66,7 +67,7 @@ impl DatabaseUpkeep {
             reservation.take(CONNECTIONS).await;
             // Keeps the connections, but the budget must not count this round as an awake engine.
             reservation.retire(CONNECTIONS);
-            let outcome = Box::pin(round(store, service, with_housekeeping)).await;
+            let outcome = Box::pin(round(store, service, &mut checks, with_housekeeping)).await;
 
             // An outage of the server is left to the visits to report, which notice its end sooner.
             let has_failed = outcome.as_ref().is_err_and(|error| !error.is_server_outage());
@@ -87,9 +88,14 @@ impl DatabaseUpkeep {
 }
 
 /// Runs one round on a pool of its own. Returns whether housekeeping ran, and left nothing undone.
-async fn round(store: &Store, service: &Service, with_housekeeping: bool) -> Result<bool, Error> {
+async fn round(
+    store: &Store,
+    service: &Service,
+    checks: &mut Checks,
+    with_housekeeping: bool,
+) -> Result<bool, Error> {
     let store = store.apart(CONNECTIONS, service.main.direct.answer_limit_set())?;
     store.measure_backlogs(false).await?;
-    alerts::check(&store, false).await?;
+    checks.run(&store, false).await?;
     if with_housekeeping { store.housekeeping().await } else { Ok(false) }
 }

@@ -128,6 +128,9 @@ impl Expander {
         let expanded = Expanded::of(&self.store, &rows)?;
         let head = expanded.head.map(|(priority, due_at)| (priority, due_at - scan_bounds::SLACK));
         self.bounds.record_scan(from, sent_at.elapsed(), head);
+        if head.is_none() {
+            self.bounds.record_no_job(from, sent_at.elapsed(), time::OffsetDateTime::now_utc());
+        }
         if has_more || expanded.deliveries > 0 {
             self.signals.wakes.work.notify_one();
         }

@@ -10,9 +10,13 @@
 //! attempt. But an event that fails while others succeed is blamed unless the error is momentary:
 //! otherwise an event that always kills its connection would pass for an outage.
 
+use std::time::Duration;
+
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use super::Relay;
+use crate::model::pace::Pace;
 use crate::store::{DueFailure, Failure, Fanned};
 use crate::{Error, ErrorKind};
 
@@ -22,6 +26,32 @@ const ALIKE: usize = 3;
 const PROBES: i64 = 3;
 /// The maximum number of keys per `fanout_behind` statement.
 const BEHIND_KEYS_MAX: i64 = 1_000;
+/// The longest pause after a slow search for events to retry.
+const SEARCH_PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The shortest sleep that is cut short for a skipped search. Waking sooner would make a relay
+/// poll after each burst of events.
+const SEARCH_SLEEP_MIN: Duration = Duration::from_secs(1);
+
+/// Paces the search for events to retry, which would otherwise follow every scan. It has no lower
+/// bound, so it reads the entries of all resolved failures that an old snapshot keeps. Only searches
+/// that find nothing count, so that the pace never slows down the retries themselves.
+pub(super) struct RetrySearch {
+    pace: Pace,
+    /// Whether the last scan ended without a search.
+    was_skipped: bool,
+}
+
+impl RetrySearch {
+    pub(super) fn new() -> Self {
+        Self { pace: Pace::new(SEARCH_PAUSE_MAX), was_skipped: false }
+    }
+
+    /// How long the relay may sleep. It must make up for a skipped search, because the notification
+    /// of a requeued event is not repeated.
+    pub(super) fn sleep_max(&self) -> Duration {
+        if self.was_skipped { self.pace.until_due().max(SEARCH_SLEEP_MIN) } else { Duration::MAX }
+    }
+}
 
 /// The failed attempts of one round.
 type Round = Vec<(Failure, Error)>;
@@ -102,13 +132,19 @@ impl Relay {
         Ok(None)
     }
 
+    /// Retries failed events and releases those behind them, if a search for them is due.
+    pub(super) async fn retry_if_due(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
+        self.retry_search.was_skipped = !self.retry_search.pace.until_due().is_zero();
+        if !self.retry_search.was_skipped && self.try_failures(stop).await? {
+            self.try_behind(stop).await?;
+        }
+        Ok(())
+    }
+
     /// Retries the failed events that are due, until `stop` turns true. The preceding pass
     /// succeeded, so an apparent outage here only postpones these events and does not stall the
     /// relay. Returns whether events may be waiting behind others of their key.
-    pub(super) async fn try_failures(
-        &mut self,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<bool, Error> {
+    async fn try_failures(&mut self, stop: &watch::Receiver<bool>) -> Result<bool, Error> {
         let mut round = Round::new();
         let mut may_have_behind = true;
         for _ in 0..self.config.batch_max {
@@ -116,9 +152,11 @@ impl Relay {
                 break;
             }
             let tried: Vec<i64> = round.iter().map(|(failure, _)| failure.seq).collect();
+            let began = Instant::now();
             let failure = match self.store.claim_failure(self.config.retry_wait, &tried).await {
                 Ok(DueFailure::Claimed(failure)) => failure,
                 Ok(DueFailure::None { has_behind }) => {
+                    self.retry_search.pace.record_scan(began);
                     may_have_behind = has_behind;
                     break;
                 }
@@ -152,10 +190,14 @@ impl Relay {
 
     /// Fans out events whose failed predecessor with the same key has been resolved. On error, the
     /// first event of each key is treated as failed and retried singly.
-    pub(super) async fn try_behind(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
+    async fn try_behind(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
         while !*stop.borrow() {
+            let began = Instant::now();
             match self.store.fan_out_behind(BEHIND_KEYS_MAX, self.config.batch_max).await {
-                Ok(fanned) if fanned.events == 0 => break,
+                Ok(fanned) if fanned.events == 0 => {
+                    self.retry_search.pace.record_scan(began);
+                    break;
+                }
                 Ok(_) => self.signals.wakes.fanned(),
                 Err(error) if is_database_fault(&error) => return Err(error),
                 Err(error) => {
@@ -293,7 +335,54 @@ fn describe(error: &Error) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
+    use futures_util::FutureExt as _;
+
     use super::*;
+    use crate::engine::relay::RelayConfig;
+    use crate::store::stopped_clock::{StoppedClock, taking};
+
+    fn relay(test: &StoppedClock) -> Relay {
+        let config = RelayConfig {
+            batch_max: 10,
+            batched_max: 10,
+            sweep: Duration::from_secs(3_600),
+            uses_sessions: false,
+            attempts_max: 5,
+            retry_wait: Duration::ZERO,
+        };
+        let store = test.store.clone();
+        let database = test.database.clone();
+        Relay::new(store, config, Arc::default(), Arc::default(), database, Arc::default())
+    }
+
+    #[tokio::test]
+    async fn a_slow_search_for_retries_is_followed_by_a_pause_that_the_relay_does_not_oversleep() {
+        let test = StoppedClock::new().await;
+        let (_running, stop) = watch::channel(false);
+        let mut relay = relay(&test);
+        taking(Duration::from_millis(500), relay.retry_if_due(&stop)).await.unwrap();
+
+        test.sql("insert into event_type (type) values ('a'); select record('a', 'x')").await;
+        test.store.suspect_next(0, Duration::ZERO).await.unwrap().unwrap();
+        relay.scan(&stop).await.unwrap();
+        assert_eq!(test.count("fanout_failure").await, 1);
+
+        assert!(wakes_within(&mut relay, Duration::from_millis(5_002)).await);
+        relay.scan(&stop).await.unwrap();
+        assert_eq!(test.count("fanout_failure").await, 0);
+        assert!(!wakes_within(&mut relay, Duration::from_secs(60)).await);
+    }
+
+    async fn wakes_within(relay: &mut Relay, duration: Duration) -> bool {
+        let mut idle = std::pin::pin!(relay.idle());
+        assert!(idle.as_mut().now_or_never().is_none());
+
+        tokio::time::advance(duration).await;
+        tokio::task::yield_now().await;
+        idle.now_or_never().is_some()
+    }
 
     fn failed(seq: i64, sqlstate: &str) -> (Failure, Error) {
         let error = crate::TransactionError::new("x").sqlstate(sqlstate).into();

@@ -7,9 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use crate::engine::signals::{Part, Signals};
 use crate::jitter::jittered;
+use crate::model::pace::Pace;
 use crate::store::Store;
 
 /// The interval between rounds of housekeeping.
@@ -18,6 +20,8 @@ const HOUSEKEEPING_EVERY: Duration = Duration::from_secs(300);
 const HOUSEKEEPING_FIRST: Duration = Duration::from_secs(2);
 /// The delay after a round that failed or left work undone.
 const HOUSEKEEPING_AGAIN: Duration = Duration::from_secs(10);
+/// The longest pause after a slow round.
+const HOUSEKEEPING_PAUSE_MAX: Duration = Duration::from_secs(1_800);
 
 /// Runs housekeeping until `stop` turns true, which rolls back the step in progress.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
@@ -26,10 +30,13 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
             let _turn = signals.housekeeping.lock().await;
+
+            let began = Instant::now();
             let kept = store.housekeeping().await;
             signals.health.note(Part::Housekeeping, &kept);
+
             let is_done = matches!(kept, Ok(true));
-            wait = if is_done { HOUSEKEEPING_EVERY } else { HOUSEKEEPING_AGAIN };
+            wait = if is_done { pause_after_round(began) } else { HOUSEKEEPING_AGAIN };
             if let Err(error) = kept {
                 tracing::debug!(%error, "housekeeping did not finish; will retry");
             }
@@ -38,6 +45,28 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
         tokio::select! {
             () = turn => {}
             _ = stop.wait_for(|stop| *stop) => {}
+        }
+    }
+}
+
+/// Returns the pause after a round that left no work. Rounds are paced, because each scans the
+/// expired keys, steps and groups from the start: an earlier round may have skipped locked ones.
+fn pause_after_round(began: Instant) -> Duration {
+    let mut pace = Pace::new(HOUSEKEEPING_PAUSE_MAX);
+    pace.record_scan(began);
+    pace.until_due().max(HOUSEKEEPING_EVERY)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_rounds_get_rarer_until_they_are_half_an_hour_apart() {
+        for (took_s, pause_s) in [(1, 300), (60, 600), (600, 1_800)] {
+            let began = Instant::now();
+            tokio::time::advance(Duration::from_secs(took_s)).await;
+            assert_eq!(pause_after_round(began), Duration::from_secs(pause_s));
         }
     }
 }

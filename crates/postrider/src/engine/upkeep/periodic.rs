@@ -4,6 +4,9 @@
 //! clock, computes the following tick and stores it together with the job in one statement. The
 //! database rejects a second job for the same tick. A failed check is retried a second later, and
 //! an unparsable schedule does not block the others.
+//!
+//! Each tick leaves versions of its schedule's row, which an old snapshot keeps. So full scans are
+//! paced, and the checks between them look only for recent ticks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,6 +16,7 @@ use tokio::sync::watch;
 use crate::Error;
 use crate::engine::signals::Signals;
 use crate::jitter::jittered;
+use crate::model::pace::Pace;
 use crate::periodic::schedule::Schedule;
 use crate::store::{DuePeriodic, Fired, Store};
 
@@ -20,13 +24,20 @@ use crate::store::{DuePeriodic, Fired, Store};
 const CHECK_FIRST: Duration = Duration::from_millis(200);
 /// The check interval, which bounds how late a tick's job is enqueued.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
+/// How far back a check between full scans looks. A schedule is overdue for longer only after a
+/// time without checks.
+const RECENT: Duration = Duration::from_secs(60);
+/// The longest pause between full scans, and so the longest delay of such a schedule.
+const FULL_SCAN_PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// Checks periodically until `stop` turns true.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
     // Starts later than the rescue, because loops that start together would each open a connection.
     tokio::time::sleep(CHECK_FIRST).await;
+
+    let mut full_scans = Pace::new(FULL_SCAN_PAUSE_MAX);
     while !*stop.borrow() {
-        if let Err(error) = check(&store, &signals).await {
+        if let Err(error) = check_at_pace(&store, &signals, &mut full_scans).await {
             tracing::warn!(error = &error as &dyn std::error::Error, "checking schedules failed");
         }
         tokio::select! {
@@ -38,10 +49,36 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
 
 /// Fires every schedule that is due, and keeps the results of earlier jobs.
 pub(crate) async fn check(store: &Store, signals: &Signals) -> Result<(), Error> {
+    fire_all(store, signals, &full_scan(store).await?).await
+}
+
+/// Does a whole [`check`] if a full scan is due, and otherwise fires only recent ticks.
+async fn check_at_pace(
+    store: &Store,
+    signals: &Signals,
+    full_scans: &mut Pace,
+) -> Result<(), Error> {
+    let schedules = match full_scans.run_if_due(full_scan(store)).await? {
+        Some(schedules) => schedules,
+        None => store.due_periodic(Some(RECENT)).await?,
+    };
+    fire_all(store, signals, &schedules).await
+}
+
+/// Keeps the results of earlier jobs, and returns the schedules that are due.
+async fn full_scan(store: &Store) -> Result<Vec<DuePeriodic>, Error> {
     store.note_periodic().await?;
+    store.due_periodic(None).await
+}
+
+async fn fire_all(
+    store: &Store,
+    signals: &Signals,
+    schedules: &[DuePeriodic],
+) -> Result<(), Error> {
     let mut fired = false;
-    for due in store.due_periodic().await? {
-        fired |= fire(store, &due).await? == Fired::Enqueued;
+    for due in schedules {
+        fired |= fire(store, due).await? == Fired::Enqueued;
     }
 
     if fired {
@@ -70,4 +107,39 @@ async fn fire(store: &Store, due: &DuePeriodic) -> Result<Fired, Error> {
         tracing::warn!(name = due.name, "the kind of a periodic job is deleted; skipping ticks");
     }
     Ok(fired)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::stopped_clock::{StoppedClock, taking};
+
+    #[tokio::test]
+    async fn after_a_slow_full_scan_recent_ticks_fire_at_once_and_old_ones_after_the_pause() {
+        let test = StoppedClock::new().await;
+        let signals = Signals::default();
+        let mut full_scans = Pace::new(FULL_SCAN_PAUSE_MAX);
+        let mut check = async || check_at_pace(&test.store, &signals, &mut full_scans).await;
+        taking(Duration::from_millis(500), check()).await.unwrap();
+
+        test.sql(
+            "insert into periodic (name, kind, cron, time_zone, catch_up, catch_up_max, arguments,
+              version, declared_at, next_due_at)
+            select name, 'kind', '0 0 1 1 *', 'UTC', 'once', 1, '{}', 1, now(), now() - overdue
+            from (values ('recent', interval '0'), ('old', '1 hour')) schedules(name, overdue)",
+        )
+        .await;
+
+        tokio::time::advance(Duration::from_millis(4_999)).await;
+        check().await.unwrap();
+        assert_eq!(
+            test.count("periodic where next_due_at > declared_at and name = 'recent'").await,
+            1
+        );
+        assert_eq!(test.count("periodic where next_due_at > declared_at").await, 1);
+
+        tokio::time::advance(Duration::from_millis(1)).await;
+        check().await.unwrap();
+        assert_eq!(test.count("periodic where next_due_at > declared_at").await, 2);
+    }
 }

@@ -2,7 +2,7 @@
 set search_path = public, postrider;
 
 select make_partition(p, 'occurred_at', (now() at time zone 'UTC')::date - 20) from unnest('{event,fanout}'::text[]) p;
-insert into event_type (type) values ('a'), ('new'), ('audit');
+insert into event_type (type) values ('a'), ('new'), ('audit'), ('watched');
 insert into retention_rule (glob, pattern, retention) values ('audit', '^audit$', '365 days');
 update setting set inbox_retention = '400 days';
 insert into awaited_type values ('a', 'infinity', null), ('audit', 'infinity', null);
@@ -40,6 +40,20 @@ insert into session (id, name, version, runs_relay, started_at, expires_at)
 insert into registration (session_id, subscription_id, globs)
   select s.id, r.subscription_id, r.globs from session s, registration r where s.name = 'twin';
 insert into queue_share (queue, session_id, places) select 'default', id, 1 from session where name = 'twin';
+
+-- Two services compete for the only slot of the queue `contested`.
+insert into queue (name, running_max) values ('contested', 1);
+update subscription set queue = 'contested' where name in ('pulled', 'sink');
+insert into registration (session_id, subscription_id, globs)
+  select id, case name when 'twin' then 104 else 105 end, '{a}' from session where name in ('twin', 'engine');
+insert into queue_share (queue, session_id, places) select 'contested', id, 0 from session where name = 'twin';
+
+-- The snapshot of a watch has one row left. `add_finished` adds rows that it has passed.
+create table watched (id bigint primary key);
+insert into watched values (1000000000);
+select watch('watched', 'watched', 'id');
+select snapshot_piece('watched', 'watched');
+update watch_snapshot set finished_at = null, after_key = '{0}', last_value = '1000000000';
 
 create table outbox (id uuid primary key, type text, subject text, payload jsonb);
 select adopt_step(adopt_begin('outbox', '{"unsent": "true"}'), false);
@@ -111,14 +125,24 @@ begin
   while adopt_waiting(1) > 0 loop
     perform adopt_drain(a) from adoption a;
   end loop;
+
+  insert into watched select last_job + i from generate_series(1, n / 5) i;
+  for i in 1..n / 5 loop
+    update watch_snapshot set after_key = array[last_job + i];
+  end loop;
   delete from owed;
 
   call add_events('a', now(), n);
   insert into owed select seq, occurred_at from event where seq > newest;
   insert into fanout_failure (seq, occurred_at, tenant, key, attempts, retry_at)
     select seq, occurred_at, '', key, 1, hours_ago from event where seq > newest;
+  update fanout_failure set is_behind = true, attempts = 0, retry_at = 'infinity';
   insert into job (due_at, created_at, subscription_id, origin, priority, tenant, arguments)
     select hours_ago, hours_ago, s.id, 'enqueue', 2, '', '{}' from subscription s, generate_series(1, n / 2);
+  -- Jobs of a sink that ended within the last hour, and some that ended before they were due.
+  insert into job (due_at, created_at, subscription_id, origin, priority, tenant, arguments)
+    select now() + ahead, hours_ago, 104, 'enqueue', 2, '', '{}'
+    from unnest('{-10 minutes,1 day}'::interval[]) ahead, generate_series(1, n / 5);
   insert into lease (session_id, job_ids, claimed_at) select me(), '{0}', hours_ago from generate_series(1, n);
   insert into lane (id, subscription_id, next_due_at) select newest + i, 102, hours_ago from generate_series(1, n) i;
   insert into lane_call select 102, newest + i, hours_ago from generate_series(1, n) i;
