@@ -234,6 +234,7 @@ mod tests {
         let answers = Answers::new(1);
         assert_eq!(poll(answers.lost("reset", ready(Ok::<_, &str>(7)))), Poll::Ready(Some(7)));
         assert_eq!(summaries(&answers), ["failed: reset"]);
+
         let answers = Answers::new(1);
         assert_eq!(poll(answers.lost("reset", ready(Err::<(), _>("refused")))), Poll::Ready(None));
         assert_eq!(summaries(&answers), ["outage: reset; reconnecting failed: refused"]);

@@ -115,6 +115,7 @@ impl Backoff {
                 delays_ms.get(index).or(delays_ms.last()).copied().unwrap_or(DELAY_MAX_MS)
             }
         };
+
         let jitter = if jitter.is_finite() { jitter.clamp(-1.0, 1.0) } else { 0.0 };
         let nominal = Duration::from_millis(nominal_ms.clamp(1, DELAY_MAX_MS));
         nominal.mul_f64(1.0 + JITTER * jitter).max(Duration::from_millis(1))

@@ -75,9 +75,10 @@ impl Envelope {
     pub fn new(format: Format, source: impl Into<String>) -> Result<Self, Invalid> {
         let source = source.into();
         let allowed = |c: char| c.is_ascii_graphic() && !"\"<>\\^`{|}".contains(c);
-        match !source.is_empty() && source.chars().all(allowed) {
-            true => Ok(Self { format, source }),
-            false => Err(Invalid::new("source", "must be a URI reference such as /shop")),
+        if !source.is_empty() && source.chars().all(allowed) {
+            Ok(Self { format, source })
+        } else {
+            Err(Invalid::new("source", "must be a URI reference such as /shop"))
         }
     }
 
@@ -99,6 +100,7 @@ impl Envelope {
     pub fn message<'a>(&self, event: &'a Event, is_replay: bool) -> Message<'a> {
         let attributes = || attributes(event, &self.source, is_replay);
         let headers = &event.headers;
+
         if self.format == Format::Structured {
             let document = Document { event, attributes: attributes() };
             // Strings and validated JSON always serialize.
@@ -106,6 +108,7 @@ impl Envelope {
             let content_type = STRUCTURED_CONTENT_TYPE;
             return Message { attributes: Vec::new(), headers, content_type, body };
         }
+
         let (content_type, body) = match &event.payload {
             Payload::Json(text) => ("application/json", text.get().as_bytes().to_vec()),
             Payload::Bytes { content_type, body } => (content_type.as_str(), body.clone()),
@@ -129,6 +132,7 @@ pub fn attributes(event: &Event, source: &str, is_replay: bool) -> Vec<(&'static
         ("partitionkey", event.key.clone()),
         ("sequence", format!("{:019}", event.seq)),
     ];
+
     if !event.tenant.is_empty() {
         attributes.push(("tenant", event.tenant.clone()));
     }
@@ -141,6 +145,7 @@ pub fn attributes(event: &Event, source: &str, is_replay: bool) -> Vec<(&'static
         let id = event.headers.get(crate::REPLAY_ID_HEADER);
         attributes.extend(id.map(|id| ("replayid", id.clone())));
     }
+
     attributes.retain(|(_, value)| !value.is_empty());
     attributes
 }
@@ -150,10 +155,11 @@ pub fn attributes(event: &Event, source: &str, is_replay: bool) -> Vec<(&'static
 #[must_use]
 pub fn header_value(text: &str) -> String {
     text.bytes().fold(String::with_capacity(text.len()), |mut value, byte| {
-        match byte.is_ascii_graphic() && !matches!(byte, b'"' | b'%') {
-            true => value.push(char::from(byte)),
+        if byte.is_ascii_graphic() && !matches!(byte, b'"' | b'%') {
+            value.push(char::from(byte));
+        } else {
             // Writing to a String cannot fail.
-            false => drop(write!(value, "%{byte:02X}")),
+            let _ = write!(value, "%{byte:02X}");
         }
         value
     })
@@ -171,6 +177,7 @@ impl Serialize for Document<'_> {
         for (name, value) in &self.attributes {
             map.serialize_entry(name, value)?;
         }
+
         match &self.event.payload {
             Payload::Json(text) => {
                 map.serialize_entry("datacontenttype", "application/json")?;

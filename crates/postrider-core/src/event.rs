@@ -204,6 +204,7 @@ impl NewEvent {
             check_text("key", key, KEY_BYTES_MAX)?;
         }
         check_optional_text("tenant", &self.tenant, TENANT_BYTES_MAX)?;
+
         for (name, value) in &self.headers {
             check_header(name, value)?;
         }
@@ -233,6 +234,7 @@ pub fn check_header(name: &str, value: &str) -> Result<(), Invalid> {
     if !name.chars().all(token) {
         return Err(Invalid::new("headers", format!("`{name}` is not a valid header name")));
     }
+
     let lower = name.to_ascii_lowercase();
     let reserved = [RESERVED_HEADER_PREFIX, "webhook-", "ce-"];
     if lower == "content-type" || reserved.iter().any(|prefix| lower.starts_with(prefix)) {
@@ -291,6 +293,7 @@ impl Serialize for Event {
         map.serialize_entry("subject", &self.subject)?;
         map.serialize_entry("key", &self.key)?;
         map.serialize_entry("occurred_at", &Rfc3339(self.occurred_at))?;
+
         match &self.payload {
             Payload::Json(text) => map.serialize_entry("data", text)?,
             Payload::Bytes { content_type, body } => {

@@ -151,6 +151,7 @@ impl EventType {
             let problem = format!("`{name}` is reserved: `postrider.` is for built-in types");
             return Err(Invalid::new("type", problem));
         }
+
         let description = String::new();
         let exposure = Exposure::Internal;
         Ok(Self { name, description, exposure, version: 1, schema: None, check: Check::default() })

@@ -38,6 +38,7 @@ impl Glob {
     pub fn parse(glob: impl Into<String>) -> Result<Self, Invalid> {
         let glob = glob.into();
         check_dotted("glob", &glob)?;
+
         for segment in glob.split('.') {
             if segment == "*" || segment == "**" {
                 continue;
@@ -80,6 +81,7 @@ impl Glob {
         let mut anchored = false;
         // Whether everything so far may be empty, so that the dot after it is optional too.
         let mut optional = false;
+
         for segment in self.0.split('.') {
             match segment {
                 "**" if anchored => regex.push_str(r"(\.[^.]+)*"),
@@ -95,6 +97,7 @@ impl Glob {
                 }
             }
         }
+
         if !anchored {
             regex.push_str(r"[^.]+(\.[^.]+)*");
         }
@@ -127,25 +130,27 @@ impl From<Glob> for String {
 fn matches_segments(glob: &str, name: &str) -> bool {
     let glob: Vec<&str> = glob.split('.').collect();
     let name: Vec<&str> = name.split('.').collect();
-    let mut g = 0;
-    let mut n = 0;
+    let mut glob_at = 0;
+    let mut name_at = 0;
     let mut last_wild: Option<(usize, usize)> = None;
-    while n < name.len() {
-        if g < glob.len() && glob[g] == "**" {
-            last_wild = Some((g, n));
-            g += 1;
-        } else if g < glob.len() && (glob[g] == "*" || glob[g] == name[n]) {
-            g += 1;
-            n += 1;
+
+    while name_at < name.len() {
+        if glob_at < glob.len() && glob[glob_at] == "**" {
+            last_wild = Some((glob_at, name_at));
+            glob_at += 1;
+        } else if glob_at < glob.len() && (glob[glob_at] == "*" || glob[glob_at] == name[name_at]) {
+            glob_at += 1;
+            name_at += 1;
         } else if let Some((wild, consumed)) = last_wild {
             last_wild = Some((wild, consumed + 1));
-            g = wild + 1;
-            n = consumed + 1;
+            glob_at = wild + 1;
+            name_at = consumed + 1;
         } else {
             return false;
         }
     }
-    glob[g..].iter().all(|segment| *segment == "**")
+
+    glob[glob_at..].iter().all(|segment| *segment == "**")
 }
 
 /// A set of globs; a type matches when at least one does.
@@ -162,9 +167,10 @@ struct Contents {
     newer: Newer,
 }
 
-/// The newer settings of the subscription that owns some globs. `Subscription` is released with
-/// only public fields, so it cannot get more. Its settings are often replaced, but its globs are
-/// only read, so these are kept there. Comparisons of globs ignore them.
+/// The settings of a subscription that are stored inside its globs. `Subscription` is released with
+/// only public fields, so a new field would break programs. They live in `globs` rather than in
+/// `settings`, because callers often replace `settings` but only read `globs`. Comparisons of globs
+/// ignore them.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Newer {
     pub(crate) batch_max: Option<i32>,
@@ -318,14 +324,12 @@ mod tests {
             glob in proptest::collection::vec("[ab]|\\*|\\*\\*", 1..7),
             name in proptest::collection::vec("[ab]", 1..7),
         ) {
-            let segments =
-                |texts: &[String]| texts.iter().map(String::to_owned).collect::<Vec<String>>();
-            let texts = (segments(&glob), segments(&name));
             let parsed = Glob::parse(glob.join(".")).expect("valid by construction");
-            let name = TypeName::parse(name.join(".")).expect("valid by construction");
-            let glob: Vec<&str> = texts.0.iter().map(String::as_str).collect();
-            let segments: Vec<&str> = texts.1.iter().map(String::as_str).collect();
-            prop_assert_eq!(parsed.matches(&name), by_definition(&glob, &segments));
+            let type_name = TypeName::parse(name.join(".")).expect("valid by construction");
+
+            let glob: Vec<&str> = glob.iter().map(String::as_str).collect();
+            let name: Vec<&str> = name.iter().map(String::as_str).collect();
+            prop_assert_eq!(parsed.matches(&type_name), by_definition(&glob, &name));
         }
     }
 }

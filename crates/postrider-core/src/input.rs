@@ -130,8 +130,8 @@ pub fn is_printed_event(seq: Option<i64>, occurred_at: Option<&str>) -> Result<b
     Ok(seq.is_some())
 }
 
-/// Removes Postrider's own headers from a copy of a printed [`Event`](crate::Event). They say where
-/// the original came from or what became of it, which nobody else may claim for an event.
+/// Removes Postrider's own headers from a copy of a printed [`Event`](crate::Event). They describe
+/// the origin or the fate of the original, and a producer may not set them.
 pub fn remove_own_headers(headers: &mut Headers) {
     headers.retain(|name, _| !name.starts_with(crate::RESERVED_HEADER_PREFIX));
 }

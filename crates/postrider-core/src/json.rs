@@ -60,6 +60,7 @@ pub fn has_large_exponents(json: &str) -> bool {
     let mut in_string = false;
     let mut escaped = false;
     let mut digits = 0_usize;
+
     for (at, byte) in json.bytes().enumerate() {
         match byte {
             _ if escaped => escaped = false,
@@ -74,6 +75,7 @@ pub fn has_large_exponents(json: &str) -> bool {
             _ => {}
         }
     }
+
     digits > 1024 && digits / 32 > json.len()
 }
 

@@ -129,6 +129,7 @@ impl Lanes {
                 "requires lanes by key with a concurrency limit of 1",
             ));
         }
+
         let Some(rate) = self.rate else { return Ok(()) };
         if !(1..=1_000_000).contains(&rate.jobs) || !(1..=86_400_000).contains(&rate.per_ms) {
             let problem = "is out of range; expected 1 to 1,000,000 jobs in at most 24 hours";

@@ -156,10 +156,12 @@ impl NewJob {
         if let Some(key) = &self.key {
             check_text("key", key, KEY_BYTES_MAX)?;
         }
+
         if !self.max_attempts.is_none_or(|attempts| (1..=1000).contains(&attempts)) {
             return Err(Invalid::new("max_attempts", "is out of range; expected 1 to 1,000"));
         }
         check_wait("delay", self.delay)?;
+
         let debounce = self.unique.as_ref().and_then(|unique| unique.debounce);
         let times =
             [self.run_at.is_some(), self.delay.is_some(), debounce.is_some()].map(usize::from);
@@ -279,9 +281,11 @@ impl Unique {
         for name in &self.by {
             check_text("unique_by", name, KEY_BYTES_MAX)?;
         }
+
         if self.states.is_empty() {
             return Err(Invalid::new("unique_states", "at least one state is required"));
         }
+
         check_wait("unique_for", self.within)?;
         check_wait("debounce", self.debounce)?;
         check_wait("debounce_max", self.debounce_max)

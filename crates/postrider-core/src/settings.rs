@@ -51,6 +51,7 @@ pub fn holds_secret(name: &str, value: &str) -> bool {
 #[must_use]
 pub fn broker_login(url: &str) -> Option<&str> {
     let (scheme, rest) = url.trim().split_once("://")?;
+
     let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
     let has_virtual_host = matches!(scheme, "amqp" | "amqps") && is_virtual_host(authority, path);
     let searched = if has_virtual_host { authority } else { rest };
@@ -62,14 +63,17 @@ fn is_virtual_host(authority: &str, path: &str) -> bool {
     let server = authority.rsplit('@').next().unwrap_or_default();
     let with_port = server.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
     let host = with_port.map_or(server, |(host, _)| host);
+
     let is_address = host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
     let is_name =
         !host.is_empty() && host.chars().all(|c| c.is_alphanumeric() || "-._".contains(c));
     let has_login_and_port = authority.contains('@') && with_port.is_some();
+
     let names_another_server = path.rsplit_once('@').is_some_and(|(before, after)| {
         let after = after.split('?').next().unwrap_or_default();
         before.contains(['?', '#']) || after.contains([':', '/'])
     });
+
     path.starts_with('/')
         && (is_address || is_name && (has_login_and_port || !names_another_server))
 }
@@ -113,9 +117,12 @@ impl Settings {
     pub fn shown(&self) -> impl Iterator<Item = (&str, String)> {
         let is_hidden =
             |name, value: &str| is_secret(name) && !value.is_empty() || value.starts_with(SEALED);
-        self.iter().map(move |(name, value)| match is_hidden(name, value) {
-            true => (name, HIDDEN.to_owned()),
-            false => (name, redact(value, &logins(name, value))),
+        self.iter().map(move |(name, value)| {
+            if is_hidden(name, value) {
+                (name, HIDDEN.to_owned())
+            } else {
+                (name, redact(value, &logins(name, value)))
+            }
         })
     }
 
@@ -137,6 +144,7 @@ impl Settings {
                 secrets.extend(login.split_once(':').map(|(_, password)| password));
             }
         }
+
         // Longest first, so that no secret is left partly visible.
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
         redact(text, &secrets)
@@ -151,6 +159,7 @@ fn logins<'a>(name: &str, text: &'a str) -> Vec<&'a str> {
             let authority = rest.split(['/', '?', '#', ',', ' ']).next()?;
             return authority.rsplit_once('@').map(|(login, _)| login);
         }
+
         // A comma may be part of a password, unless another URL follows.
         let start = text[..at].rfind(',').map_or(0, |comma| comma + 1);
         let length = rest.find("://").and_then(|next| rest[..next].rfind(','));
@@ -160,9 +169,8 @@ fn logins<'a>(name: &str, text: &'a str) -> Vec<&'a str> {
 }
 
 fn redact(text: &str, secrets: &[&str]) -> String {
-    let hidden = |text: String, secret: &&str| match secret.is_empty() {
-        true => text,
-        false => text.replace(secret, HIDDEN),
+    let hidden = |text: String, secret: &&str| {
+        if secret.is_empty() { text } else { text.replace(secret, HIDDEN) }
     };
     secrets.iter().fold(text.to_owned(), hidden)
 }
@@ -202,10 +210,12 @@ impl<'de> Deserialize<'de> for Settings {
             Number(serde_json::Number),
             Flag(bool),
         }
+
         let values = BTreeMap::<String, Value>::deserialize(deserializer)?;
         if values.len() > SETTINGS_MAX {
             return Err(D::Error::custom(format!("there are more than {SETTINGS_MAX} settings")));
         }
+
         let texts = values.into_iter().map(|(name, value)| match value {
             // An encrypted value is longer than its plaintext.
             Value::Text(text)

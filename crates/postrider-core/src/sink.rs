@@ -161,15 +161,8 @@ impl SinkType {
 
     /// Validates settings against their definitions and applies defaults.
     fn complete(&self, given: &Settings) -> Result<Settings, Invalid> {
-        for (name, _) in given.iter() {
-            if !self.settings.iter().any(|setting| setting.name == name) {
-                let known: Vec<&str> = self.settings.iter().map(|setting| setting.name).collect();
-                let kind = self.kind.as_str();
-                let known = known.join(", ");
-                let problem = format!("the sink `{kind}` has no setting `{name}`; it has {known}");
-                return Err(Invalid::new("settings", problem));
-            }
-        }
+        self.reject_unknown(given)?;
+
         let mut complete = Settings::default();
         for setting in &self.settings {
             let value = setting.canonical(given.text(setting.name));
@@ -177,6 +170,7 @@ impl SinkType {
                 let problem = "is encrypted with a master key that this process does not have";
                 return Err(Invalid::new(setting.name, problem));
             }
+
             if !value.is_empty() {
                 setting.check(value)?;
                 complete.set(setting.name, value);
@@ -188,6 +182,20 @@ impl SinkType {
             }
         }
         Ok(complete)
+    }
+
+    /// Rejects a setting that this sink does not define.
+    fn reject_unknown(&self, given: &Settings) -> Result<(), Invalid> {
+        for (name, _) in given.iter() {
+            if !self.settings.iter().any(|setting| setting.name == name) {
+                let known: Vec<&str> = self.settings.iter().map(|setting| setting.name).collect();
+                let kind = self.kind.as_str();
+                let known = known.join(", ");
+                let problem = format!("the sink `{kind}` has no setting `{name}`; it has {known}");
+                return Err(Invalid::new("settings", problem));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -244,23 +252,10 @@ impl Setting {
                 "contains a control character, such as NUL, a line break or a tab".to_owned()
             }
             SettingKind::Text | SettingKind::Secret | SettingKind::Template => return Ok(()),
-            SettingKind::Url(schemes) => {
-                let is_valid = |url: &str| {
-                    let after = |scheme: &&str| url.strip_prefix(*scheme)?.strip_prefix("://");
-                    schemes.iter().find_map(after).is_some_and(|rest| !rest.is_empty())
-                };
-                if value.split(',').all(|url| is_valid(url.trim())) {
-                    return Ok(());
-                }
-                let advice = if value.starts_with(['"', '\'']) {
-                    "; remove the quotes"
-                } else if is_valid(value) {
-                    "; a comma starts the next URL, so write a comma in a password as %2C"
-                } else {
-                    ""
-                };
-                format!("must be a URL that begins with {}://{advice}", schemes.join(":// or "))
-            }
+            SettingKind::Url(schemes) => match url_problem(value, schemes) {
+                Some(problem) => problem,
+                None => return Ok(()),
+            },
             SettingKind::Number(min, max) => match value.parse::<u64>() {
                 Ok(number) if (min..=max).contains(&number) => return Ok(()),
                 _ => format!("`{value}` is not a whole number from {min} to {max}"),
@@ -272,6 +267,26 @@ impl Setting {
         };
         Err(Invalid::new(self.name, problem))
     }
+}
+
+/// Says what is wrong with comma-separated URLs, unless each has one of `schemes`.
+fn url_problem(value: &str, schemes: &[&str]) -> Option<String> {
+    let is_valid = |url: &str| {
+        let after = |scheme: &&str| url.strip_prefix(*scheme)?.strip_prefix("://");
+        schemes.iter().find_map(after).is_some_and(|rest| !rest.is_empty())
+    };
+    if value.split(',').all(|url| is_valid(url.trim())) {
+        return None;
+    }
+
+    let advice = if value.starts_with(['"', '\'']) {
+        "; remove the quotes"
+    } else if is_valid(value) {
+        "; a comma starts the next URL, so write a comma in a password as %2C"
+    } else {
+        ""
+    };
+    Some(format!("must be a URL that begins with {}://{advice}", schemes.join(":// or ")))
 }
 
 #[cfg(test)]

@@ -92,9 +92,11 @@ impl SinkKind {
             );
             return Err(Invalid::new("sink", problem));
         }
+
         if Self::ALL.iter().any(|kind| kind.as_str() == name) {
             return Err(Invalid::new("sink", format!("`{name}` is reserved; choose another name")));
         }
+
         let mut names = registry();
         if let Some(&known) = names.get(name) {
             return Ok(Self::Custom(SinkName(known)));
@@ -102,6 +104,7 @@ impl SinkKind {
         if names.len() >= NAMES_MAX {
             return Err(Invalid::new("sink", format!("{NAMES_MAX} names are already registered")));
         }
+
         let name: &'static str = name.to_owned().leak();
         names.insert(name);
         Ok(Self::Custom(SinkName(name)))
@@ -139,6 +142,7 @@ impl std::str::FromStr for SinkKind {
         if let Some(kind) = Self::ALL.into_iter().find(|kind| kind.as_str() == name) {
             return Ok(kind);
         }
+
         let names = registry();
         names.get(name.as_str()).map(|&name| Self::Custom(SinkName(name))).ok_or_else(|| {
             let mut known = Self::ALL.map(Self::as_str).to_vec();

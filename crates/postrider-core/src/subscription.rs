@@ -181,19 +181,8 @@ impl Subscription {
     /// [`Invalid`] for the first invalid field.
     pub fn check(&self) -> Result<(), Invalid> {
         check_name("name", &self.name)?;
-        match self.source {
-            Source::Events if self.globs.is_empty() || self.globs.len() > GLOBS_MAX => {
-                return Err(Invalid::new("globs", "a subscription must have 1 to 100 globs"));
-            }
-            Source::Enqueue if !self.globs.is_empty() => {
-                return Err(Invalid::new("globs", "a job kind cannot have globs"));
-            }
-            Source::Enqueue if self.tenant.is_some() || self.filter.is_some() || self.coalesce => {
-                let problem = "a job kind cannot have a tenant, a filter or coalescing";
-                return Err(Invalid::new("source", problem));
-            }
-            Source::Events | Source::Enqueue => {}
-        }
+        self.check_source()?;
+
         if self.version < 1 {
             return Err(Invalid::new("version", "must be at least 1"));
         }
@@ -207,13 +196,32 @@ impl Subscription {
         if self.coalesce && self.policy.lanes.is_some_and(|lanes| lanes.in_order.is_some()) {
             return Err(Invalid::new("in_order", "cannot be combined with coalescing"));
         }
+
         let is_type = |name| TypeName::parse(name).is_ok_and(|name| !name.is_reserved());
         if !self.discard_event_type().is_none_or(is_type) {
             let problem = "must be an event type of your own, such as `order.failed`";
             return Err(Invalid::new("discard_event", problem));
         }
+
         self.check_batch()?;
         self.policy.check()
+    }
+
+    /// Rejects the fields that do not fit a subscription to events, or a job kind.
+    fn check_source(&self) -> Result<(), Invalid> {
+        match self.source {
+            Source::Events if self.globs.is_empty() || self.globs.len() > GLOBS_MAX => {
+                Err(Invalid::new("globs", "a subscription must have 1 to 100 globs"))
+            }
+            Source::Enqueue if !self.globs.is_empty() => {
+                Err(Invalid::new("globs", "a job kind cannot have globs"))
+            }
+            Source::Enqueue if self.tenant.is_some() || self.filter.is_some() || self.coalesce => {
+                let problem = "a job kind cannot have a tenant, a filter or coalescing";
+                Err(Invalid::new("source", problem))
+            }
+            Source::Events | Source::Enqueue => Ok(()),
+        }
     }
 
     fn check_batch(&self) -> Result<(), Invalid> {
@@ -255,7 +263,7 @@ impl Subscription {
         self
     }
 
-    /// Delivers only the latest event per subject within each relay batch.
+    /// Delivers only the latest event per subject within each fan-out.
     #[must_use]
     pub fn coalesce(mut self) -> Self {
         self.coalesce = true;
@@ -265,7 +273,7 @@ impl Subscription {
     /// Stores the deliveries in batches of up to `events`, 2 to 1,000, which costs the database
     /// less. Each delivery keeps its own job id and outcome.
     ///
-    /// With [`Self::in_order`], the keys share 16 lanes, so a failing event also holds up the other
+    /// With [`Self::in_order`], the keys share 16 lanes, so a failing event also delays the other
     /// keys of its lane. [`Self::check`] rejects other lanes, a rate limit and a job kind.
     ///
     /// The value is kept inside the field `globs`, so assigning that field replaces it too.

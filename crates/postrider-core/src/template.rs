@@ -48,10 +48,12 @@ impl Template {
         let stray = || Invalid::new(name, "has an unmatched brace; write fields like {type}");
         let mut parts = Vec::new();
         let mut rest = text;
+
         while let Some(open) = rest.find(['{', '}']) {
             let (before, from) = rest.split_at(open);
             let inside = from.strip_prefix('{').ok_or_else(stray)?;
             let (field, after) = inside.split_once('}').ok_or_else(stray)?;
+
             parts.extend((!before.is_empty()).then(|| Part::Text(before.to_owned())));
             parts.push(Part::Field(match field {
                 "id" => Field::Id,
@@ -67,11 +69,9 @@ impl Template {
             }));
             rest = after;
         }
+
         parts.extend((!rest.is_empty()).then(|| Part::Text(rest.to_owned())));
-        match parts.is_empty() {
-            true => Err(Invalid::new(name, "is empty")),
-            false => Ok(Self(parts)),
-        }
+        if parts.is_empty() { Err(Invalid::new(name, "is empty")) } else { Ok(Self(parts)) }
     }
 
     /// Renders the destination for an event.
@@ -117,10 +117,15 @@ impl Escape {
             "" => text.push('-'),
             // Escaped to distinguish it from the empty value.
             "-" => self.push_escaped(text, '-'),
-            _ => value.chars().for_each(|c| match c != self.mark && (self.allows)(c) {
-                true => text.push(c),
-                false => self.push_escaped(text, c),
-            }),
+            _ => {
+                for c in value.chars() {
+                    if c != self.mark && (self.allows)(c) {
+                        text.push(c);
+                    } else {
+                        self.push_escaped(text, c);
+                    }
+                }
+            }
         }
     }
 

@@ -20,6 +20,7 @@ pub fn storable(text: &str) -> String {
     if clean.len() <= ERROR_BYTES_MAX {
         return clean;
     }
+
     let mut end = ERROR_BYTES_MAX - '…'.len_utf8();
     while !clean.is_char_boundary(end) {
         end -= 1;
@@ -85,9 +86,10 @@ pub fn json_for_terminal(json: &str) -> String {
     let mut escaped = String::with_capacity(json.len());
     for c in json.chars() {
         // JSON strings already escape characters below U+0020, so any here are white space.
-        match is_unseen(c) && c >= ' ' {
-            true => push_escape(&mut escaped, c),
-            false => escaped.push(c),
+        if is_unseen(c) && c >= ' ' {
+            push_escape(&mut escaped, c);
+        } else {
+            escaped.push(c);
         }
     }
     escaped
@@ -107,6 +109,7 @@ pub fn for_page(html: &str) -> String {
     let mut escaped = String::with_capacity(html.len());
     let mut in_tag = false;
     let mut in_area = false;
+
     for (at, c) in html.char_indices() {
         match c {
             '<' => {

@@ -40,6 +40,7 @@ impl TraceContext {
         let trace = parts.next()?;
         let span = parts.next()?;
         let flags = parts.next()?;
+
         let is_hex = |part: &str, digits: usize| {
             part.len() == digits && part.bytes().all(|c| matches!(c, b'0'..=b'9' | b'a'..=b'f'))
         };
@@ -47,9 +48,10 @@ impl TraceContext {
         if !valid || version == "ff" || version == "00" && parts.next().is_some() {
             return None;
         }
+
         let trace_id = u128::from_str_radix(trace, 16).ok().filter(|id| *id != 0)?;
         let span_id = u64::from_str_radix(span, 16).ok().filter(|id| *id != 0)?;
-        // The header is passed on as version 00, so flags of a later version must not be.
+        // The header is passed on as version 00, so a later version keeps only the sampled flag.
         let known_flags = if version == "00" { u8::MAX } else { 1 };
         Some(Self { trace_id, span_id, flags: u8::from_str_radix(flags, 16).ok()? & known_flags })
     }
@@ -68,6 +70,7 @@ impl TraceContext {
         if text.len() <= BYTES_MAX {
             return text.to_owned();
         }
+
         let entries = text.split(',').filter(|entry| entry.len() <= ENTRY_BYTES_MAX);
         entries.fold(String::new(), |mut kept, entry| {
             if kept.len() + 1 + entry.len() <= BYTES_MAX {
@@ -81,8 +84,8 @@ impl TraceContext {
     }
 
     /// Returns the headers that add this span and its `state` to the `given` ones, unless those
-    /// name a trace themselves. What is invalid or too long is left out: a trace must not get an
-    /// event or a job refused.
+    /// name a trace themselves. A header that is invalid or too long is left out, so that tracing
+    /// never causes an event or a job to be rejected.
     #[must_use]
     pub fn missing_headers(self, state: &str, given: &Headers) -> Headers {
         let is_given = |wanted| given.keys().any(|name| name.eq_ignore_ascii_case(wanted));

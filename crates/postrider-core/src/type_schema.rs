@@ -109,6 +109,7 @@ impl TypeSchema {
             return Err(Invalid::new("schema", "the exponents of its numbers make it too long"));
         }
         crate::json::check_json("schema", &text)?;
+
         let rules = compile::compile(&schema)?;
         if rules.iter().map(|rule| rule.path.len()).sum::<usize>() > BYTES_MAX {
             return Err(Invalid::new("schema", "is too complex to be checked while recording"));
@@ -178,6 +179,7 @@ mod tests {
             }
             json!({"$defs": defs, "$ref": "#/$defs/a0"})
         };
+
         let nested = (0..30).fold(json!({"const": 1}), |inner, _| json!({"not": inner}));
         let many = vec![json!({"const": 1}); 4000];
         for schema in [doubled("allOf"), doubled("anyOf"), nested, json!({"oneOf": many})] {

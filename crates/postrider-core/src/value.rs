@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 /// Writes a payload, arguments, an output, progress or a step's result.
 ///
 /// # Errors
-/// If JSON cannot hold the value, such as NaN or a map whose keys are not strings.
+/// If JSON cannot represent the value, such as NaN or a map whose keys are not strings.
 pub fn exact_json<T: Serialize + ?Sized>(value: &T) -> Result<Box<RawValue>, Error> {
     let mut bytes = Vec::with_capacity(128);
     let mut writer = serde_json::Serializer::with_formatter(&mut bytes, WithFractions);
@@ -29,16 +29,18 @@ const LARGE: f32 = 1e7;
 
 impl Formatter for WithFractions {
     fn write_f32<W: io::Write + ?Sized>(&mut self, writer: &mut W, value: f32) -> io::Result<()> {
-        match value.abs() >= LARGE && value.fract() == 0.0 {
-            true => write!(writer, "{value}.0"),
-            false => CompactFormatter.write_f32(writer, value),
+        if value.abs() >= LARGE && value.fract() == 0.0 {
+            write!(writer, "{value}.0")
+        } else {
+            CompactFormatter.write_f32(writer, value)
         }
     }
 
     fn write_f64<W: io::Write + ?Sized>(&mut self, writer: &mut W, value: f64) -> io::Result<()> {
-        match value.abs() >= f64::from(LARGE) && value.fract() == 0.0 {
-            true => write!(writer, "{value}.0"),
-            false => CompactFormatter.write_f64(writer, value),
+        if value.abs() >= f64::from(LARGE) && value.fract() == 0.0 {
+            write!(writer, "{value}.0")
+        } else {
+            CompactFormatter.write_f64(writer, value)
         }
     }
 }
@@ -54,9 +56,10 @@ impl<T: Serialize + ?Sized> Serialize for Finite<&T> {
 }
 
 fn check_finite<E: ser::Error>(value: f64) -> Result<(), E> {
-    match value.is_finite() {
-        true => Ok(()),
-        false => Err(E::custom(format!("JSON has no {value}; use an Option or a string"))),
+    if value.is_finite() {
+        Ok(())
+    } else {
+        Err(E::custom(format!("JSON has no {value}; use an Option or a string")))
     }
 }
 

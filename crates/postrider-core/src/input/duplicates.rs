@@ -32,6 +32,7 @@ pub(super) fn check(json: &str, start: Position) -> Result<(), InputError> {
     let mut members = Vec::<Member<'_>>::new();
     let mut at = 0;
     let mut last_string = "";
+
     while let Some(&byte) = json.as_bytes().get(at) {
         match byte {
             b'"' => {
@@ -51,6 +52,7 @@ pub(super) fn check(json: &str, start: Position) -> Result<(), InputError> {
                 if let Some(member) = own.last_mut() {
                     member.value.end = at;
                 }
+
                 if byte == b',' {
                     open.push(Container { index: container.index + 1, ..container });
                 } else if let Some(index) = conflict(own, json) {
@@ -82,9 +84,10 @@ pub(super) fn leading_string(text: &str) -> Option<&str> {
 }
 
 fn unquote(string: &str) -> Cow<'_, str> {
-    match string.contains('\\') {
-        true => serde_json::from_str(string).map_or(Cow::Borrowed(string), Cow::Owned),
-        false => Cow::Borrowed(string.trim_matches('"')),
+    if string.contains('\\') {
+        serde_json::from_str(string).map_or(Cow::Borrowed(string), Cow::Owned)
+    } else {
+        Cow::Borrowed(string.trim_matches('"'))
     }
 }
 

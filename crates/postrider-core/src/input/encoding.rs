@@ -48,6 +48,7 @@ pub fn read(from: impl Read) -> io::Result<String> {
     if from.limit() == 0 {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, "it is larger than 64 MiB"));
     }
+
     decode(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
@@ -78,7 +79,8 @@ enum Encoding {
 }
 
 impl Encoding {
-    /// Without a byte-order mark the zero bytes decide: all our formats start with ASCII.
+    /// Recognizes the encoding from the first bytes. Without a byte-order mark, the positions of
+    /// the zero bytes decide, because every format that Postrider reads starts with ASCII.
     fn detect(start: &[u8]) -> Result<Self, InputError> {
         let refuse = |problem| Err(InputError::new(problem));
         match start {
@@ -117,6 +119,7 @@ impl Decoder {
         if self.encoding.is_none() && (is_last || bytes.len() >= SIGNATURE_BYTES) {
             self.encoding = Some(Encoding::detect(bytes)?);
         }
+
         let used = match self.encoding {
             None => 0,
             Some(Encoding::Utf8) => self.utf8(bytes, out)?,
@@ -136,6 +139,7 @@ impl Decoder {
                 units.len() * 4
             }
         };
+
         self.pending = bytes[used..].to_vec();
         if is_last && !self.pending.is_empty() { self.invalid(CUT_OFF) } else { Ok(()) }
     }
@@ -145,9 +149,10 @@ impl Decoder {
         let Some(chunk) = bytes.utf8_chunks().next() else { return Ok(0) };
         chunk.valid().chars().try_for_each(|c| self.character(Some(c), out))?;
         // Invalid bytes at the very end may be the start of a character.
-        match chunk.valid().len() + chunk.invalid().len() < bytes.len() {
-            true => self.invalid(CODE_PAGE),
-            false => Ok(chunk.valid().len()),
+        if chunk.valid().len() + chunk.invalid().len() < bytes.len() {
+            self.invalid(CODE_PAGE)
+        } else {
+            Ok(chunk.valid().len())
         }
     }
 
@@ -206,6 +211,7 @@ mod tests {
                 }
             }
         }
+
         for short in ["", "1"] {
             assert!(encodings(short).iter().all(|bytes| decode(bytes).unwrap() == short));
         }

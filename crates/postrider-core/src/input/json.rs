@@ -39,12 +39,14 @@ pub(super) fn parse<T: DeserializeOwned>(text: &str, start: Position) -> Result<
         serde_json::from_str::<IgnoredAny>(text).map_err(|e| syntax::explain(text, start, &e))?;
     }
     duplicates::check(text, start)?;
+
     parsed.map_err(|error| {
         // serde reads an array as the fields of a struct, and would blame its first item.
         let wants_object = || deserialize::<T>("0").is_err_and(|e| e.problem.ends_with(OBJECT));
-        match text.trim_start().starts_with('[') && wants_object() {
-            true => InputError::new("expected one JSON object, not an array"),
-            false => error,
+        if text.trim_start().starts_with('[') && wants_object() {
+            InputError::new("expected one JSON object, not an array")
+        } else {
+            error
         }
     })
 }
@@ -67,6 +69,7 @@ fn field_error(path: &str, error: &serde_json::Error) -> InputError {
         (_, Some(name)) => Some(format!("{path}.{name}")),
         (_, None) => Some(crate::text::storable(path)),
     };
+
     let is_named = path == "." || problem.starts_with(&format!("unknown field `{path}`"));
     let problem = if is_named { problem } else { format!("{path}: {problem}") };
     InputError { problem, field, position: None }
@@ -78,6 +81,7 @@ fn in_json_terms(message: &str) -> String {
     if message == "expected value" {
         return "expected a string".to_owned();
     }
+
     let mismatch =
         message.strip_prefix("invalid type: ").or(message.strip_prefix("invalid value: "));
     let Some((found, expected)) = mismatch.and_then(|rest| rest.rsplit_once(", expected ")) else {

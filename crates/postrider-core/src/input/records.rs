@@ -69,9 +69,11 @@ impl JsonRecords {
         if self.error.is_some() {
             return;
         }
+
         self.text.drain(..self.start);
         self.end -= self.start;
         self.start = 0;
+
         let known = self.text.len();
         self.error = self.decoder.push(chunk, chunk.is_empty(), &mut self.text).err();
         self.is_finished = chunk.is_empty() && self.error.is_none();
@@ -80,6 +82,7 @@ impl JsonRecords {
         } else if let Some(at) = self.text[known..].rfind('\n') {
             self.end = known + at + 1;
         }
+
         if known > BYTES_MAX {
             let problem = "the line or object is longer than 160 MiB; write one object per line";
             self.error = Some(InputError::new(problem));
@@ -114,11 +117,13 @@ impl JsonRecords {
             }
             return self.error.clone().map_or(Ok(None), Err);
         };
+
         let after = rest[length..].trim_start_matches([' ', '\t']);
         let ends_line = after.is_empty() || after.starts_with('\n');
         let consumed = rest.len() - after.strip_prefix('\n').unwrap_or(after).len();
         let range = self.start..self.start + length;
         let start = self.position;
+
         self.consume(consumed);
         self.object = ObjectScan::default();
         self.items = self.items.map(|count| count + 1);
@@ -184,6 +189,7 @@ impl ObjectScan {
                 b'}' => self.depth -= 1,
                 _ => {}
             }
+
             if !byte.is_ascii_whitespace() {
                 self.previous = byte;
             }

@@ -64,10 +64,12 @@ pub(super) fn explain(text: &str, start: Position, error: &serde_json::Error) ->
         let cause = "it is cut off, or a closing quote or bracket is missing";
         return invalid(cause, start.after(text.trim_end()));
     }
+
     let lines = text.split_inclusive('\n').take(error.line().saturating_sub(1));
     let offset = (lines.map(str::len).sum::<usize>() + error.column()).saturating_sub(1);
     let before = &text[..text.floor_char_boundary(offset)];
     let message = message(error);
+
     if message.starts_with("control character") {
         let cause = "a string contains a line break, tab or other control character; escape it";
         return invalid(cause, start.after(before));
@@ -75,6 +77,7 @@ pub(super) fn explain(text: &str, start: Position, error: &serde_json::Error) ->
     if message == "invalid escape" {
         return invalid("invalid escape; write a backslash as \\\\", start.after(before));
     }
+
     // The parser stops inside a word that starts like `null` or like a number.
     let before = before.trim_end_matches(['n', '-']);
     let rest = &text[before.len()..];

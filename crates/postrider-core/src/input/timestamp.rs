@@ -23,6 +23,7 @@ pub fn parse(text: &str) -> Result<OffsetDateTime, InputError> {
             }
         };
     }
+
     let completions = ["Z", ":00Z", "T00:00:00Z"].map(|end| format!("{text}{end}"));
     let with_plus = text.rsplit_once(' ').map(|(time, offset)| format!("{time}+{offset}"));
     let problem = if let Some(utc) = completions.iter().find(|utc| with_offset(utc).is_some()) {

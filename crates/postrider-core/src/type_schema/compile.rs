@@ -51,6 +51,7 @@ pub(super) fn compile(schema: &Value) -> Result<Vec<Rule>, Invalid> {
     };
     let compiler = Compiler { root: schema, rules: Vec::new(), work: &Cell::new(0) };
     let rules = compiler.compile(schema, &root)?;
+
     let mut members = schema.as_object().into_iter().flatten();
     match members.find(|(name, value)| !keywords::is_known(name, value)) {
         Some((name, _)) if rules.is_empty() => Err(root.error(format!(
@@ -154,9 +155,10 @@ impl Compiler<'_> {
     /// Charges generated text to the budget, and fails if the budget is exceeded.
     fn charge(&self, bytes: usize, loc: &Location) -> Result<(), Invalid> {
         self.work.set(self.work.get().saturating_add(bytes));
-        match self.work.get() > WORK_MAX {
-            true => Err(loc.error("the schema is too large once expanded")),
-            false => Ok(()),
+        if self.work.get() > WORK_MAX {
+            Err(loc.error("the schema is too large once expanded"))
+        } else {
+            Ok(())
         }
     }
 
@@ -165,6 +167,7 @@ impl Compiler<'_> {
             return Err(loc.error("schemas are nested too deeply"));
         }
         self.charge(WORK_MIN, loc)?;
+
         let keywords = match schema {
             Value::Bool(true) => return Ok(()),
             Value::Bool(false) => {
@@ -174,6 +177,7 @@ impl Compiler<'_> {
             Value::Object(keywords) => keywords,
             _ => return Err(loc.error("must be an object, true or false")),
         };
+
         let first = self.rules.len();
         for (keyword, value) in keywords {
             self.keyword(keyword, value, keywords, loc)?;
@@ -257,6 +261,7 @@ impl Compiler<'_> {
             None => Err(loc.error("`type` must be a string or an array of strings")),
         });
         let kinds = kinds.collect::<Result<Vec<_>, _>>()?;
+
         let named: Vec<&str> = names.iter().filter_map(Value::as_str).collect();
         self.rule(loc, format!("be {}", named.join(" or ")), format!("!({})", any(&kinds)));
         Ok(())
@@ -269,6 +274,7 @@ impl Compiler<'_> {
             (_, Value::Array(values)) => values.as_slice(),
             _ => return Err(loc.error("`enum` must be an array")),
         };
+
         let same: Vec<String> = values.iter().map(|value| equals(&loc.at, value)).collect();
         let labels: Vec<String> = values.iter().map(Value::to_string).collect();
         self.rule(loc, format!("be {}", labels.join(" or ")), format!("!({})", any(&same)));
@@ -287,6 +293,7 @@ impl Compiler<'_> {
                 return Err(loc.error(format!("{problem}; mention it in `description`")));
             }
         };
+
         self.rule(loc, format!("have the format {name}"), path);
         Ok(())
     }
@@ -296,6 +303,7 @@ impl Compiler<'_> {
             return Err(loc.error(format!("`{keyword}` must be a number")));
         }
         let at = &loc.at;
+
         let (path, must) = match keyword {
             "minimum" => (format!("{at} < {value}"), "be at least"),
             "maximum" => (format!("{at} > {value}"), "be at most"),
@@ -306,6 +314,7 @@ impl Compiler<'_> {
             }
             _ => return Err(loc.error("`multipleOf` must be above zero")),
         };
+
         self.rule(loc, format!("{must} {value}"), path);
         Ok(())
     }
@@ -317,38 +326,61 @@ impl Compiler<'_> {
         all: &Map<String, Value>,
         loc: &Location,
     ) -> Result<(), Invalid> {
-        let at = &loc.at;
-        let inner = loc.inner(keyword);
-        if keyword == "not" {
-            let path = satisfied(at, &self.violation(value, &inner)?);
-            self.rule(loc, "not match the `not` schema", path);
-            return Ok(());
-        }
-        if keyword == "if" {
-            let if_violation = self.violation(value, &inner)?;
-            for (name, applies) in
-                [("then", satisfied(at, &if_violation)), ("else", format!("({if_violation})"))]
-            {
-                let Some(schema) = all.get(name) else { continue };
-                let violation = self.violation(schema, &loc.inner(name))?;
-                self.rule(
-                    loc,
-                    format!("match the `{name}` schema"),
-                    format!("{applies} && ({violation})"),
-                );
+        match keyword {
+            "not" => {
+                let path = satisfied(&loc.at, &self.violation(value, &loc.inner(keyword))?);
+                self.rule(loc, "not match the `not` schema", path);
+                Ok(())
             }
-            return Ok(());
+            "if" => self.conditional(value, all, loc),
+            _ => self.list_of_schemas(keyword, value, loc),
         }
+    }
+
+    /// Compiles `if`, together with the `then` and `else` among `all` keywords beside it.
+    fn conditional(
+        &mut self,
+        condition: &Value,
+        all: &Map<String, Value>,
+        loc: &Location,
+    ) -> Result<(), Invalid> {
+        let if_violation = self.violation(condition, &loc.inner("if"))?;
+        let branches =
+            [("then", satisfied(&loc.at, &if_violation)), ("else", format!("({if_violation})"))];
+
+        for (name, applies) in branches {
+            let Some(schema) = all.get(name) else { continue };
+            let violation = self.violation(schema, &loc.inner(name))?;
+            self.rule(
+                loc,
+                format!("match the `{name}` schema"),
+                format!("{applies} && ({violation})"),
+            );
+        }
+        Ok(())
+    }
+
+    /// Compiles `allOf`, `anyOf` or `oneOf`.
+    fn list_of_schemas(
+        &mut self,
+        keyword: &str,
+        value: &Value,
+        loc: &Location,
+    ) -> Result<(), Invalid> {
         let schemas = value.as_array().filter(|schemas| !schemas.is_empty());
         let schemas =
             schemas.ok_or_else(|| loc.error(format!("`{keyword}` must be a non-empty array")))?;
         if keyword == "allOf" {
             return schemas.iter().try_for_each(|schema| self.add(schema, &loc.child(keyword)));
         }
+
+        let at = &loc.at;
+        let inner = loc.inner(keyword);
         let violation = schemas.iter().map(|schema| self.violation(schema, &inner));
         let violation = violation.collect::<Result<Vec<_>, _>>()?;
         let none = violation.iter().map(|one| format!("({one})")).collect::<Vec<_>>().join(" && ");
         self.rule(loc, format!("match one of the `{keyword}` schemas"), none);
+
         if keyword == "oneOf" {
             for (index, first) in violation.iter().enumerate() {
                 self.charge(WORK_MIN, loc)?;
@@ -366,9 +398,11 @@ impl Compiler<'_> {
         let found = name.strip_prefix('#').and_then(|pointer| self.root.pointer(pointer));
         let found = found
             .ok_or_else(|| loc.error(format!("`$ref` {value} was not found within the schema")))?;
+
         if loc.references.iter().any(|before| before == name) {
             return Err(loc.error(format!("`{name}` contains itself")));
         }
+
         let mut child = loc.child("$ref");
         child.references.push(name.to_owned());
         self.add(&found.clone(), &child)

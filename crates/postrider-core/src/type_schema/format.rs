@@ -57,6 +57,7 @@ pub(super) fn look_up(name: &str) -> Format {
         }
         _ => return Format::Annotation,
     };
+
     Format::Pattern(format!("^({pattern})$"))
 }
 

@@ -1,7 +1,7 @@
 //! Decides whether a keyword that is not compiled is an annotation or a mistake.
 //!
 //! JSON Schema ignores unknown keywords. So does Postrider, unless the author evidently expects a
-//! check: a misspelled keyword, a constraint of another dialect, or a property in the wrong place.
+//! check: a misspelled keyword, a constraint of another dialect, or a property at the wrong level.
 
 use serde_json::Value;
 
@@ -57,9 +57,11 @@ pub(super) fn check_annotation(keyword: &str, value: &Value) -> Result<(), Strin
     if is_known(keyword, value) {
         return Ok(());
     }
+
     if let Some((_, advice)) = UNSUPPORTED.iter().find(|(words, _)| lists(words, keyword)) {
         return Err(format!("`{keyword}` is not checked by Postrider; {advice}"));
     }
+
     let guess = match misspelled(keyword) {
         Some(meant) => format!("did you mean `{meant}`?"),
         None if CHECKED.split(' ').any(|checked| value.get(checked).is_some()) => {
@@ -74,6 +76,7 @@ pub(super) fn check_annotation(keyword: &str, value: &Value) -> Result<(), Strin
 fn misspelled(keyword: &str) -> Option<&'static str> {
     let letters = |word: &str| word.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
     let written = letters(keyword);
+
     let near = CHECKED.split(' ').filter_map(|known| {
         // Short keywords are one edit away from ordinary words, such as `note`.
         let edits_max = (known.len() / 4).min(2) + usize::from(written == "property");

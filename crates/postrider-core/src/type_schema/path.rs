@@ -2,7 +2,7 @@
 //!
 //! Strings from a schema are always quoted before they are put into a path.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 /// Quotes a string. JSON paths use the same syntax as JSON.
 pub(super) fn quoted(text: &str) -> String {
@@ -31,27 +31,29 @@ pub(super) fn equals(at: &str, value: &Value) -> String {
         Value::Bool(_) => "boolean",
         Value::Number(_) => "number",
         Value::String(_) => "string",
-        Value::Array(items) => {
-            let mut all =
-                vec![format!("{at}.type() == \"array\" && {at}.size() == {}", items.len())];
-            all.extend(
-                items.iter().enumerate().map(|(i, item)| equals(&format!("{at}[{i}]"), item)),
-            );
-            return format!("({})", all.join(" && "));
-        }
-        Value::Object(fields) => {
-            // Test for presence first, so that a missing property gives false rather than unknown.
-            let mut all = vec![format!("{at}.type() == \"object\"")];
-            let known = any(&fields.keys().map(|name| key_is("@", name)).collect::<Vec<_>>());
-            all.push(format!("!exists({at}.keyvalue() ? (!({known})))"));
-            for (name, value) in fields {
-                let field = format!("{at}.{}", quoted(name));
-                all.push(format!("!((exists({field})) is unknown) && {}", equals(&field, value)));
-            }
-            return format!("({})", all.join(" && "));
-        }
+        Value::Array(items) => return equals_array(at, items),
+        Value::Object(fields) => return equals_object(at, fields),
     };
     format!("({at}.type() == \"{kind}\" && {at} == {value})")
+}
+
+fn equals_array(at: &str, items: &[Value]) -> String {
+    let mut all = vec![format!("{at}.type() == \"array\" && {at}.size() == {}", items.len())];
+    all.extend(items.iter().enumerate().map(|(i, item)| equals(&format!("{at}[{i}]"), item)));
+    format!("({})", all.join(" && "))
+}
+
+fn equals_object(at: &str, fields: &Map<String, Value>) -> String {
+    let mut all = vec![format!("{at}.type() == \"object\"")];
+    let known = any(&fields.keys().map(|name| key_is("@", name)).collect::<Vec<_>>());
+    all.push(format!("!exists({at}.keyvalue() ? (!({known})))"));
+
+    // Test for presence first, so that a missing property gives false rather than unknown.
+    for (name, value) in fields {
+        let field = format!("{at}.{}", quoted(name));
+        all.push(format!("!((exists({field})) is unknown) && {}", equals(&field, value)));
+    }
+    format!("({})", all.join(" && "))
 }
 
 /// Builds a predicate that selects the `keyvalue()` entry with this name.

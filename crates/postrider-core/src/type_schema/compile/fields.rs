@@ -19,6 +19,7 @@ impl Compiler<'_> {
         if keyword == "required" {
             return self.required(value, None, loc);
         }
+
         let named = value.as_object();
         let named = named.ok_or_else(|| loc.error(format!("`{keyword}` must be an object")))?;
         for (name, schema) in named {
@@ -47,6 +48,7 @@ impl Compiler<'_> {
             names.as_array().and_then(|names| names.iter().map(Value::as_str).collect());
         let names = names.ok_or_else(|| loc.error("`required` must be an array of strings"))?;
         let at = &loc.at;
+
         for name in names {
             let absent = format!("((exists({at}.{})) is unknown)", quoted(name));
             let path = match trigger {
@@ -75,6 +77,7 @@ impl Compiler<'_> {
             selector.map(|t| format!("{t} ? (@.type() == \"object\").keyvalue() ? ({only}).value"))
         };
         let patterns = all.get("patternProperties").and_then(Value::as_object);
+
         match keyword {
             "propertyNames" => {
                 let name = Location { at: "@.key".to_owned(), ..loc.inner(keyword) };
@@ -100,6 +103,7 @@ impl Compiler<'_> {
                 let named = named.into_iter().flat_map(Map::keys).map(|name| key_is("@", name));
                 let known = patterns.into_iter().flat_map(Map::keys).map(key_matches);
                 let only = format!("!({})", any(&named.chain(known).collect::<Vec<_>>()));
+
                 if *value == Value::Bool(false) {
                     let path = format!("exists({from} ? ({only}))");
                     self.rule(loc, "have no other properties", path);

@@ -43,18 +43,27 @@ impl Compiler<'_> {
                 let item = loc.filtered(keyword, "@", selector);
                 self.each(value, &item, &format!("{at}{range}"), None)
             }
-            _ => {
-                if all.get("minContains").and_then(Value::as_u64) == Some(0) {
-                    return Ok(());
-                }
-                let item = loc.inner(keyword);
-                let violation = self.violation(value, &Location { at: "@".to_owned(), ..item })?;
-                let found = format!("exists({at}[*] ? ({}))", satisfied("@", &violation));
-                let path = format!("{at}.type() == \"array\" && !{found}");
-                self.rule(loc, "contain an item that matches `contains`", path);
-                Ok(())
-            }
+            _ => self.contains(value, all, loc),
         }
+    }
+
+    fn contains(
+        &mut self,
+        schema: &Value,
+        all: &Map<String, Value>,
+        loc: &Location,
+    ) -> Result<(), Invalid> {
+        if all.get("minContains").and_then(Value::as_u64) == Some(0) {
+            return Ok(());
+        }
+
+        let at = &loc.at;
+        let item = Location { at: "@".to_owned(), ..loc.inner("contains") };
+        let violation = self.violation(schema, &item)?;
+        let found = format!("exists({at}[*] ? ({}))", satisfied("@", &violation));
+        let path = format!("{at}.type() == \"array\" && !{found}");
+        self.rule(loc, "contain an item that matches `contains`", path);
+        Ok(())
     }
 
     /// Adds rules for every value that the path `from` yields and the condition `only` accepts. The
@@ -105,6 +114,7 @@ impl Compiler<'_> {
                 ((0, count), Measured::Object, format!("have at most {count} properties"))
             }
         };
+
         let Some(selector) = &loc.selector else {
             return Err(loc.error(format!(
                 "`{keyword}` is not checked within alternatives such as `anyOf` or `not`"
@@ -153,6 +163,7 @@ impl Compiler<'_> {
             "minLength" => ((count, u32::MAX / 4), format!("be at least {count} characters long")),
             _ => ((0, count), format!("be at most {count} characters long")),
         };
+
         if let Some(selector) = &loc.selector {
             let pointer = loc.pointer.clone();
             let path = selector.clone();
@@ -160,6 +171,7 @@ impl Compiler<'_> {
             self.push(Rule { at: pointer, must, path, length, of: Measured::Text });
             return Ok(());
         }
+
         if count >= REGEX_LENGTH_MAX {
             let problem =
                 format!("`{keyword}` within alternatives must be below {REGEX_LENGTH_MAX}");
