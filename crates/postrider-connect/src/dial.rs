@@ -68,7 +68,7 @@ impl Server {
     /// Returns the first host, its port and the database, as `host:port/database`. Safe to print.
     #[must_use]
     pub fn place(&self) -> String {
-        self.target.place(&self.target.hosts[0])
+        self.target.location(&self.target.hosts[0])
     }
 
     /// Returns the same login at another host, port or database.
@@ -81,7 +81,8 @@ impl Server {
         port: Option<&str>,
         dbname: Option<&str>,
     ) -> Result<Self, Error> {
-        Ok(Self { target: Arc::new(Target::of(self.target.parameters.at([host, port, dbname])?)?) })
+        let parameters = self.target.parameters.at(host, port, dbname)?;
+        Ok(Self { target: Arc::new(Target::of(parameters)?) })
     }
 
     /// Returns the first host: its name, or the directory of its socket.
@@ -129,6 +130,7 @@ impl Server {
         if self.target.balances_load() {
             hosts.sort_by_cached_key(|_| RandomState::new().hash_one(()));
         }
+
         let mut errors = Vec::new();
         for host in hosts {
             // A host may accept the connection and then stay silent.
@@ -136,26 +138,28 @@ impl Server {
             match tokio::time::timeout(self.target.connect_timeout(), attempt).await {
                 Ok(Ok(connected)) => return Ok(connected),
                 Ok(Err(error)) => errors.push(error),
-                Err(_) => errors.push(refusal::timed_out(&self.target.place(host))),
+                Err(_) => errors.push(refusal::timed_out(&self.target.location(host))),
             }
         }
         Err(refusal::of_all_hosts(errors))
     }
 
     async fn dial_host(&self, host: &Host, name: &str) -> Result<(Client, Connection), Error> {
-        let place = self.target.place(host);
-        let (client, mut connection) = self.log_in(host, &place, name).await?;
+        let location = self.target.location(host);
+        let (client, mut connection) = self.log_in(host, &location, name).await?;
         if let Some(role @ ("primary" | "standby")) =
             self.target.parameters.text("target_session_attrs")
         {
             let in_recovery = tokio::select! {
                 rows = client.simple_query(include_str!("in_recovery.sql")) => {
-                    rows.map_err(|error| refusal::explain(&place, error))?.iter().any(is_true)
+                    rows.map_err(|error| refusal::explain(&location, error))?.iter().any(is_true)
                 }
-                _ = &mut connection => return Err(refusal::no_answer(&place, "connection closed")),
+                _ = &mut connection => {
+                    return Err(refusal::no_answer(&location, "connection closed"));
+                }
             };
             if in_recovery != (role == "standby") {
-                return Err(refusal::unsuitable(&place, &format!("it is not a {role}")));
+                return Err(refusal::unsuitable(&location, &format!("it is not a {role}")));
             }
         }
         Ok((client, connection))
@@ -166,32 +170,34 @@ impl Server {
     async fn log_in(
         &self,
         host: &Host,
-        place: &str,
+        location: &str,
         name: &str,
     ) -> Result<(Client, Connection), Error> {
         let mut with_certificate = true;
         loop {
             let (mut config, tls) = read_files(&self.target, host, with_certificate).await?;
             config.application_name(name);
-            let error = match connect(config, tls, place).await {
+            let error = match connect(config, tls, location).await {
                 Ok(connected) => {
                     self.target.accepts_certificate.store(with_certificate, Ordering::Relaxed);
                     return Ok(connected);
                 }
                 Err(error) => error,
             };
+
             let is_rejected = tls::rejects_client_certificate(&error);
             let may_retry = with_certificate && (is_rejected || is_reset(&error));
             let parameters = &self.target.parameters;
             if !may_retry || !parameters.uses_default_certificate() {
                 let is_suspect = is_reset(&error) && parameters.text("sslcert").is_some();
-                let error = refusal::explain(place, error);
+                let error = refusal::explain(location, error);
                 let hint = "the server may have rejected the client certificate; see its log";
                 return Err(if is_suspect { error.with_hint(hint) } else { error });
             }
+
             if is_rejected {
                 warn_once(format!(
-                    "{place} rejected ~/.postgresql/postgresql.crt; connecting without it, as \
+                    "{location} rejected ~/.postgresql/postgresql.crt; connecting without it, as \
                      with sslcertmode=disable"
                 ));
             }
@@ -232,31 +238,36 @@ async fn read_files(
     })?
 }
 
-/// The server may close the socket while the client is still writing, which hides the alert.
+/// Whether the server closed the socket. It may do so while the client is still writing, which
+/// hides its TLS alert about the client certificate.
 fn is_reset(error: &tokio_postgres::Error) -> bool {
     let kind = error.source().and_then(|cause| cause.downcast_ref()).map(io::Error::kind);
     matches!(kind, Some(io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe))
 }
 
-/// Connects. Where TLS is optional and stands in the way, tries again without it, as libpq does.
+/// Connects. If TLS is optional and causes the failure, tries again without it, as libpq does.
 async fn connect(
     mut config: Config,
     tls: tls::Connector,
-    place: &str,
+    location: &str,
 ) -> Result<(Client, Connection), tokio_postgres::Error> {
     let first = match config.connect(tls).await {
         Err(error) if tls::rejects_client_certificate(&error) => return Err(error),
         Err(error) if config.get_ssl_mode() == SslMode::Prefer => error,
         result => return result,
     };
+
     let tls_problem = tls::explain(&first);
     if tls_problem.is_none() && !refusal::is_from_hba(&first) {
         return Err(first);
     }
+
     match (config.ssl_mode(SslMode::Disable).connect(tls::unused_connector()).await, tls_problem) {
         (Err(second), _) if refusal::is_from_hba(&second) || second.code().is_none() => Err(first),
         (Ok(connected), Some((reason, _))) => {
-            warn_once(format!("the connection to {place} is not encrypted; TLS failed: {reason}"));
+            warn_once(format!(
+                "the connection to {location} is not encrypted; TLS failed: {reason}"
+            ));
             Ok(connected)
         }
         (result, _) => result,

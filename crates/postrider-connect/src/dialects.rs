@@ -42,7 +42,7 @@ const IRRELEVANT: &[&str] = &[
     "reconnect checkouttimeout serverversion charset",
 ];
 
-/// Drivers spell one name as `sslMode`, `ssl-mode` and `ssl_mode`.
+/// Gives a name one spelling, because drivers write `sslMode`, `ssl-mode` or `ssl_mode`.
 fn normalize(name: &str) -> String {
     name.replace(['_', '-'], "").to_ascii_lowercase()
 }
@@ -99,7 +99,8 @@ pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
     })
 }
 
-/// In a JDBC URL, `ssl=true` without `sslmode` verifies the server. For libpq it only encrypts.
+/// Translates `ssl=true` of a JDBC URL without `sslmode` to `verify-full`, because JDBC then
+/// verifies the server, whereas libpq would only encrypt.
 pub(crate) fn with_jdbc_tls(mut pairs: Vec<Pair>) -> Vec<Pair> {
     let is_decided = pairs.iter().any(|(name, value)| {
         normalize(name) == "sslmode"

@@ -61,6 +61,7 @@ pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
     if path.is_file() {
         return read_limited(path);
     }
+
     let mut pipes = PIPES.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(bytes) = pipes.get(path) {
         return Ok(bytes.clone());
@@ -85,6 +86,7 @@ pub(crate) fn read_private_file(path: &Path) -> io::Result<Vec<u8>> {
     if !metadata.is_file() {
         return Err(io::Error::other("it is not a regular file"));
     }
+
     #[cfg(unix)]
     {
         use std::os::unix::fs::MetadataExt as _;

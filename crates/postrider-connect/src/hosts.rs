@@ -24,10 +24,14 @@ pub(crate) struct Host {
 impl Host {
     /// Returns at least one host.
     pub(crate) fn list(parameters: &Parameters) -> Result<Vec<Self>, Error> {
-        let [names, addresses, ports] = ["host", "hostaddr", "port"].map(|name| {
+        let entries = |name: &str| {
             let entries = parameters.text(name).into_iter().flat_map(|list| list.split(','));
             entries.map(str::trim).collect::<Vec<_>>()
-        });
+        };
+        let names = entries("host");
+        let addresses = entries("hostaddr");
+        let ports = entries("port");
+
         let count = names.len().max(addresses.len()).max(1);
         let mismatch = "does not match the number of hosts";
         if !names.is_empty() && !addresses.is_empty() && names.len() != addresses.len() {
@@ -40,26 +44,34 @@ impl Host {
                 "give one port, or one for each host",
             ));
         }
+
         let host = |index| {
-            let port = ports.get(index).or(ports.first());
-            let entries = [names.get(index), addresses.get(index), port];
-            Self::parse(parameters, entries.map(|entry| entry.copied().filter(|e| !e.is_empty())))
+            let name = non_empty(names.get(index));
+            let address = non_empty(addresses.get(index));
+            let port = non_empty(ports.get(index).or(ports.first()));
+            Self::parse(parameters, name, address, port)
         };
         (0..count).map(host).collect()
     }
 
-    fn parse(parameters: &Parameters, entries: [Option<&str>; 3]) -> Result<Self, Error> {
-        let [name, address, port] = entries;
+    fn parse(
+        parameters: &Parameters,
+        name: Option<&str>,
+        address: Option<&str>,
+        port: Option<&str>,
+    ) -> Result<Self, Error> {
         let port = port.map_or(Ok(DEFAULT_PORT), str::parse).ok().filter(|port| *port > 0);
         let port = port.ok_or_else(|| {
             let hint = "a URL looks like postgres://user:password@host:5432/database";
             parameters.invalid("port", "is not a number from 1 to 65535", hint)
         })?;
+
         let name = name.filter(|name| address.is_none() || !name.starts_with('/'));
         let name = name.or(address).unwrap_or_else(|| default_host());
         let address = address.map(str::parse).transpose().map_err(|_| {
             parameters.invalid("hostaddr", "is not an IP address", "put a name in `host`")
         })?;
+
         let is_name = name.chars().all(|c| c.is_alphanumeric() || "-._".contains(c));
         let is_ipv6 = name.split('%').next().is_some_and(|ip| ip.parse::<Ipv6Addr>().is_ok());
         if !is_name && !is_ipv6 && !name.starts_with('/') {
@@ -74,7 +86,7 @@ impl Host {
         cfg!(unix) && self.name.starts_with('/')
     }
 
-    /// The password file calls the default socket `localhost`.
+    /// Returns the host's name in the password file, which calls the default socket `localhost`.
     pub(crate) fn name_in_passfile(&self) -> &str {
         if self.name == default_host() { "localhost" } else { &self.name }
     }
@@ -86,7 +98,12 @@ impl fmt::Display for Host {
     }
 }
 
-/// libpq's default is chosen when it is built: Linux distributions use the first directory.
+fn non_empty<'a>(entry: Option<&&'a str>) -> Option<&'a str> {
+    entry.copied().filter(|entry| !entry.is_empty())
+}
+
+/// Returns the default socket directory. libpq's is chosen when it is built, and Linux
+/// distributions use the first of these.
 fn default_host() -> &'static str {
     let mut directories = ["/var/run/postgresql", "/tmp"].into_iter();
     directories.find(|path| cfg!(unix) && Path::new(path).is_dir()).unwrap_or("localhost")

@@ -25,7 +25,7 @@ const SESSIONS: Values =
     OneOf(&["any", "read-write", "read-only", "primary", "standby", "prefer-standby"]);
 const OTHER_LOGIN: Values = Unsupported(&[], "log in with a password or a client certificate");
 
-/// Parameters that no other module reads are accepted and have no effect.
+/// Every parameter of libpq. Those that no other module reads are accepted and have no effect.
 pub(crate) const KEYWORDS: &[Keyword] = &[
     ("host", "PGHOST", Text),
     ("hostaddr", "PGHOSTADDR", Text),

@@ -1,10 +1,9 @@
 //! Connects tokio-postgres to PostgreSQL by the rules of libpq.
 //!
 //! A [`Server`] reads a URL or a `keyword=value` string, and completes it from the service file,
-//! the
-//! `PG*` variables, `~/.pgpass` and `~/.postgresql`. Every connection attempt has a timeout. Given
-//! several hosts, the writable one is used. An [`Error`] says whether the address, the credentials
-//! or the network is at fault, and never contains the password.
+//! the `PG*` variables, `~/.pgpass` and `~/.postgresql`. Every connection attempt has a timeout.
+//! Given several hosts, the writable one is used. An [`Error`] says whether the address, the
+//! credentials or the network is at fault, and never contains the password.
 
 mod dial;
 mod dialects;

@@ -31,26 +31,32 @@ impl Parameters {
         let mut parameters = Self { values: BTreeMap::new(), home: environment.home.clone() };
         let minimum_mode = parameters.read_string(text)?;
         let is_blank = parameters.values.is_empty();
+
         let has_weaker_mode = parameters
             .text("sslmode")
             .is_some_and(|mode| !mode.eq_ignore_ascii_case("verify-full"));
         parameters.read_environment(environment)?;
-        // `system` implies verify-full, and a variable must not overrule the string.
+        // `PGSSLROOTCERT=system` implies verify-full. It is dropped if the string sets a weaker
+        // mode, because a variable must not overrule the string.
         if has_weaker_mode {
             parameters.values.retain(|_, v| v.origin != "PGSSLROOTCERT" || v.bytes != b"system");
         }
-        // An unset variable must not send a migration to whichever local database answers.
+
+        // Refuses an empty string without variables, as from an unset `DATABASE_URL`. libpq's
+        // defaults would send a migration to whichever local database answers.
         let locators = ["host", "hostaddr", "dbname", "service"];
         if is_blank && locators.iter().all(|name| parameters.text(name).is_none()) {
             let hint = "give postgres://user:password@host/database, or set PGHOST and PGDATABASE";
             return Err(misconfigured("no database was named", hint).with_field("url"));
         }
+
         if parameters.text("sslrootcert") == Some("system") {
             parameters.set_default("sslmode", b"verify-full", URL);
         }
         if environment.variable("PGREQUIRESSL") == Some(b"1") {
             parameters.set_default("sslmode", b"require", "PGREQUIRESSL");
         }
+
         KEYWORDS.iter().try_for_each(|keyword| parameters.validate(keyword))?;
         if let Some(mode) = minimum_mode
             && strictness(mode) > parameters.text("sslmode").and_then(strictness)
@@ -61,19 +67,28 @@ impl Parameters {
     }
 
     /// Returns a copy with another host, port or database name.
-    pub(crate) fn at(&self, place: [Option<&str>; 3]) -> Result<Self, Error> {
+    pub(crate) fn at(
+        &self,
+        host: Option<&str>,
+        port: Option<&str>,
+        dbname: Option<&str>,
+    ) -> Result<Self, Error> {
         let mut parameters = self.clone();
-        if place[0].is_some() {
+        if host.is_some() {
             parameters.values.remove("hostaddr");
         }
-        for (name, value) in ["host", "port", "dbname"].into_iter().zip(place) {
-            value.into_iter().for_each(|value| parameters.set(name, value.into()));
+        for (name, value) in [("host", host), ("port", port), ("dbname", dbname)] {
+            if let Some(value) = value {
+                parameters.set(name, value.into());
+            }
         }
+
         KEYWORDS.iter().try_for_each(|keyword| parameters.validate(keyword))?;
         Ok(parameters)
     }
 
-    /// Returns the strictest `sslmode` that parameters of other drivers ask for.
+    /// Sets the parameters of a connection string. Returns the strictest `sslmode` that parameters
+    /// of other drivers ask for.
     fn read_string(&mut self, text: &str) -> Result<Option<&'static str>, Error> {
         let mut modes = Vec::new();
         for (name, value) in syntax::parse(text)? {
@@ -101,6 +116,7 @@ impl Parameters {
         if let Some(name) = environment.variable("PGSERVICE") {
             self.set_default("service", name, "PGSERVICE");
         }
+
         // The name appears in errors, so it is validated before the other parameters.
         self.validate(keywords::find("service").expect("service is a keyword"))?;
         if let Some(name) = self.text("service") {
@@ -108,6 +124,7 @@ impl Parameters {
                 self.set_default(entry.keyword.0, &entry.value, &entry.origin);
             }
         }
+
         for (name, variable, _) in KEYWORDS {
             if let Some(value) = environment.variable(variable) {
                 self.set_default(name, value, variable);
@@ -126,7 +143,8 @@ impl Parameters {
     }
 
     /// Checks a value, and gives a choice its canonical spelling.
-    fn validate(&mut self, &(name, _, values): &Keyword) -> Result<(), Error> {
+    fn validate(&mut self, keyword: &Keyword) -> Result<(), Error> {
+        let (name, _, values) = *keyword;
         let Some(value) = self.values.get_mut(name) else { return Ok(()) };
         if let Values::OneOf(words) | Values::Unsupported(words, _) = values
             && let Some(word) =
@@ -135,6 +153,7 @@ impl Parameters {
             value.bytes = word.as_bytes().to_vec();
             return Ok(());
         }
+
         let (problem, hint) = match (values, str::from_utf8(&value.bytes)) {
             _ if value.bytes.contains(&0) => ("contains a NUL byte", "write % as %25".to_owned()),
             (Values::OneOf(words), _) => {
@@ -147,7 +166,7 @@ impl Parameters {
             (Values::Integer, Ok(text)) if text.trim().parse::<i32>().is_err() => {
                 ("is not an integer", "write a number without a unit".to_owned())
             }
-            (Values::Text, Ok(text)) if holds_credentials(name, text) => (
+            (Values::Text, Ok(text)) if contains_credentials(name, text) => (
                 "contains a password or a whole URL",
                 "check the separators around it, and write an empty value as ''".to_owned(),
             ),
@@ -163,7 +182,7 @@ impl Parameters {
             .with_field(name)
     }
 
-    /// An empty value selects the built-in default.
+    /// Returns a parameter's value. An empty one counts as unset, which selects the default.
     pub(crate) fn bytes(&self, name: &str) -> Option<&[u8]> {
         debug_assert!(keywords::find(name).is_some(), "{name} is not a keyword");
         self.values.get(name).map(|value| value.bytes.as_slice()).filter(|bytes| !bytes.is_empty())
@@ -173,7 +192,7 @@ impl Parameters {
         str::from_utf8(self.bytes(name)?).ok()
     }
 
-    /// A negative number counts as unset.
+    /// Returns a parameter's value as a number. A negative one counts as unset.
     pub(crate) fn number(&self, name: &str) -> Option<u32> {
         self.text(name)?.trim().parse().ok()
     }
@@ -206,7 +225,7 @@ impl Parameters {
 }
 
 /// Whether a value has swallowed a password, as the host does in `host= password=x`.
-fn holds_credentials(name: &str, value: &str) -> bool {
+fn contains_credentials(name: &str, value: &str) -> bool {
     let value = value.to_ascii_lowercase();
     match name {
         "options" | "application_name" => value.starts_with("password="),
@@ -222,6 +241,7 @@ fn unknown_parameter(name: &str, text: &str) -> Error {
         .filter(|(at, word)| text[at + word.len()..].trim_start().starts_with('='))
         .map(|(at, _)| at)
         .min();
+
     let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.".contains(c));
     if is_word && start.is_none_or(|at| text[..at].contains(name) && !text[at..].contains(name)) {
         let hint = "check the spelling, or pass a server setting as options=-cNAME%3DVALUE";

@@ -24,6 +24,7 @@ fn find(contents: &[u8], wanted: [&str; 4]) -> Option<Vec<u8>> {
         for field in wanted {
             line = line.strip_prefix(b"*:").or_else(|| strip_field(line, field))?;
         }
+
         let mut password = Vec::new();
         while !line.starts_with(b":")
             && let Some((byte, rest)) = next_byte(line)

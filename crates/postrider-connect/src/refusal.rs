@@ -7,9 +7,10 @@ use crate::{Error, ErrorKind};
 
 const CHECK_SERVER: &str = "is the server running, and is the URL right?";
 
-pub(crate) fn explain(place: &str, error: tokio_postgres::Error) -> Error {
+pub(crate) fn explain(location: &str, error: tokio_postgres::Error) -> Error {
     if let Some(report) = error.as_db_error() {
-        let message = format!("PostgreSQL at {place} refused the connection: {}", report.message());
+        let message =
+            format!("PostgreSQL at {location} refused the connection: {}", report.message());
         // Supavisor reports a full pool as an internal error, with a code of its own in the text.
         let is_full = report.message().contains("(EMAXCONN");
         let sqlstate = if is_full { TOO_MANY_CONNECTIONS } else { report.code().code() };
@@ -28,17 +29,19 @@ pub(crate) fn explain(place: &str, error: tokio_postgres::Error) -> Error {
         let kind = ErrorKind::Refused(sqlstate.to_owned());
         return Error::new(kind, message).with_hint(hint).with_source(error);
     }
+
     if let Some((reason, hint)) = tls::explain(&error) {
-        let message = format!("TLS with PostgreSQL at {place} failed: {reason}");
+        let message = format!("TLS with PostgreSQL at {location} failed: {reason}");
         return misconfigured(message, hint).with_source(error);
     }
+
     let reason =
         std::error::Error::source(&error).map_or_else(|| error.to_string(), ToString::to_string);
-    explain_reason(place, &reason).with_source(error)
+    explain_reason(location, &reason).with_source(error)
 }
 
-/// The driver distinguishes these failures only by their text.
-fn explain_reason(place: &str, reason: &str) -> Error {
+/// Explains a failure by the driver's message, because the driver has no codes for these.
+fn explain_reason(location: &str, reason: &str) -> Error {
     let (problem, hint) = match reason {
         "password missing" => (
             "asks for a password, and none was given",
@@ -57,11 +60,11 @@ fn explain_reason(place: &str, reason: &str) -> Error {
             "allow scram-sha-256 or cert for this user in pg_hba.conf",
         ),
         "database does not allow writes" | "database is not read only" => {
-            return unsuitable(place, reason);
+            return unsuitable(location, reason);
         }
-        _ => return no_answer(place, reason),
+        _ => return no_answer(location, reason),
     };
-    misconfigured(format!("PostgreSQL at {place} {problem}"), hint)
+    misconfigured(format!("PostgreSQL at {location} {problem}"), hint)
 }
 
 /// Whether `pg_hba.conf` rejected the connection. Translated messages name the file too.
@@ -69,19 +72,19 @@ pub(crate) fn is_from_hba(error: &tokio_postgres::Error) -> bool {
     error.as_db_error().is_some_and(|report| report.message().contains("pg_hba.conf"))
 }
 
-pub(crate) fn no_answer(place: &str, reason: &str) -> Error {
-    Error::new(ErrorKind::Unreachable, format!("no PostgreSQL answers at {place}: {reason}"))
+pub(crate) fn no_answer(location: &str, reason: &str) -> Error {
+    Error::new(ErrorKind::Unreachable, format!("no PostgreSQL answers at {location}: {reason}"))
         .with_hint(CHECK_SERVER)
 }
 
-pub(crate) fn timed_out(place: &str) -> Error {
-    no_answer(place, "the connection timed out")
+pub(crate) fn timed_out(location: &str) -> Error {
+    no_answer(location, "the connection timed out")
         .with_hint("check that the server is running and reachable")
 }
 
-/// The server has the wrong role, which a failover may change.
-pub(crate) fn unsuitable(place: &str, reason: &str) -> Error {
-    Error::new(ErrorKind::Unreachable, format!("PostgreSQL at {place} cannot be used: {reason}"))
+/// Builds the error for a server in the wrong role, which a failover may change.
+pub(crate) fn unsuitable(location: &str, reason: &str) -> Error {
+    Error::new(ErrorKind::Unreachable, format!("PostgreSQL at {location} cannot be used: {reason}"))
         .with_hint("check the hosts and target_session_attrs")
 }
 

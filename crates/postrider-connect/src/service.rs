@@ -29,6 +29,7 @@ pub(crate) fn look_up(service: &str, environment: &Environment) -> Result<Vec<En
         None => SYSTEM_DIRECTORIES.map(PathBuf::from).to_vec(),
     };
     let of_system = directories.iter().map(|directory| directory.join("pg_service.conf"));
+
     for path in of_user.into_iter().chain(of_system.filter(|path| path.exists())) {
         if let Some(entries) = read_section(&path, service)? {
             return Ok(entries);
@@ -45,6 +46,7 @@ fn read_section(path: &Path, service: &str) -> Result<Option<Vec<Entry>>, Error>
         let message = format!("the service file `{}` cannot be read: {error}", path.display());
         misconfigured(message, "correct the file, or name another in PGSERVICEFILE")
     })?;
+
     let header = format!("[{service}]");
     let mut lines = contents.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).zip(1..);
     if !lines.any(|(line, _)| line.starts_with(header.as_bytes())) {

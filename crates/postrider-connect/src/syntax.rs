@@ -20,11 +20,13 @@ pub(crate) fn parse(input: &str) -> Result<Vec<Pair>, Error> {
     if input.len() > MAX_BYTES {
         return Err(malformed("it is longer than 64 KiB", EXAMPLE));
     }
+
     let text = unquote(input.trim_start_matches('\u{feff}'))?;
     if text.starts_with("psql ") || text.starts_with("export ") || text.starts_with("DATABASE_URL=")
     {
         return Err(malformed("it is a shell command", "keep only the part from postgres:// on"));
     }
+
     let is_scheme = |c: char| c.is_ascii_alphanumeric() || "+-_:".contains(c);
     match text.split_once("://") {
         Some((scheme, rest)) if scheme.chars().all(is_scheme) => {
@@ -66,6 +68,7 @@ fn parse_url(scheme: &str, text: &str) -> Result<Vec<Pair>, Error> {
     if text.contains(['\n', '\r']) {
         return Err(malformed("it contains a line break", "write the URL on one line"));
     }
+
     let (credentials, rest) = split_credentials(text);
     let (location, query) = rest.split_once('?').unwrap_or((rest, ""));
     let (authority, dbname) = location.split_once('/').unwrap_or((location, ""));
@@ -73,19 +76,28 @@ fn parse_url(scheme: &str, text: &str) -> Result<Vec<Pair>, Error> {
         let hint = "write @ as %40 in the user name, the password and the database name";
         return Err(malformed("it contains more than one @", hint));
     }
+
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
     let (hosts, ports) = split_hosts(authority)?;
-    let parts = [user, password, &hosts, &ports, dbname];
-    let mut pairs: Vec<Pair> = ["user", "password", "host", "port", "dbname"]
+    let parts = [
+        ("user", user),
+        ("password", password),
+        ("host", hosts.as_str()),
+        ("port", ports.as_str()),
+        ("dbname", dbname),
+    ];
+    let mut pairs: Vec<Pair> = parts
         .into_iter()
-        .zip(parts)
         .filter(|(_, value)| !value.is_empty())
         .map(|(keyword, value)| (keyword.to_owned(), decode(value)))
         .collect();
-    match is_jdbc {
-        true => pairs.extend(dialects::with_jdbc_tls(parse_query(&query.replace('+', " "))?)),
-        false => pairs.extend(parse_query(query)?),
+
+    if is_jdbc {
+        pairs.extend(dialects::with_jdbc_tls(parse_query(&query.replace('+', " "))?));
+    } else {
+        pairs.extend(parse_query(query)?);
     }
+
     if pairs.iter().filter(|(name, _)| name == "host").count() > 1 {
         let advice = "for failover, write postgres://a,b/database";
         warn_once(format!("the parameter `host` replaces the database URL's host; {advice}"));
@@ -160,10 +172,12 @@ fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
             malformed("a parameter has no `=`", "write ?name=value&name=value, and & as %26")
         })?;
         let name = percent_decode_str(name.trim()).decode_utf8_lossy().into_owned();
+
         if hides_parameter(&name, value) {
             let hint = "separate parameters with &; inside a value, write ? as %3F and ; as %3B";
             return Err(malformed("a parameter follows a second `?` or a `;`", hint));
         }
+
         let value = decode(value);
         // SQLAlchemy lists failover hosts as `host=a:1&host=b:2`.
         let parts: Vec<&[u8]> = value.split(|byte| *byte == b':').collect();
@@ -178,6 +192,7 @@ fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
             _ => pairs.push((name, value)),
         }
     }
+
     pairs.extend(hosts.into_iter().map(|host| ("host".to_owned(), host)));
     pairs.extend(ports.into_iter().map(|port| ("port".to_owned(), port)));
     Ok(join_lists(pairs))
@@ -202,6 +217,7 @@ fn join_lists(mut pairs: Vec<Pair>) -> Vec<Pair> {
         if keyword == "port" && !has_several_hosts {
             break;
         }
+
         let repeated = pairs.extract_if(.., |(name, _)| name == keyword);
         let values: Vec<Vec<u8>> = repeated.map(|(_, value)| value).collect();
         if !values.is_empty() {
@@ -213,7 +229,7 @@ fn join_lists(mut pairs: Vec<Pair>) -> Vec<Pair> {
     pairs
 }
 
-/// A `%` that begins no escape stands for itself.
+/// Decodes percent escapes. A `%` that begins no escape stands for itself.
 fn decode(text: &str) -> Vec<u8> {
     percent_decode_str(text).collect()
 }
@@ -223,15 +239,17 @@ fn parse_keywords(text: &str) -> Result<Vec<Pair>, Error> {
         let problem = "it is separated by semicolons, as for Npgsql (.NET), ODBC or PDO";
         return Err(malformed(problem, "write host=… port=… dbname=… user=… password='…'"));
     }
+
     let is_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     let mut pairs = Vec::new();
     let mut rest = text;
     while !rest.is_empty() {
         let Some((name, tail)) = rest.split_once('=').filter(|(name, _)| is_name(name.trim()))
         else {
-            return Err(match pairs.is_empty() {
-                true => wrong_scheme(EXAMPLE),
-                false => malformed("a word is not followed by `=`", QUOTING),
+            return Err(if pairs.is_empty() {
+                wrong_scheme(EXAMPLE)
+            } else {
+                malformed("a word is not followed by `=`", QUOTING)
             });
         };
         let (value, tail) = take_value(tail.trim_ascii_start())?;

@@ -31,7 +31,7 @@ pub(crate) struct Target {
     /// Never empty.
     pub(crate) hosts: Vec<Host>,
     user: String,
-    /// False if the last login had to omit the client certificate; so must a cancel request.
+    /// False if the last login had to omit the client certificate, as a cancel request then must.
     pub(crate) accepts_certificate: AtomicBool,
 }
 
@@ -46,6 +46,7 @@ impl Target {
         let user = user.ok_or_else(|| {
             parameters.invalid("user", "is not set", "name the user in the URL or in PGUSER")
         })?;
+
         check_ssl_mode(&parameters)?;
         check_require_auth(&parameters)?;
         if parameters.text("requirepeer").is_some() && hosts.iter().any(Host::is_socket) {
@@ -53,6 +54,7 @@ impl Target {
                 "remove it, and keep the socket in a directory that only the server can write";
             return Err(parameters.invalid("requirepeer", "is not supported", hint));
         }
+
         let target = Self { parameters, hosts, user, accepts_certificate: AtomicBool::new(true) };
         // A bad certificate file is reported now, not at the first connection.
         target.hosts.iter().try_for_each(|host| target.tls(host, true).map(drop))?;
@@ -68,7 +70,7 @@ impl Target {
     }
 
     /// Host, port and database, for messages.
-    pub(crate) fn place(&self, host: &Host) -> String {
+    pub(crate) fn location(&self, host: &Host) -> String {
         format!("{host}/{}", self.dbname())
     }
 
@@ -112,7 +114,8 @@ impl Target {
         }
     }
 
-    /// Reads the password file, unless a password was given.
+    /// Builds the driver's configuration for a host. Reads the password file, unless a password was
+    /// given.
     pub(crate) fn config(&self, host: &Host) -> Config {
         let mut config = Config::new();
         let parameters = &self.parameters;
@@ -126,6 +129,7 @@ impl Target {
         if let Some(options) = parameters.text("options") {
             config.options(options);
         }
+
         if self.balances_load() {
             config.load_balance_hosts(LoadBalanceHosts::Random);
         }
@@ -133,19 +137,14 @@ impl Target {
             config.ssl_negotiation(SslNegotiation::Direct);
         }
         config.ssl_mode(self.ssl_mode(host));
+
         config.channel_binding(match parameters.text("channel_binding") {
             Some("disable") => ChannelBinding::Disable,
             Some("require") => ChannelBinding::Require,
             _ => ChannelBinding::Prefer,
         });
-        config.target_session_attrs(match parameters.text("target_session_attrs") {
-            Some("read-write") => TargetSessionAttrs::ReadWrite,
-            Some("read-only") => TargetSessionAttrs::ReadOnly,
-            // The driver lacks these two; they are checked after the login.
-            Some("primary" | "standby") => TargetSessionAttrs::Any,
-            _ if self.hosts.len() > 1 => TargetSessionAttrs::ReadWrite,
-            _ => TargetSessionAttrs::Any,
-        });
+        config.target_session_attrs(self.target_session_attrs());
+
         config
             .connect_timeout(self.connect_timeout())
             .keepalives(parameters.number("keepalives") != Some(0))
@@ -158,10 +157,22 @@ impl Target {
         config
     }
 
+    fn target_session_attrs(&self) -> TargetSessionAttrs {
+        match self.parameters.text("target_session_attrs") {
+            Some("read-write") => TargetSessionAttrs::ReadWrite,
+            Some("read-only") => TargetSessionAttrs::ReadOnly,
+            // The driver lacks these two; they are checked after the login.
+            Some("primary" | "standby") => TargetSessionAttrs::Any,
+            _ if self.hosts.len() > 1 => TargetSessionAttrs::ReadWrite,
+            _ => TargetSessionAttrs::Any,
+        }
+    }
+
     fn tcp_user_timeout(&self) -> Duration {
         match self.positive("tcp_user_timeout") {
             Some(milliseconds @ 1000..) => return Duration::from_millis(milliseconds.into()),
-            // URLs for tokio-postgres give seconds. So few milliseconds would cut good connections.
+            // A URL written for tokio-postgres gives this in seconds. Read as milliseconds, such a
+            // small value would cut healthy connections.
             Some(_) => warn_once("`tcp_user_timeout` under 1000 ms is ignored".to_owned()),
             None => {}
         }
@@ -189,7 +200,8 @@ fn check_ssl_mode(parameters: &Parameters) -> Result<(), Error> {
     Ok(())
 }
 
-/// The driver can rule out login methods in one way only: channel binding implies SCRAM.
+/// Rejects a `require_auth` that the driver cannot enforce. The driver can rule out login methods
+/// in one way only: channel binding implies SCRAM.
 fn check_require_auth(parameters: &Parameters) -> Result<(), Error> {
     let Some(list) = parameters.text("require_auth") else { return Ok(()) };
     let is_negated = list.starts_with('!');
@@ -202,6 +214,7 @@ fn check_require_auth(parameters: &Parameters) -> Result<(), Error> {
         let hint = "list methods such as scram-sha-256, either all or none of them with !";
         parameters.invalid("require_auth", "has an invalid value", hint)
     })?;
+
     let possible = match parameters.text("channel_binding") {
         Some("require") => &DRIVER_METHODS[..1],
         _ => &DRIVER_METHODS,

@@ -153,6 +153,7 @@ fn the_driver_gets_the_parameters_in_its_own_units() {
                 &keepalives_count=500&connect_timeout=0\
                 &require_auth=scram-sha-256&channel_binding=require";
     let target = Target::new(text, &Environment::default()).unwrap();
+
     let config = target.config(&target.hosts[0]);
     assert_eq!(config.get_password(), Some(&[0xff][..]));
     assert_eq!(config.get_dbname(), Some("u"));

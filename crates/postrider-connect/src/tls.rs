@@ -21,6 +21,7 @@ pub(crate) fn connector(
     with_certificate: bool,
 ) -> Result<Connector, Error> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
+
     let mut versions = Vec::new();
     if parameters.text("ssl_max_protocol_version") != Some("TLSv1.2") {
         versions.push(&TLS13);
@@ -28,6 +29,7 @@ pub(crate) fn connector(
     if parameters.text("ssl_min_protocol_version") != Some("TLSv1.3") {
         versions.push(&TLS12);
     }
+
     let verifier = match files::trust(parameters)? {
         Some(trust) if parameters.ssl_mode() == "verify-full" => trust.verify_full(),
         Some(trust) => trust.verify_ca(),
@@ -45,6 +47,7 @@ pub(crate) fn connector(
     if with_certificate && let Some(identity) = files::identity(parameters)? {
         identity.present_in(&mut config);
     }
+
     config.enable_sni = parameters.number("sslsni") != Some(0);
     if parameters.text("sslnegotiation") == Some("direct") {
         config.alpn_protocols = vec![b"postgresql".to_vec()];
@@ -52,7 +55,8 @@ pub(crate) fn connector(
     Ok(Connector::new(config))
 }
 
-/// For connections without TLS, so that all connections have one type. It trusts no server.
+/// Returns a connector for connections without TLS, so that all connections have one type. It
+/// trusts no server.
 pub(crate) fn unused_connector() -> Connector {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider)

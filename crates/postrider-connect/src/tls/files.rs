@@ -74,6 +74,7 @@ pub(super) fn trust(parameters: &Parameters) -> Result<Option<Trust>, Error> {
             return Ok(None);
         }
     };
+
     add_revocation_lists(parameters, &mut trust)?;
     Ok(Some(trust))
 }
@@ -86,6 +87,7 @@ fn add_revocation_lists(parameters: &Parameters, trust: &mut Trust) -> Result<()
             hashed_lists(Path::new(directory))?.into_iter().chain(named).collect()
         }
     };
+
     for path in &paths {
         let file = File("sslcrl", path);
         for der in file.read_pem::<CertificateRevocationListDer<'_>>("revocation list")? {
@@ -101,6 +103,7 @@ fn hashed_lists(directory: &Path) -> Result<Vec<PathBuf>, Error> {
         let hint = "name a directory of revocation lists, prepared with `openssl rehash`";
         File("sslcrldir", directory).error(problem).with_hint(hint)
     };
+
     let mut paths = Vec::new();
     for entry in directory.read_dir().map_err(|error| unusable(&error))? {
         let path = entry.map_err(|error| unusable(&error))?.path();
@@ -118,7 +121,8 @@ pub(super) fn identity(parameters: &Parameters) -> Result<Option<Identity>, Erro
         return Ok(None);
     };
     match read_identity(parameters, &path) {
-        // libpq goes on without a missing file, and a default one may be meant for another server.
+        // libpq continues if the file is missing. An unusable default certificate is skipped too,
+        // because it may be meant for another server.
         Err(error) if !path.exists() || parameters.text("sslcert").is_none() => {
             warn_once(format!("connecting without a client certificate: {error}"));
             Ok(None)
@@ -130,6 +134,7 @@ pub(super) fn identity(parameters: &Parameters) -> Result<Option<Identity>, Erro
 fn read_identity(parameters: &Parameters, path: &Path) -> Result<Identity, Error> {
     let certificate = File("sslcert", path);
     let chain = certificate.text(read_file)?;
+
     let path = parameters.file("sslkey", ".postgresql/postgresql.key").ok_or_else(|| {
         let hint = "set sslkey; if the file is the server's authority, as in Prisma's URLs, name \
                     it in sslrootcert instead";
@@ -137,6 +142,7 @@ fn read_identity(parameters: &Parameters, path: &Path) -> Result<Identity, Error
     })?;
     let file = File("sslkey", &path);
     let key = file.text(read_private_file)?;
+
     Identity::parse(chain.as_bytes(), key.as_bytes()).map_err(|error| match error {
         IdentityError::NoCertificate => certificate.error(format!("it {error}")),
         IdentityError::NoKey | IdentityError::EncryptedKey => file.error(format!("it {error}")),
