@@ -59,12 +59,14 @@ fn parse(bytes: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     if is_usable(&der) {
         return Ok(vec![der.into_owned()]);
     }
+
     let pem = crate::to_pem(bytes).map_err(|error| error.to_string())?;
     let mut certificates = Vec::new();
     for (parsed, number) in CertificateDer::pem_slice_iter(pem.as_bytes()).zip(1..) {
         let damaged = || format!("is damaged: certificate {number} is not valid X.509 in PEM form");
         certificates.push(parsed.ok().filter(is_usable).ok_or_else(damaged)?);
     }
+
     if certificates.is_empty() {
         let found = if pem.contains("PRIVATE KEY") { "a private key but no" } else { "no" };
         return Err(format!("contains {found} certificate; expected -----BEGIN CERTIFICATE-----"));

@@ -1,6 +1,6 @@
 //! The formats in which certificates, keys and revocation lists are saved.
 //!
-//! PEM and DER are read. Containers are answered with the command that unpacks them, since most
+//! PEM and DER are read. A container gives an error with the command that unpacks it, since most
 //! need a password. Errors never quote the content.
 
 use std::fmt;
@@ -69,6 +69,7 @@ fn container(bytes: &[u8]) -> Option<&'static str> {
     if bytes.starts_with(&[0xFE, 0xED, 0xFE, 0xED]) {
         return Some(JAVA_KEYSTORE);
     }
+
     let content = inside_sequence(bytes)?;
     if content.starts_with(&[INTEGER, 1, 3, SEQUENCE]) {
         return Some(PKCS12);

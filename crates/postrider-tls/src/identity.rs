@@ -57,6 +57,7 @@ impl Identity {
     pub fn parse(certificates: &[u8], key: &[u8]) -> Result<Self, IdentityError> {
         let chain = parse_chain(certificates)?;
         let own = Certificate::read(&chain[0]).or(Err(IdentityError::NoCertificate))?;
+
         let pem = to_pem(key).or(Err(IdentityError::NoKey))?;
         if pem.contains("ENCRYPTED") {
             return Err(IdentityError::EncryptedKey);
@@ -65,10 +66,12 @@ impl Identity {
             .ok()
             .and_then(|key| rustls::crypto::ring::sign::any_supported_type(&key).ok())
             .ok_or(IdentityError::NoKey)?;
+
         // rustls has this check too, but it rejects version 1 certificates.
         if key.public_key().is_some_and(|public| *public != *own.public_key) {
             return Err(IdentityError::Mismatch);
         }
+
         let expires_at = own.fields.validity.not_after.to_system_time();
         Ok(Self { key: Arc::new(CertifiedKey::new(chain, key)), expires_at })
     }
@@ -129,6 +132,7 @@ mod tests {
         let (_, other) = generate();
         let both = format!("{key}{certificate}").replace('\n', "\r\n");
         let encrypted = key.replace("PRIVATE", "ENCRYPTED PRIVATE");
+
         for (certificate, key, expected) in [
             (&certificate, &key, None),
             (&both, &both, None),

@@ -99,6 +99,7 @@ impl Trust {
         }) {
             self.anchors.add(der).map_err(ParseError::new)?;
         }
+
         self.roots.extend(root);
         Ok(())
     }
@@ -141,10 +142,12 @@ impl Trust {
         if is_ordinary && self.revocations.is_empty() {
             return Ok(());
         }
+
         let leaf = Certificate::read(server.leaf)?;
         if !is_ordinary && checks_name {
             names::check(&leaf, server.host)?;
         }
+
         let sent = server.intermediates.iter().take(chain::MAX_LENGTH);
         let sent: Vec<Certificate> = sent.flat_map(Certificate::read).collect();
         let chain = chain::build(&leaf, &sent, &self.roots, server.now, server.algorithms)?;
@@ -152,6 +155,7 @@ impl Trust {
         if !is_ordinary && chain.iter().any(|member| member.has::<NameConstraints>()) {
             return Err(CertificateError::UnhandledCriticalExtension.into());
         }
+
         Ok(revocation::check(&chain, &self.revocations, server.now, server.algorithms)?)
     }
 }

@@ -26,12 +26,14 @@ impl SystemStore {
     fn load() -> Self {
         let mut loaded = load_native_certs();
         let has_errors = !loaded.errors.is_empty();
+
         // The loader treats an empty variable as a file name; we treat it as unset.
         if std::env::var_os("SSL_CERT_FILE").is_some_and(|path| path.is_empty()) {
             let default = load_certs_from_paths(openssl_probe::probe().cert_file.as_deref(), None);
             loaded.certs.extend(default.certs);
             loaded.errors = default.errors;
         }
+
         for error in &loaded.errors {
             tracing::warn!(
                 target: "postrider::tls",
@@ -39,7 +41,9 @@ impl SystemStore {
                 "some system certificates cannot be read; check SSL_CERT_FILE and SSL_CERT_DIR"
             );
         }
-        // The loader does not parse them, and Kafka's client gives up at the first damaged one.
+
+        // Drops damaged certificates, because the loader does not parse them, and Kafka's client
+        // gives up at the first.
         loaded.certs.retain(|der| webpki::anchor_from_trusted_cert(der).is_ok());
         Self { certificates: loaded.certs, has_errors }
     }

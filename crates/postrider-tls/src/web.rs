@@ -52,6 +52,7 @@ impl Trust {
     pub(crate) fn verify(&self, server: &Presented<'_>) -> Result<(), Error> {
         // Version 1 is refused even if the certificate is trusted.
         ParsedCertificate::try_from(server.leaf)?;
+
         if self.local_certificates().any(|trusted| trusted == server.leaf)
             && let Ok(leaf) = Certificate::read(server.leaf)
         {
@@ -64,7 +65,7 @@ impl Trust {
                 return Ok(());
             }
         } else if let Err(error) = server.verify_chain(self.roots()) {
-            // Clearer than "CaUsedAsEndEntity".
+            // For an untrusted self-signed certificate, this is clearer than "CaUsedAsEndEntity".
             let is_own = Certificate::read(server.leaf).is_ok_and(|leaf| leaf.is_self_issued());
             return Err(if is_own { CertificateError::UnknownIssuer.into() } else { error });
         }
@@ -123,6 +124,7 @@ mod tests {
         let named = named.der();
         let bare = bare.der();
         let twin = twin.der();
+
         for (presented, trusted, host, year, expected) in [
             (issued, authority, "a", 2025, "Ok"),
             (issued, issued, "a", 2025, "Ok"),
@@ -168,6 +170,7 @@ mod tests {
             let own = CertifiedIssuer::self_signed(own, key()).expect("signed");
             let other = params("b", Some("b")).signed_by(&key(), &own).expect("signed");
             let verifier = Verifier::new(Rules::Web(Trust::new(vec![own.der().clone()])));
+
             for (presented, host, is_trusted) in [(own.der(), "a", true), (other.der(), "b", false)]
             {
                 let name = ServerName::try_from(host).expect("a name");

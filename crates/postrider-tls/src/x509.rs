@@ -80,6 +80,7 @@ impl Certificate {
             fields.retain(|field| !field.tag().is_context_specific());
             fields.insert(0, AnyRef::from_der(VERSION_3)?);
             let content = fields.to_der()?;
+
             let mut envelope = Vec::<AnyRef<'_>>::from_der(&self.der)?;
             envelope[0] = AnyRef::from_der(&content)?;
             Self::parse(&envelope.to_der()?)
@@ -146,6 +147,7 @@ impl Certificate {
         if !self.allows_servers() {
             return Err(CertificateError::InvalidPurpose);
         }
+
         let handled = [
             BasicConstraints::OID,
             KeyUsage::OID,

@@ -32,9 +32,11 @@ pub(super) fn build<'a>(
     if !usages.into_iter().any(|usage| leaf.allows(usage)) {
         return Err(CertificateError::InvalidPurpose);
     }
+
     if leaf.is_self_issued() && roots.contains(leaf) {
         return Ok(vec![leaf]);
     }
+
     let authorities = |all: &'a [Certificate], is_root| -> Vec<&'a Certificate> {
         all.iter().filter(|it| it.may_issue(0, is_root) && it.check(now).is_ok()).collect()
     };
@@ -42,6 +44,7 @@ pub(super) fn build<'a>(
     let roots = authorities(roots, true);
     let chain = by_webpki(leaf, &intermediates, &roots, now, algorithms);
     let mut chain = chain.ok_or(CertificateError::UnknownIssuer)?;
+
     // A trusted intermediate is followed to its root, which may have revoked it.
     while let Some(last) = chain.last().filter(|last| !last.is_self_issued())
         && chain.len() < MAX_LENGTH
@@ -54,6 +57,7 @@ pub(super) fn build<'a>(
     {
         chain.push(root);
     }
+
     Ok(chain)
 }
 
@@ -69,12 +73,14 @@ fn by_webpki<'a>(
     let over_original = |&algorithm| OverOriginal { algorithm, copy: &copy, original: leaf };
     let algorithms: Vec<_> = algorithms.iter().map(over_original).collect();
     let algorithms: Vec<_> = algorithms.iter().map(|algorithm| algorithm as _).collect();
+
     let with_anchor =
         |root: &&'a Certificate| Some((*root, webpki::anchor_from_trusted_cert(&root.der).ok()?));
     let (roots, anchors): (Vec<_>, Vec<_>) = roots.iter().filter_map(with_anchor).unzip();
     let sent: Vec<_> = intermediates.iter().map(|sent| sent.der.clone()).collect();
     let start = EndEntityCert::try_from(&copy.der).ok()?;
     let usage = KeyUsage::server_auth();
+
     let root_of = |path: &VerifiedPath<'_>| {
         let depth = path.intermediate_certificates().count();
         let mut all = roots.iter().zip(&anchors);

@@ -15,6 +15,7 @@ use crate::x509::Certificate;
 pub(super) fn check(leaf: &Certificate, host: &ServerName<'_>) -> Result<(), CertificateError> {
     let is_address = matches!(host, ServerName::IpAddress(_));
     let extension = leaf.fields.get::<SubjectAltName>().or(Err(CertificateError::BadEncoding))?;
+
     let mut names = Vec::new();
     let mut uses_common_name = true;
     for name in extension.into_iter().flat_map(|(_, names)| names.0) {
@@ -30,9 +31,11 @@ pub(super) fn check(leaf: &Certificate, host: &ServerName<'_>) -> Result<(), Cer
             _ => {}
         }
     }
+
     if uses_common_name && let Some(name) = leaf.common_names().next() {
         names.push(String::from_utf8_lossy(name).into_owned());
     }
+
     if names.iter().any(|name| matches(name, &host.to_str())) {
         return Ok(());
     }

@@ -76,6 +76,7 @@ pub(super) fn check(
             }
             is_covered |= list.is_conclusive(now);
         }
+
         if !is_covered {
             return Err(CertificateError::UnknownRevocationStatus);
         }

@@ -53,6 +53,7 @@ fn version_1(certificate: &Issuer, signer: Option<&Issuer>) -> CertificateDer<'s
 fn verdict(leaf: &CertificateDer<'_>, middle: &Issuer, root: &Issuer) -> String {
     let mut trust = Trust::default();
     trust.add(root.der().clone()).expect("a root");
+
     let host = "db".try_into().expect("a name");
     let sent = [middle.der().clone()];
     format!(
@@ -80,7 +81,7 @@ fn an_unusual_certificate_needs_the_signature_of_its_issuer_over_its_own_content
 }
 
 #[test]
-fn every_member_of_an_unusual_chain_must_be_fit_for_its_place() {
+fn every_member_of_an_unusual_chain_must_be_fit_for_its_role() {
     let unfit_server: Change = |params| {
         NO_AUTHORITY(params);
         SIGNS_LISTS_ONLY(params);
@@ -92,9 +93,11 @@ fn every_member_of_an_unusual_chain_must_be_fit_for_its_place() {
         ([UNCHANGED, UNCHANGED, UNKNOWN_EXTENSION], "UnhandledCriticalExtension"),
         ([LAST_AUTHORITY, UNCHANGED, UNCHANGED], "UnknownIssuer"),
     ];
+
     let unfit = [EXPIRED, NO_AUTHORITY, SIGNS_LISTS_ONLY, UNKNOWN_EXTENSION].into_iter();
     let unfit = unfit.flat_map(|flaw| [[flaw, UNCHANGED, UNCHANGED], [UNCHANGED, flaw, UNCHANGED]]);
     let cases = cases.into_iter().chain(unfit.map(|changes| (changes, "UnknownIssuer")));
+
     for (number, ([of_root, of_middle, of_leaf], expected)) in cases.enumerate() {
         let root = issue("root", None, of_root);
         let middle = issue("middle", Some(&root), of_middle);
@@ -130,6 +133,7 @@ fn a_root_that_allows_too_short_a_chain_does_not_hide_one_that_fits() {
     for root in &roots {
         trust.add(root.der().clone()).expect("a root");
     }
+
     let leaf = issue("db", Some(&middle), UNCHANGED);
     let verifier = trust.verify_full();
     let host = "db".try_into().expect("a name");
