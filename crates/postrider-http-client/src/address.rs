@@ -155,6 +155,7 @@ mod tests {
             .collect();
         starts.sort_unstable();
         starts.dedup();
+
         let mut covered = 0;
         for interval in starts.windows(2) {
             let first = interval[0];

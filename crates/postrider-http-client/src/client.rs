@@ -116,6 +116,7 @@ impl Client {
         let tls = Arc::new(tls);
         let secure = HttpsConnector::from((connector.clone(), Arc::clone(&tls)));
         let opener = Opener { connector: secure, open: Arc::clone(&open) };
+
         let keeping = |connections| {
             legacy::Client::builder(TokioExecutor::new())
                 .pool_timer(TokioTimer::new())
@@ -127,6 +128,7 @@ impl Client {
                 .http1_ignore_invalid_headers_in_responses(true)
                 .build(opener.clone())
         };
+
         let pool = keeping(KEEP_ALIVE_MAX);
         let unpooled = keeping(0);
         Self { pool, unpooled, connector, tls, open, body_bytes_max: KEPT_BYTES_MAX }
@@ -165,9 +167,11 @@ impl Client {
         *request.method_mut() = method;
         *request.uri_mut() = target.uri.clone();
         *request.headers_mut() = headers;
+
         if self.open.load(Ordering::Relaxed) >= KEEP_ALIVE_MAX {
             request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
+
         let mut pool = &self.pool;
         let mut again = Some(request.clone());
         let end = Instant::now() + deadline.min(DEADLINE_MAX);
@@ -184,9 +188,11 @@ impl Client {
                 Ok(Err(error)) => Failure::of(&error).after_handshake(),
                 Err(_) => Failure::timed_out(exchange.is_connected(), deadline),
             };
+
             if let Some(status) = exchange.status() {
                 return Ok(Answer::of_status(status));
             }
+
             let was_closed = failure.kind() == FailureKind::Broken
                 && exchange.is_unanswered_on_kept_connection();
             let has_identity = self.tls.client_auth_cert_resolver.has_certs();

@@ -67,9 +67,11 @@ impl Connector {
             Some(address) => vec![address],
             None => self.resolve(host).await?,
         };
+
         if !addresses.iter().all(|address| self.guard.admits(*address)) {
             return Err(Failure::new(FailureKind::Blocked, BLOCKED));
         }
+
         let stream = dial(&addresses, port).await?;
         // Requests are small and should be sent immediately, so disable Nagle's algorithm.
         let _ = stream.set_nodelay(true);

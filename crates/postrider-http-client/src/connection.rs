@@ -36,8 +36,15 @@ type Start = Arc<Mutex<Vec<u8>>>;
 #[derive(Clone)]
 struct Shared {
     opened_at: Instant,
-    /// The number of requests that have taken the connection, and the response of the last.
-    current: Arc<Mutex<(usize, Start)>>,
+    current: Arc<Mutex<LatestRequest>>,
+}
+
+/// The request that took a connection last.
+#[derive(Default)]
+struct LatestRequest {
+    /// How many requests have taken the connection, including this one.
+    number: usize,
+    start: Start,
 }
 
 impl Shared {
@@ -61,7 +68,7 @@ pub(crate) struct Exchange {
 }
 
 impl Exchange {
-    /// Prepares a request for sending. Only one with a body learns the start of its response.
+    /// Prepares a request for sending. Only a request with a body records its response's start.
     pub(crate) fn begin(mut request: Request<Bytes>) -> (Self, Request<ObservedBody>) {
         let captured = capture_connection(&mut request);
         let exchange = Self { began_at: Instant::now(), captured, start: Start::default() };
@@ -78,7 +85,7 @@ impl Exchange {
     /// Returns whether the connection had been kept open before, and has sent nothing since.
     pub(crate) fn is_unanswered_on_kept_connection(&self) -> bool {
         let is_kept =
-            |shared: Shared| shared.opened_at < self.began_at || lock(&shared.current).0 > 1;
+            |shared: Shared| shared.opened_at < self.began_at || lock(&shared.current).number > 1;
         Shared::of(&self.captured).is_some_and(is_kept) && lock(&self.start).is_empty()
     }
 
@@ -104,8 +111,9 @@ fn final_status(start: &[u8]) -> Option<u16> {
     }
 }
 
-/// A request body that claims the connection's next bytes for its exchange. It is first polled when
-/// the previous response has ended and nothing of its request is sent, so no bytes are mistaken.
+/// A request body that directs the connection's next bytes to its exchange. It is first polled
+/// after the previous response has ended and before any of its request is sent, so no bytes go to
+/// the wrong request.
 pub(crate) struct ObservedBody {
     body: Full<Bytes>,
     of: Option<Exchange>,
@@ -123,7 +131,7 @@ impl Body for ObservedBody {
             && let Some(shared) = Shared::of(&exchange.captured)
         {
             let mut current = lock(&shared.current);
-            *current = (current.0 + 1, exchange.start);
+            *current = LatestRequest { number: current.number + 1, start: exchange.start };
         }
         Pin::new(&mut self.body).poll_frame(context)
     }
@@ -193,13 +201,15 @@ impl AsyncRead for Observed {
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         match ready!(Pin::new(&mut self.stream).poll_read(context, buffer)) {
-            // Many servers close without TLS's `close_notify`. HTTP's own framing shows a loss.
+            // Many servers close without TLS's `close_notify`. Treating that as the end is safe,
+            // because HTTP's framing reveals a truncated response.
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
             read => read?,
         }
+
         let arrived = &buffer.filled()[before..];
         let current = lock(&self.shared.current);
-        let mut start = lock(&current.1);
+        let mut start = lock(&current.start);
         let room = START_BYTES_MAX - start.len();
         start.extend_from_slice(&arrived[..arrived.len().min(room)]);
         Poll::Ready(Ok(()))

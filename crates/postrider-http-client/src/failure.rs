@@ -57,11 +57,12 @@ impl Failure {
 
     /// Creates the failure for a deadline that has passed.
     pub(crate) fn timed_out(is_connected: bool, deadline: Duration) -> Self {
-        let (kind, missing) = match is_connected {
-            true => (FailureKind::TimedOut, "complete response"),
-            false => (FailureKind::Unreachable, "connection"),
-        };
-        Self::new(kind, format!("no {missing} within {} ms", deadline.as_millis()))
+        let ms = deadline.as_millis();
+        if is_connected {
+            Self::new(FailureKind::TimedOut, format!("no complete response within {ms} ms"))
+        } else {
+            Self::new(FailureKind::Unreachable, format!("no connection within {ms} ms"))
+        }
     }
 
     /// The reason for the failure.
@@ -108,23 +109,28 @@ impl Failure {
                 return failure.clone();
             }
             if let Some(tls) = tls_error(error) {
-                let advice = match tls {
-                    rustls::Error::InvalidCertificate(rustls::CertificateError::UnknownIssuer) => {
-                        UNTRUSTED_ADVICE
-                    }
-                    rustls::Error::PeerIncompatible(_)
-                    | rustls::Error::AlertReceived(
-                        HandshakeFailure | InsufficientSecurity | ProtocolVersion,
-                    ) => CIPHER_ADVICE,
-                    _ if postrider_tls::is_identity_refused(tls) => IDENTITY_ADVICE,
-                    _ => "",
-                };
-                return Self::new(FailureKind::Tls, format!("TLS failed: {tls}{advice}"));
+                return Self::new(
+                    FailureKind::Tls,
+                    format!("TLS failed: {tls}{}", tls_advice(tls)),
+                );
             }
             last = error;
             cause = error.source();
         }
         Self::new(FailureKind::Broken, format!("invalid or incomplete HTTP response: {last}"))
+    }
+}
+
+/// Returns the advice to append to a TLS error, which may be empty.
+fn tls_advice(tls: &rustls::Error) -> &'static str {
+    use rustls::Error::{AlertReceived, InvalidCertificate, PeerIncompatible};
+
+    match tls {
+        InvalidCertificate(rustls::CertificateError::UnknownIssuer) => UNTRUSTED_ADVICE,
+        PeerIncompatible(_)
+        | AlertReceived(HandshakeFailure | InsufficientSecurity | ProtocolVersion) => CIPHER_ADVICE,
+        _ if postrider_tls::is_identity_refused(tls) => IDENTITY_ADVICE,
+        _ => "",
     }
 }
 

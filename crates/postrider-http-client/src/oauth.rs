@@ -80,7 +80,8 @@ impl AccessToken {
         &self.header
     }
 
-    /// A provider may issue the same text again, so tokens are told apart by their time.
+    /// Whether both are the same token. Compares the expiry, because a provider may issue the same
+    /// text again.
     fn is(&self, other: &Self) -> bool {
         self.expires_at == other.expires_at
     }
@@ -136,10 +137,12 @@ impl AccessTokens {
             }
             Arc::clone(&kept.fetch)
         };
+
         let shared = fetch.get_or_init(|| async {
             let fetched = Box::pin(self.fetch(deadline)).await;
             fetched.inspect(|token| self.kept().token = Some(token.clone()))
         });
+
         let result = tokio::time::timeout(deadline, shared).await.cloned();
         result.unwrap_or_else(|_| Err(Failure::timed_out(true, deadline))).or_else(|failure| {
             let kept = self.kept().token.clone();
@@ -184,11 +187,13 @@ impl AccessTokens {
         if given.is_secret_in_body {
             client = client.set_auth_type(AuthType::RequestBody);
         }
+
         let mut exchange =
             client.exchange_client_credentials().add_scopes(given.scope.clone().map(Scope::new));
         if let Some(audience) = &given.audience {
             exchange = exchange.add_extra_param("audience", audience);
         }
+
         let asked_at = Instant::now();
         let secret = given.client_secret.as_deref();
         let endpoint = TokenEndpoint { client: &self.client, target, secret, deadline };
@@ -198,9 +203,11 @@ impl AccessTokens {
             RequestTokenError::Request(failure) => failure,
             _ => no_token(),
         })?;
+
         let header = format!("Bearer {}", response.access_token().secret());
         let mut header = HeaderValue::try_from(header).map_err(|_| no_token())?;
         header.set_sensitive(true);
+
         let lifetime = response.expires_in().unwrap_or(LIFETIME_DEFAULT).min(LIFETIME_MAX);
         let expires_at = asked_at + lifetime;
         Ok(AccessToken {
@@ -238,7 +245,7 @@ impl<'c> AsyncHttpClient<'c> for TokenEndpoint<'_> {
 
     fn call(&'c self, request: HttpRequest) -> Self::Future {
         let (mut head, body) = request.into_parts();
-        // Some firewalls refuse a request without one.
+        // Some firewalls refuse a request without a user agent.
         head.headers.insert("user-agent", HeaderValue::from_static("Postrider"));
         let sent =
             self.client.send(&self.target, head.method, head.headers, body.into(), self.deadline);
@@ -275,6 +282,7 @@ fn describe_code(code: &str, secret: Option<&str>) -> Option<String> {
     if let Some((_, advice)) = ADVICE.iter().find(|(known, _)| *known == code) {
         return Some(format!(" ({code}); {advice}"));
     }
+
     let is_code = (1..=CODE_BYTES_MAX).contains(&code.len())
         && code.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
     let has_secret = secret.is_some_and(|secret| code.contains(secret) || secret.contains(code));

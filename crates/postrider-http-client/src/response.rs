@@ -1,7 +1,7 @@
 //! Reads a response, up to a size limit.
 //!
 //! The body is limited both before and after decompression. One that is interrupted or late is
-//! returned as far as it came, because its status still holds.
+//! returned as far as it came, because its status is still valid.
 
 use std::io::Read;
 
@@ -42,6 +42,7 @@ impl Answer {
                 Ok(None) => break false,
                 Ok(Some(Err(_))) | Err(_) => break true,
             };
+
             let Some(data) = frame.data_ref() else { continue };
             let remaining = limit - body.len();
             body.extend_from_slice(&data[..data.len().min(remaining)]);
@@ -49,6 +50,7 @@ impl Answer {
                 break true;
             }
         };
+
         let encoding = parts.headers.get(header::CONTENT_ENCODING);
         if encoding.is_some_and(|encoding| encoding.as_bytes().eq_ignore_ascii_case(b"gzip")) {
             (body, is_cut) = decompress(&body, is_cut, limit);
@@ -67,6 +69,7 @@ fn decompress(compressed: &[u8], is_cut: bool, limit: usize) -> (Vec<u8>, bool) 
     if body.is_empty() && !is_complete {
         return (compressed.to_vec(), is_cut);
     }
+
     let is_cut = is_cut || !is_complete || body.len() > limit;
     body.truncate(limit);
     (body, is_cut)

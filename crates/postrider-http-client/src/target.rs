@@ -54,6 +54,7 @@ impl Target {
         let mut url = Url::parse(text)
             .map_err(|_| Refused("expected a URL such as https://example.com/hooks"))?;
         check_parts(&url, guard)?;
+
         match url.host() {
             Some(Host::Ipv4(address)) => check_address(address.into(), guard)?,
             Some(Host::Ipv6(address)) => check_address(address.into(), guard)?,
@@ -68,6 +69,7 @@ impl Target {
             }
             None => return Err(Refused("the URL has no host")),
         }
+
         url.set_fragment(None);
         if url.as_str().len() > URL_BYTES_MAX {
             return Err(Refused("the URL is over 4096 bytes long once it is percent-encoded"));
@@ -97,6 +99,7 @@ fn check_parts(url: &Url, guard: &Guard) -> Result<(), Refused> {
         "http" => return Err(Refused("the URL must begin with https://")),
         _ => return Err(Refused("the URL must begin with https:// or http://")),
     }
+
     if !url.username().is_empty() || url.password().is_some() {
         return Err(Refused("the URL has a user name; put credentials into a header"));
     }

@@ -28,7 +28,7 @@ pub(super) struct Refusals {
     has_worked: bool,
     /// Whether a request got a 401 since the last replacement.
     was_unauthorized: bool,
-    /// Whether a request was accepted after such a 401, which thus was not about the token.
+    /// Whether a request was accepted after a 401, which shows that the token was not the cause.
     has_recovered: bool,
 }
 
@@ -51,7 +51,8 @@ impl Refusals {
             status == 401 && self.has_worked && (!self.has_recovered || refused_for >= PAUSE_MIN);
 
         let pause = match self.replaced.filter(|(at, _)| now - *at < FORGOTTEN_AFTER) {
-            // Even after a single 403 the provider may have granted more, which a new token shows.
+            // The first refusal replaces the token even if it is a single 403, because the provider
+            // may have granted more rights, which only a new token carries.
             None => PAUSE_MIN,
             Some((at, _)) if has_ended && now - at >= PAUSE_MIN => PAUSE_MIN,
             Some((at, pause)) if seems_revoked && now - at >= pause => (pause * 2).min(PAUSE_MAX),
