@@ -80,16 +80,11 @@ impl VerifyingSecret {
 fn canonical(text: &str) -> Result<Zeroizing<String>, InvalidSecret> {
     const PREFIXES: [&str; 3] = ["whsec_", "whsk_", "whpk_"];
     let text = text.trim();
-    let begins = |text: &str, prefix: &str| {
-        // Ignore the separator, which may have been mistyped.
-        let start = text.as_bytes().get(..prefix.len() - 1);
-        let word = &prefix[..prefix.len() - 1];
-        start.is_some_and(|start| start.eq_ignore_ascii_case(word.as_bytes()))
-    };
     let (prefix, rest) = PREFIXES
         .into_iter()
         .find_map(|prefix| Some((prefix, text.strip_prefix(prefix)?)))
         .unwrap_or(("whsec_", text));
+
     let is_bare = rest.len() == text.len();
     if is_bare && rest.split(['-', '_']).all(is_word) {
         return Err(InvalidSecret(
@@ -103,6 +98,7 @@ fn canonical(text: &str) -> Result<Zeroizing<String>, InvalidSecret> {
             "must begin with a single lower-case prefix: whsec_, whpk_ or whsk_",
         ));
     }
+
     let mut normalized = Zeroizing::new(String::with_capacity(prefix.len() + rest.len() + 4));
     normalized.push_str(prefix);
     normalized.extend(rest.trim_end_matches('=').chars().map(|c| match c {
@@ -114,6 +110,14 @@ fn canonical(text: &str) -> Result<Zeroizing<String>, InvalidSecret> {
         normalized.push('=');
     }
     Ok(normalized)
+}
+
+/// Whether `text` begins with the word of `prefix` in any case. The separator is ignored, because
+/// it may have been mistyped.
+fn begins(text: &str, prefix: &str) -> bool {
+    let start = text.as_bytes().get(..prefix.len() - 1);
+    let word = &prefix[..prefix.len() - 1];
+    start.is_some_and(|start| start.eq_ignore_ascii_case(word.as_bytes()))
 }
 
 /// Whether `part` looks like a word, optionally followed by digits. Random base64 practically never

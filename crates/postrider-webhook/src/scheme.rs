@@ -107,6 +107,7 @@ fn standard(secrets: &[&str], header: &Header<'_>, body: &[u8]) -> Result<u64, R
     let secrets = Vec::from_iter(secrets.iter().flat_map(|text| VerifyingSecret::of_sender(text)));
     let id = part("id").unwrap_or_default();
     let timestamp = part("timestamp").unwrap_or_default();
+
     verify(&secrets, id, timestamp, signatures(part("signature"))?, body, Now::AnyTime)?;
     seconds(timestamp)
 }
@@ -130,8 +131,10 @@ impl HmacScheme {
         let text = text.strip_prefix(&self.prefix).ok_or(Refusal::Mismatch)?.trim_end_matches('=');
         let in_base64 = [STANDARD_NO_PAD.decode(text), URL_SAFE_NO_PAD.decode(text)];
         let given = Vec::from_iter(in_base64.into_iter().flatten().chain(hex::decode(text)));
+
         let timestamp = self.timestamp_header.as_ref().map(|name| header(name).unwrap_or_default());
         let at = timestamp.map(seconds).transpose()?;
+
         let content = self.content.replace("{timestamp}", timestamp.unwrap_or_default());
         let (before, after) = content.split_once("{body}").unwrap_or((&content, ""));
         self.algorithm.check(secrets, &[before.as_bytes(), body, after.as_bytes()], &given)?;
@@ -147,6 +150,7 @@ impl Algorithm {
             Self::Sha256 => sign::<Hmac<sha2::Sha256>>,
             Self::Sha512 => sign::<Hmac<sha2::Sha512>>,
         };
+
         let is_given = |right: Vec<u8>| given.iter().any(|given| right.ct_eq(given).into());
         let mut right = secrets.iter().filter_map(|secret| sign(secret, parts));
         if right.any(is_given) { Ok(()) } else { Err(Refusal::Mismatch) }

@@ -93,6 +93,7 @@ impl SigningSecret {
         let Some(base64) = text.strip_prefix("whsk_") else {
             return Err(InvalidSecret("must begin with whsec_ or whsk_"));
         };
+
         let bytes = decoded(base64)?;
         let pair = bytes.as_slice().try_into();
         let pair =
@@ -141,11 +142,13 @@ impl VerifyingSecret {
     /// When the prefix, the base64 encoding, the length or the ed25519 key is invalid.
     pub fn parse(text: &str) -> Result<Self, InvalidSecret> {
         let Some(base64) = text.strip_prefix("whpk_") else {
-            return match text.starts_with("whsec_") || text.starts_with("whsk_") {
-                true => Ok(SigningSecret::parse(text)?.verifying()),
-                false => Err(InvalidSecret("must begin with whsec_, whpk_ or whsk_")),
+            return if text.starts_with("whsec_") || text.starts_with("whsk_") {
+                Ok(SigningSecret::parse(text)?.verifying())
+            } else {
+                Err(InvalidSecret("must begin with whsec_, whpk_ or whsk_"))
             };
         };
+
         let bytes = decoded(base64)?;
         let bytes = bytes.as_slice().try_into();
         let bytes = bytes.map_err(|_| InvalidSecret("whpk_ must contain 32 bytes"))?;

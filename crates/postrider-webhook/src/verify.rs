@@ -44,6 +44,7 @@ pub fn verify(
     let at = seconds(timestamp)?;
     let message = Message::new(id, at, body)?;
     check_time(at, now, TOLERANCE_SECONDS)?;
+
     if signatures.split_ascii_whitespace().next().is_none() {
         return Err(Refusal::NoSignature);
     }
@@ -54,6 +55,7 @@ pub fn verify(
     if refusal != Refusal::Mismatch {
         return Err(refusal);
     }
+
     // Diagnose a common mistake: `echo` and editors append a newline to the body.
     let trimmed =
         body.strip_suffix(b"\n").map(|trimmed| trimmed.strip_suffix(b"\r").unwrap_or(trimmed));
@@ -92,6 +94,7 @@ fn matching(
     let signed = message.signed();
     let wanted = secrets.first().map_or("v1", VerifyingSecret::version);
     let mut refusal = Refusal::OtherVersion { wanted };
+
     for (index, secret) in secrets.iter().enumerate() {
         for signature in signatures.split_ascii_whitespace() {
             let Some((version, base64)) = signature.split_once(',') else { continue };
@@ -121,6 +124,7 @@ mod tests {
         let request = format!("id|1000|v1a,AA== {signature}|{{}}");
         let secrets = [secret.verifying()];
         let examples = [request.as_str(), key];
+
         postrider_fuzz::text(&examples, &|text| {
             _ = (crate::SigningSecret::parse(text), VerifyingSecret::parse(text));
             let parts: Vec<&str> = text.splitn(4, '|').collect();
