@@ -233,6 +233,7 @@ pub fn main(pages: Pages) -> ExitCode {
         eprint!("{}", help::command().render_help());
         return ExitCode::from(failure::USAGE);
     }
+
     // Registers the names of the sinks, so that arguments and files can use them.
     drop((postrider_sinks::all(), postrider_sinks::omitted()));
     let (config, matches) = match configure() {
@@ -240,15 +241,18 @@ pub fn main(pages: Pages) -> ExitCode {
         Err(failure) => return failure.report(),
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+
     if matches!(cli.command, Command::Demo(_) | Command::Bench(_))
         && let Some(Err(error)) = cli.global.url().map(postrider::Database::new)
     {
         return config.with_origin(Failure::of_setting("database_url")(error)).report();
     }
+
     let scope = Scope::of(&matches);
     if let Err(failure) = scope.check() {
         return failure.report();
     }
+
     let has_database_flag = matches.value_source("database_url") == Some(ValueSource::CommandLine);
     // These commands create their own runtime or need none.
     let command = match cli.command {
@@ -260,19 +264,34 @@ pub fn main(pages: Pages) -> ExitCode {
         Command::Up(_) if has_database_flag => return up::database_url_rejected().report(),
         command => command,
     };
+
+    if let Err(failure) = start_logs(&command, &cli.global, &matches, &config) {
+        return config.with_origin(failure).report();
+    }
+
+    run(command, &scope, &Context::new(cli.global, config, pages))
+}
+
+/// Starts logging, and the export of spans if `command` delivers jobs. Then logs the warnings about
+/// the settings.
+fn start_logs(
+    command: &Command,
+    global: &Global,
+    matches: &clap::ArgMatches,
+    config: &Config,
+) -> Result<(), Failure> {
     let delivers =
         matches!(command, Command::Serve(_) | Command::Up(_) | Command::Tail(_) | Command::Pipe(_));
     let is_flag = matches.value_source("otlp_endpoint") == Some(ValueSource::CommandLine);
     let otel = telemetry::Variables::from_environment();
-    let collector = otel.traces_url(cli.global.otlp_endpoint.as_deref(), is_flag);
-    if let Err(failure) = logs::start(&cli.global, collector.as_deref().filter(|_| delivers)) {
-        return config.with_origin(failure).report();
-    }
+    let collector = otel.traces_url(global.otlp_endpoint.as_deref(), is_flag);
+    logs::start(global, collector.as_deref().filter(|_| delivers))?;
+
     config.warn_of_empty_variables();
     if delivers && let Some(warning) = otel.endpoint_warning() {
         tracing::warn!(target: "postrider::telemetry", "{warning}");
     }
-    run(command, &scope, &Context::new(cli.global, config, pages))
+    Ok(())
 }
 
 #[cfg(feature = "torture")]
@@ -282,6 +301,7 @@ fn torture(args: &postrider_torture::Args, global: &Global, has_database_flag: b
             .hint("omit --database-url; to examine your own database, run: postrider check")
             .report();
     }
+
     match std::env::current_exe() {
         Ok(program) => postrider_torture::main(args, program, global.json),
         Err(error) => Failure::usage(format!("cannot find this program's file: {error}")).report(),
@@ -306,6 +326,7 @@ fn parse(config: &Config) -> Result<clap::ArgMatches, Failure> {
             // The plain command's help names every variable and shows no secret as a default.
             help::command().try_get_matches().err().unwrap_or(error).exit();
         }
+
         let error = usage::as_in_help(error);
         let failure = context::misplaced_url(&error, config).or_else(|| config.explain(&error));
         failure.unwrap_or_else(|| error.exit())
@@ -321,6 +342,7 @@ fn run(command: Command, scope: &Scope, context: &Context) -> ExitCode {
         }
         _ => tokio::runtime::Builder::new_multi_thread(),
     };
+
     let mut has_own_database = matches!(command, Command::Up(_));
     let outcome = builder
         .enable_all()
@@ -336,6 +358,7 @@ fn run(command: Command, scope: &Scope, context: &Context) -> ExitCode {
             runtime.shutdown_background();
             outcome
         });
+
     telemetry::flush();
     match outcome {
         Ok(code) => code,
@@ -351,6 +374,7 @@ fn reparse_serve_args(config: &Config) -> Result<(Global, serve::Args), Failure>
     let matches = config.apply(Cli::command()).try_get_matches_from(std::env::args_os());
     let cli = matches.and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = cli.map_err(|error| config.usage_failure(&error))?;
+
     match cli.command {
         Command::Serve(args) => Ok((cli.global, args)),
         _ => Err(Failure::usage("only `serve` can reload its settings")),

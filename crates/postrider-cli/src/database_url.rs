@@ -32,6 +32,7 @@ impl DatabaseUrl {
                 let path_at =
                     rest[host_at..].find(['/', '?']).map_or(rest.len(), |at| host_at + at);
                 let (server, rest) = rest.split_at(path_at);
+
                 let query = rest.split_once('?').map_or("", |(_, query)| query);
                 let kept = query.split('&').filter(|pair| !pair.starts_with("dbname="));
                 let url = format!("{scheme}://{server}/{name}?{}", Vec::from_iter(kept).join("&"));
@@ -44,9 +45,10 @@ impl DatabaseUrl {
     }
 
     pub(crate) fn database(&self) -> Result<Database, Error> {
-        match self.is_private {
-            true => Database::without_environment(&self.text),
-            false => Database::new(&self.text),
+        if self.is_private {
+            Database::without_environment(&self.text)
+        } else {
+            Database::new(&self.text)
         }
     }
 }

@@ -16,7 +16,9 @@ use opentelemetry::trace::{
 use opentelemetry::{InstrumentationScope, KeyValue, Value};
 use opentelemetry_otlp::{Protocol, SpanExporter, WithExportConfig as _, WithHttpConfig as _};
 use opentelemetry_sdk::Resource;
-use opentelemetry_sdk::trace::{BatchSpanProcessor, SpanData, SpanProcessor as _};
+use opentelemetry_sdk::trace::{
+    BatchSpanProcessor, SpanData, SpanEvents, SpanLinks, SpanProcessor as _,
+};
 use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Metadata, Subscriber, level_filters::LevelFilter};
@@ -60,9 +62,11 @@ impl Spans {
             .with_endpoint(url)
             .build()
             .map_err(|error| format!("cannot export traces: {error}"))?;
+
         let mut processor = BatchSpanProcessor::builder(exporter).build();
         let service = variables.service_name().to_owned();
         processor.set_resource(&Resource::builder().with_service_name(service).build());
+
         let processor = Arc::new(processor);
         let _ = PROCESSOR.set(Arc::clone(&processor));
         Ok(Self(processor))
@@ -173,6 +177,7 @@ fn data(metadata: &Metadata<'_>, open: OpenSpan) -> Option<SpanData> {
     let id = |id: u64| SpanId::from_bytes(id.to_be_bytes());
     let flags = TraceFlags::SAMPLED;
     let state = TraceState::default();
+
     let at = |us: u64| SystemTime::UNIX_EPOCH + Duration::from_micros(us);
     let start_time = fields.since_us.map_or(started, at);
     let end_time = match (fields.since_us, fields.until_us) {
@@ -180,6 +185,7 @@ fn data(metadata: &Metadata<'_>, open: OpenSpan) -> Option<SpanData> {
         // The database's clock may be ahead of this one.
         (Some(_), until) => until.map_or(started, at).max(start_time),
     };
+
     let failed = || Status::error("the attempt failed");
     Some(SpanData {
         span_context: SpanContext::new(fields.trace_id?, id(fields.span_id), flags, false, state),
@@ -192,8 +198,8 @@ fn data(metadata: &Metadata<'_>, open: OpenSpan) -> Option<SpanData> {
         end_time,
         attributes: fields.attributes,
         dropped_attributes_count: 0,
-        events: Default::default(),
-        links: Default::default(),
+        events: SpanEvents::default(),
+        links: SpanLinks::default(),
         status: if fields.is_failure { failed() } else { Status::Unset },
         instrumentation_scope: InstrumentationScope::builder("postrider")
             .with_version(env!("CARGO_PKG_VERSION"))

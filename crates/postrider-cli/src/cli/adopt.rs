@@ -123,12 +123,14 @@ async fn finish(
         return Err(Failure::operation(format!("the old relay is still needed: {obstacle}"))
             .hint("see `postrider doctor`, or pass --force"));
     }
+
     losses::check(
         &admin.adoption_parts(table).await?,
         AdoptionStep::Finish,
         accepted,
         !is_checked,
     )?;
+
     require_done(admin.finish_adoption(table).await?, table)?;
     let text = match adoption.layout.as_str() {
         "masstransit" => {
@@ -167,9 +169,11 @@ fn report(adoption: &Adoption, context: &Context) -> Result<ExitCode, Failure> {
     if matches!(adoption.state, AdoptionState::Broken | AdoptionState::Gone) {
         require_done(AdoptionOutcome::NotForwarding, table)?;
     }
+
     context.output.print(adoption, |_| {
         format!("{table} is forwarded; {} taken over", counted(adoption.taken_over, "unsent row"))
     })?;
+
     match adoption.set_aside {
         0 => Ok(ExitCode::SUCCESS),
         rows => Err(Failure::operation(format!("{} could not be recorded", counted(rows, "row")))

@@ -94,11 +94,13 @@ async fn list(args: &ListArgs, context: &Context) -> Result<(), Failure> {
     let admin = context.admin().await?;
     let alerts = admin.alerts(args.all).await?;
     let attention = admin.attention().await?;
+
     let others = attention
         .items
         .iter()
         .filter(|concern| !alerts.iter().any(|alert| concern.has_raised(alert)));
     let others = concerns("needs attention, but has raised no alert", &others.collect::<Vec<_>>());
+
     let empty = if args.all { "no alerts in the last month" } else { "no active alerts" };
     context.output.print(&alerts, |alerts| render(alerts, context.output, empty) + &others)?;
     Ok(())
@@ -127,6 +129,7 @@ fn render(alerts: &[Alert], output: Output, empty: &str) -> String {
         table.row([time(alert.raised_at), time_or_none(alert.cleared_at), found]);
     }
     let mut text = table.fit_terminal().render(empty);
+
     let mut advice: Vec<&str> = Vec::new();
     for alert in alerts.iter().filter(|alert| alert.cleared_at.is_none()) {
         if !advice.contains(&alert.advice) {
@@ -144,6 +147,7 @@ async fn limits(args: &LimitsArgs, context: &Context) -> Result<(), Failure> {
     if new != old {
         admin.set_alert_limits(&new).await.map_err(Failure::usage)?;
     }
+
     context.output.print(&new, |new| {
         context.output.fields(&[
             ("owed events", new.owed_max.to_string()),

@@ -93,6 +93,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 
 fn table(output: Output, limits: &[BacklogLimit]) -> String {
     let mut table = Table::new(output, &["SCOPE", "NAME", "STATE", "BACKLOG", "LIMIT", "MEASURED"]);
+
     for limit in limits {
         table.row([
             limit.scope.as_str().to_owned(),

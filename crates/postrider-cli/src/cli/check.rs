@@ -73,32 +73,28 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if !args.history.is_empty() {
         fleet::require_one("--history", context)?;
     }
+
     validate(&args.history)?;
     fleet::each(context, Work::Long, async |context: &Context| check(&args, context).await).await
 }
 
 async fn check(args: &Args, context: &Context) -> Result<Outcome<Report>, Failure> {
-    // Explains a missing or incompatible schema as the other commands do.
+    // Connects only to report a missing or incompatible schema as the other commands do.
     context.admin().await?;
     let client = context.database()?.connect().await?;
     let mut database = Database::new(&client, context.schema.name());
     if let Some(field) = &args.item_field {
         database = database.item_field(field);
     }
+
     let mut report = Report::default();
     if args.wal.is_some() || !args.history.is_empty() {
         report = check_histories(args, &database).await?;
     }
     let scope = Scope { latest: args.latest, stuck_after: args.stuck_after };
     report.merge(database.inspect(&scope).await?);
-    if args.wal.is_none() {
-        let gap = "order, limits and leases of each claim as it commits: needs --wal";
-        report.not_checked.push(gap.to_owned());
-    }
-    if args.history.is_empty() {
-        let gap = "what receivers got, rollbacks, repeats, rates and queue limits: needs --history";
-        report.not_checked.push(gap.to_owned());
-    }
+    report.not_checked.extend(gaps_of_omitted_options(args));
+
     let has_passed = report.is_clean() && report.failed_checks == 0;
     let mut parts = Vec::from_iter(report.findings.iter().map(ToString::to_string));
     parts.push(match (report.is_clean(), report.failed_checks) {
@@ -108,6 +104,20 @@ async fn check(args: &Args, context: &Context) -> Result<Outcome<Report>, Failur
     });
     parts.extend(report.not_checked.iter().map(|gap| format!("not checked: {gap}")));
     Ok(Outcome::new(report, Report::to_string).in_fleet(parts).negative_if(!has_passed))
+}
+
+/// Describes what cannot be checked, because `--wal` or `--history` was not given.
+fn gaps_of_omitted_options(args: &Args) -> Vec<String> {
+    let mut gaps = Vec::new();
+    if args.wal.is_none() {
+        let gap = "order, limits and leases of each claim as it commits: needs --wal";
+        gaps.push(gap.to_owned());
+    }
+    if args.history.is_empty() {
+        let gap = "what receivers got, rollbacks, repeats, rates and queue limits: needs --history";
+        gaps.push(gap.to_owned());
+    }
+    gaps
 }
 
 /// Rejects invalid histories before the wait for the WAL, and empty ones, which would pass.
@@ -126,17 +136,20 @@ async fn check_histories(args: &Args, database: &Database<'_>) -> Result<Report,
     let scratch = Scratch::create()?;
     let history =
         History::open(&[args.history.as_slice(), std::slice::from_ref(&scratch.0)].concat())?;
+
     let mut gaps = Vec::new();
     if let Some(time) = args.wal
         && !follow(database, scratch.writer("wal")?, time).await?
     {
         gaps.push("the last commits in the WAL, which came faster than they were read".to_owned());
     }
+
     let writer = scratch.writer("database")?;
     if args.at_rest {
         writer.write(Fact::AtRest {})?;
     }
     database.record_state(&History::open(&args.history)?, &writer).await?;
+
     let options = Options { clock_skew: args.clock_skew, ..Options::default() };
     let mut report = postrider_checker::check(&history, &options)?;
     report.not_checked.extend(gaps);
@@ -146,9 +159,10 @@ async fn check_histories(args: &Args, database: &Database<'_>) -> Result<Report,
 /// Follows the WAL until the time is up or a signal arrives. Returns whether it kept up.
 async fn follow(database: &Database<'_>, writer: Writer, time: Duration) -> Result<bool, Failure> {
     let mut witness = Witness::start(database, Slot::Temporary, writer).await.map_err(no_slot)?;
-    // A task of its own, so that signals still end the process after this function.
+    // Waits in a task that outlives this function, so that a second signal still ends the process.
     let mut signal = tokio::spawn(Signals::new().first());
     eprintln!("following the WAL; press Ctrl-C to stop early");
+
     let end = Instant::now() + time;
     let mut is_last = false;
     while !is_last {
@@ -160,6 +174,7 @@ async fn follow(database: &Database<'_>, writer: Writer, time: Duration) -> Resu
         // After an error, the slot ends with the connection.
         witness.poll(database).await?;
     }
+
     let kept_up = !witness.is_behind();
     witness.stop(database).await?;
     Ok(kept_up)

@@ -35,6 +35,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     let schema = &context.schema;
     let progress = |line: &str| eprintln!("{}", safe(line));
     let nodes = admin::install_on_citus(&database, schema, table.as_deref(), progress).await?;
+
     context.output.print(&json!({"nodes": nodes}), |_| {
         let nodes = counted(nodes.len(), "node");
         format!("events are routed to {nodes}; serve them: postrider serve --fleet-query citus")

@@ -47,19 +47,7 @@ pub(super) struct Setting {
 impl Config {
     /// Reads the file given on the command line or in the environment, if any.
     pub(super) fn find(command: &Command) -> Result<Self, Failure> {
-        let mut arguments =
-            std::env::args_os().map(|argument| argument.to_string_lossy().into_owned());
-        let mut from_flag = None;
-        while let Some(argument) = arguments.next() {
-            if argument == FLAG {
-                from_flag = arguments.next();
-            } else if let Some(path) =
-                argument.strip_prefix(FLAG).and_then(|rest| rest.strip_prefix('='))
-            {
-                from_flag = Some(path.to_owned());
-            }
-        }
-        match (from_flag, variables::get(VARIABLE)) {
+        match (path_from_flag(), variables::get(VARIABLE)) {
             (Some(path), _) => Self::read(Path::new(&path), command),
             (None, Some(path)) => Self::read(Path::new(&path), command)
                 .map_err(|failure| failure.hint(format!("the path comes from {VARIABLE}"))),
@@ -125,6 +113,7 @@ impl Config {
                 (None, None) if from_up.is_some() => "up",
                 (None, None) => "default",
             };
+
             let value = matches.get_raw(key).map(|items| match arg.get_action() {
                 _ if is_secret(key) => "(set)".to_owned(),
                 clap::ArgAction::SetTrue => matches.get_flag(key).to_string(),
@@ -133,8 +122,26 @@ impl Config {
             let value = if source == "up" { from_up.map(str::to_owned) } else { value };
             Setting { key: key.to_owned(), value, source }
         };
+
         Ok(keys(command).iter().map(setting).collect())
     }
+}
+
+/// Returns the value of the last `--config`. clap cannot supply it, because the file sets clap's
+/// defaults.
+fn path_from_flag() -> Option<String> {
+    let mut arguments = std::env::args_os().map(|argument| argument.to_string_lossy().into_owned());
+    let mut from_flag = None;
+    while let Some(argument) = arguments.next() {
+        if argument == FLAG {
+            from_flag = arguments.next();
+        } else if let Some(path) =
+            argument.strip_prefix(FLAG).and_then(|rest| rest.strip_prefix('='))
+        {
+            from_flag = Some(path.to_owned());
+        }
+    }
+    from_flag
 }
 
 fn is_secret(key: &str) -> bool {
@@ -155,12 +162,14 @@ fn parse(text: &str, command: &Command) -> Result<BTreeMap<String, String>, Fail
         let failure = Failure::usage(format!("line {line}: {}", error.message()));
         files::with_toml_hint(failure, text, &error)
     })?;
+
     let known = keys(command);
     let mut values = BTreeMap::new();
     for (key, value) in table {
         let Some(arg) = known.iter().find(|arg| arg.get_id() == key.as_str()) else {
             return Err(unknown(&key, &known));
         };
+
         let value = match arg.get_value_delimiter() {
             Some(delimiter) => list(value, delimiter),
             None => scalar(value),
@@ -218,6 +227,7 @@ fn example(command: &Command) -> String {
         for line in textwrap(&help, 96) {
             text.push_str(&format!("# {line}\n"));
         }
+
         let default = arg.get_default_values().first().map(|value| value.to_string_lossy());
         let is_flag = matches!(arg.get_action(), clap::ArgAction::SetTrue);
         let value = match default {
@@ -226,6 +236,7 @@ fn example(command: &Command) -> String {
             Some(value) => format!("{value:?}"),
             None => "\"\"".to_owned(),
         };
+
         text.push_str(&format!("# {} = {value}\n", arg.get_id()));
     }
     text
@@ -283,8 +294,10 @@ mod tests {
             let (_, serve) = matches.subcommand().unwrap();
             (*serve.get_one::<u16>("pool_size").unwrap(), serve.get_flag("poll_only"))
         };
+
         assert_eq!(effective_settings(&[]), (12, true));
         assert_eq!(effective_settings(&["--pool-size", "9"]), (9, true));
+
         let settings = config.effective_settings(&Cli::command()).unwrap();
         let pool = settings.iter().find(|setting| setting.key == "pool_size").unwrap();
         assert_eq!((pool.value.as_deref(), pool.source), (Some("12"), "file"));

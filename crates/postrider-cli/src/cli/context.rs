@@ -10,7 +10,7 @@ use postrider::{Database, EventType, Fleet, FleetDatabase, Glob, Invalid, Schema
 use postrider_http::Pages;
 
 use super::config::Config;
-use super::failure::{Failure, may_hold_password};
+use super::failure::{Failure, may_contain_password};
 use super::global::Global;
 use super::output::Output;
 use super::webhooks;
@@ -29,13 +29,15 @@ pub(super) fn event_type(text: &str) -> Result<EventType, Invalid> {
 /// Replaces a usage error that would repeat a connection string, and with it a password.
 pub(super) fn misplaced_url(error: &clap::Error, config: &Config) -> Option<Failure> {
     use clap::error::ContextKind::{InvalidArg, InvalidSubcommand, InvalidValue};
+
     if let Some(value) = error.get(InvalidValue).map(ToString::to_string)
-        && may_hold_password(&value)
+        && may_contain_password(&value)
     {
         return Some(config.usage_failure(error).concealing(&value));
     }
+
     let word = error.get(InvalidSubcommand).or(error.get(InvalidArg))?.to_string();
-    may_hold_password(&word).then(|| {
+    may_contain_password(&word).then(|| {
         Failure::usage("unexpected argument, not shown because it may contain a password")
             .hint("pass the database with --database-url 'URL' or DATABASE_URL")
     })
@@ -126,6 +128,7 @@ impl Context {
         if let Some(listed) = self.listed() {
             return Ok(listed.database().clone());
         }
+
         match self.url.database() {
             Err(error) if error.field() == Some("url") => Err(Failure::usage(error).hint(
                 "set DATABASE_URL or pass --database-url postgres://user:password@host/database; \

@@ -137,6 +137,7 @@ async fn list(args: ListArgs, endpoints: &Endpoints, output: Output) -> Result<(
     let page = endpoints.search_deliveries(args.endpoint, &filter, &search).await?;
     let ids: Vec<i64> = page.items.iter().map(|delivered| delivered.id).collect();
     let waiting = endpoints.waiting(&ids).await?;
+
     let is_unfiltered =
         search == DeliverySearch::default() && args.state.is_none() && args.before.is_none();
     let empty = match args.event {
@@ -147,6 +148,7 @@ async fn list(args: ListArgs, endpoints: &Endpoints, output: Output) -> Result<(
         None if is_unfiltered => "no deliveries yet".to_owned(),
         None => "no matching deliveries".to_owned(),
     };
+
     Ok(output.print(&page, |page| table(page, &waiting, &empty, output))?)
 }
 
@@ -159,6 +161,7 @@ fn table(
     let head =
         ["ID", "STATE", "STATUS", "TOOK", "TRIES", "EVENT", "TYPE", "SUBJECT", "WHEN", "ERROR"];
     let mut table = Table::new(output, &head);
+
     for delivered in &page.items {
         let when = waiting
             .get(&delivered.id)
@@ -177,6 +180,7 @@ fn table(
             error_line(delivered.last_error.as_deref().unwrap_or_default(), 60),
         ]);
     }
+
     let mut text = table.render(empty);
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
@@ -190,44 +194,26 @@ async fn redeliver(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     if let Some(id) = args.id {
-        let result = endpoints.redeliver(id).await?;
-        let outcome = match result {
-            Recalled::SentAgain => Ok(format!("delivery {id} will be sent again")),
-            Recalled::NotWanted => Err(Failure::operation(
-                "the endpoint is disabled or no longer matches this event, or it was erased",
-            )),
-            Recalled::Retried(Retried::DueNow | Retried::WasDue | Retried::Revived) => {
-                Ok(format!("delivery {id} is due now"))
-            }
-            Recalled::Retried(Retried::EventGone) => Err(Failure::operation(format!(
-                "the event of delivery {id} has expired or was erased"
-            ))),
-            Recalled::Retried(Retried::SubscriptionDeleted) => {
-                Err(Failure::operation(format!("the job kind of delivery {id} was deleted")))
-            }
-            Recalled::Retried(Retried::NotFound) => {
-                Err(Failure::operation(format!("delivery {id} does not exist")))
-            }
-            Recalled::Retried(Retried::Conflict(state)) => {
-                Err(Failure::operation(format!("delivery {id} is {}", state.as_str())))
-            }
-        };
-        return print_outcome(context, &result, outcome);
+        return redeliver_one(id, endpoints, context).await;
     }
+
     let (Some(endpoint), Some(since)) = (args.endpoint, args.since) else {
         return Err(Failure::usage("pass a delivery id, or --endpoint and --since"));
     };
+
     let which = match (args.all, args.discarded) {
         (true, _) => Recovered::All,
         (_, true) => Recovered::Discarded,
         _ => Recovered::Missing,
     };
+
     let progress =
         |events| tracing::info!(target: "postrider::cli::deliveries", events, "redelivering");
     let per_second = args.rate;
     let dry_run = args.dry_run;
     let recovery = Recovery { per_second, dry_run, ..Recovery::new(which, since) };
     let resent = endpoints.resend(endpoint, &recovery, progress).await?;
+
     let result =
         json!({ "events": resent.events, "unverified": resent.unverified, "dry_run": dry_run });
     context.output.print(&result, |_| {
@@ -236,4 +222,35 @@ async fn redeliver(
         format!("{} {verb} be sent again{warning}", counted(resent.events, "event"))
     })?;
     Ok(ExitCode::SUCCESS)
+}
+
+async fn redeliver_one(
+    id: i64,
+    endpoints: &Endpoints,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let result = endpoints.redeliver(id).await?;
+    let outcome = match result {
+        Recalled::SentAgain => Ok(format!("delivery {id} will be sent again")),
+        Recalled::NotWanted => Err(Failure::operation(
+            "the endpoint is disabled or no longer matches this event, or it was erased",
+        )),
+        Recalled::Retried(Retried::DueNow | Retried::WasDue | Retried::Revived) => {
+            Ok(format!("delivery {id} is due now"))
+        }
+        Recalled::Retried(Retried::EventGone) => {
+            Err(Failure::operation(format!("the event of delivery {id} has expired or was erased")))
+        }
+        Recalled::Retried(Retried::SubscriptionDeleted) => {
+            Err(Failure::operation(format!("the job kind of delivery {id} was deleted")))
+        }
+        Recalled::Retried(Retried::NotFound) => {
+            Err(Failure::operation(format!("delivery {id} does not exist")))
+        }
+        Recalled::Retried(Retried::Conflict(state)) => {
+            Err(Failure::operation(format!("delivery {id} is {}", state.as_str())))
+        }
+    };
+
+    print_outcome(context, &result, outcome)
 }

@@ -53,6 +53,7 @@ impl Discovery {
         {
             return Self::None;
         }
+
         let configured = matches.get_one::<DatabaseUrl>("database_url").map(|url| &**url);
         match read() {
             Ok(Some(server)) if configured.is_none_or(|url| url == server.database_url) => {
@@ -101,12 +102,14 @@ impl Announcement {
         if std::path::absolute(DIRECTORY)?.starts_with(data_directory) {
             return Err(io::Error::other(format!("{FILE} would be inside the data directory")));
         }
+
         check_working_directory()?;
         DirBuilder::new().recursive(true).mode(0o700).create(DIRECTORY)?;
         check_private(DIRECTORY, 0o022)?;
         if matches!(read(), Ok(Some(_))) {
             return Err(io::Error::other("another `postrider up` is running here"));
         }
+
         replace(&Path::new(DIRECTORY).join(".gitignore"), b"/.gitignore\n/up.json*\n")?;
         replace(Path::new(FILE), &serde_json::to_vec_pretty(self)?)
     }
@@ -118,11 +121,13 @@ fn read() -> io::Result<Option<Announcement>> {
     check_working_directory()?;
     check_private(FILE, 0o077)?;
     let file = File::open(FILE)?;
+
     match file.try_lock_shared() {
         Ok(()) => return Ok(None),
         Err(TryLockError::WouldBlock) => {}
         Err(TryLockError::Error(error)) => return Err(error),
     }
+
     let mut text = String::new();
     file.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
     // The parser's message could quote the password.
@@ -136,6 +141,7 @@ fn check_working_directory() -> io::Result<()> {
     if ![0, nix::unistd::geteuid().as_raw()].contains(&metadata.uid()) {
         return Err(io::Error::other("the working directory belongs to another user"));
     }
+
     // The sticky bit, as on /tmp, protects each user's entries.
     if metadata.mode() & 0o1002 == 0o002 {
         return Err(io::Error::other("any user can write to the working directory"));

@@ -55,9 +55,11 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     });
     let keys = keys_from_config(&context.config);
     let doctor = Doctor { limits, keys, settings, is_for_fleet: context.fleet().is_some() };
+
     if let Some(list) = fleet::list(context).await? {
         return Box::pin(across::run(&doctor, list, context)).await;
     }
+
     let diagnosis = doctor.examine(context).await?;
     let report = &diagnosis.report;
     let heading = match context.config.development.url() {
@@ -68,6 +70,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         let settings: String = diagnosis.settings.iter().map(setting).collect();
         format!("{}\n{heading}:\n{settings}", render(report, context.output))
     })?;
+
     Ok(match report.level {
         Level::Ok | Level::Warning => ExitCode::SUCCESS,
         Level::Problem => ExitCode::from(FAILED),
@@ -92,19 +95,21 @@ impl Doctor {
             }
             Err(_) => admin::examine(&database, &context.schema, self.limits).await?,
         };
+
         let mut diagnosis = Diagnosis { report, settings: Vec::new() };
         if let Err(failure) = &self.keys {
             let advice = "correct POSTRIDER_MASTER_KEY or POSTRIDER_MASTER_KEY_FILE";
             diagnosis.add(invalid_setting("master key", failure, advice));
         }
 
-        // A fleet has its sign-in and its settings once.
+        // In a fleet, only the main database's diagnosis has the settings and the sign-in.
         if !self.is_for_fleet || context.listed().is_none() {
             diagnosis.settings.clone_from(&self.settings);
             if let Some(finding) = examine_sign_in(&context.config).await {
                 diagnosis.add(finding);
             }
         }
+
         let is_set = |one: &Setting| one.value.as_ref().is_some_and(|value| !value.is_empty());
         if self.settings.iter().any(|setting| setting.key == "redact" && is_set(setting)) {
             diagnosis.report.findings.iter_mut().for_each(withhold_error);
@@ -115,7 +120,7 @@ impl Doctor {
 
 /// Removes the job's error from a finding. It may quote a payload, and reports get passed on.
 fn withhold_error(finding: &mut Finding) {
-    // These list one error for each subscription, and have advice only if there is any.
+    // These two checks list one error for each subscription, and have advice only if one failed.
     if matches!(finding.check, "filters" | "sinks") && finding.advice.is_some() {
         finding.found = "the errors are redacted; see: postrider subscriptions list".to_owned();
     }
@@ -182,10 +187,12 @@ fn render(report: &Report, output: Output) -> String {
     let width = report.findings.iter().map(|finding| finding.check.len()).max().unwrap_or(0);
     let mut text: String =
         report.findings.iter().map(|finding| line(finding, width, output)).collect();
+
     let count = |level| report.findings.iter().filter(|found| found.level == level).count();
     let warnings = count(Level::Warning);
     let problems = count(Level::Problem);
     let plural = |count: usize| if count == 1 { "" } else { "s" };
+
     text.push_str(&match (problems, warnings) {
         (0, 0) => "\nall checks passed\n".to_owned(),
         (0, 1) => "\n1 warning needs attention\n".to_owned(),
@@ -204,6 +211,7 @@ fn line(finding: &Finding, width: usize, output: Output) -> String {
     let word = word(finding.level);
     // Colour codes have no width, so the padding is computed separately.
     let gap = " ".repeat(LEVEL_WIDTH - word.len());
+
     let check = finding.check;
     let found = safe(&finding.found);
     let mut text = format!("{}{gap}  {check:<width$}  {found}\n", output.word(word));

@@ -165,6 +165,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if matches!(args.command, Command::Rewrap) {
         return rewrap(&webhooks, context).await;
     }
+
     let endpoints = context.admin().await?.endpoints(&webhooks);
     match args.command {
         Command::Create(args) => return settings::create(*args, &endpoints, context).await,
@@ -220,6 +221,7 @@ async fn rewrap(webhooks: &Webhooks, context: &Context) -> Result<ExitCode, Fail
             Outcome::new(json!({ "rewrapped": count }), |_| format!("re-encrypted {count}"));
         Ok(outcome.in_fleet(["all secrets are encrypted with the first key".to_owned()]))
     };
+
     fleet::require_whole(context).await?;
     let ended = fleet::each(context, Work::Long, rewrap).await;
     if context.is_in_fleet() && (ended.is_err() || context.fleet().is_none()) {
@@ -251,6 +253,7 @@ fn table(page: &Page<Endpoint>, output: Output) -> String {
             error.unwrap_or_default().to_owned(),
         ]);
     }
+
     let mut text =
         table.fit_terminal().render("no endpoints yet; see: postrider endpoints create --help");
     if let Some(next) = page.next {

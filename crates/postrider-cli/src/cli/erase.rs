@@ -71,19 +71,35 @@ pub(super) struct Args {
     wait: Duration,
 }
 
+impl Args {
+    fn erasure(&self) -> Result<Erasure, Failure> {
+        let mut erasure = Erasure::default();
+        erasure.tenant.clone_from(&self.tenant);
+        erasure.subject.clone_from(&self.subject);
+        erasure.reference.clone_from(&self.reference);
+        let payload = self.payload.as_deref().map(Erasure::parse_payload);
+        erasure.payload = payload.transpose().map_err(Failure::usage)?;
+        erasure.delete = self.delete;
+        erasure.all_tenants = self.all_tenants;
+        Ok(erasure)
+    }
+}
+
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     fleet::require_whole(context).await?;
     let Some(list) = fleet::list(context).await? else {
         return erase(&args, context, ProgressBar::new_spinner()).await?.print(context.output);
     };
+
     if !(args.dry_run || args.check || args.yes) {
         confirm(&counted(list.databases.len() + 1, "database"))?;
     }
+
     let erase = async |context: &Context| erase(&args, context, ProgressBar::hidden()).await;
     fleet::across(list, context, Work::Long, erase).await?.print(context.output)
 }
 
-/// Asks once for a whole fleet, where the same subject may mean different customers.
+/// Asks before erasing in a whole fleet, where one subject may mean different customers.
 fn confirm(databases: &str) -> Result<(), Failure> {
     let mut answer = String::new();
     if io::stdin().is_terminal() && io::stderr().is_terminal() {
@@ -91,6 +107,7 @@ fn confirm(databases: &str) -> Result<(), Failure> {
         // A failed read confirms nothing.
         let _ = io::stdin().read_line(&mut answer);
     }
+
     if ["y", "yes"].contains(&answer.trim().to_lowercase().as_str()) {
         return Ok(());
     }
@@ -107,6 +124,7 @@ async fn erase(
     let erased = work(args, context, &bar).await;
     bar.finish_and_clear();
     let erased = erased?;
+
     let mut lines = summary(args, &erased);
     let is_negative = args.check && !erased.is_clean();
     let mut text = lines.join("\n");
@@ -117,26 +135,23 @@ async fn erase(
     Ok(Outcome::new(erased, |_| text).in_fleet(lines).negative_if(is_negative))
 }
 
-/// Runs batches until the work is done, or has waited too long.
+/// Erases chunk by chunk until the work is done, or has waited too long.
 async fn work(args: &Args, context: &Context, bar: &ProgressBar) -> Result<Erased, Failure> {
-    let mut erasure = Erasure::default();
-    erasure.tenant.clone_from(&args.tenant);
-    erasure.subject.clone_from(&args.subject);
-    erasure.reference.clone_from(&args.reference);
-    let payload = args.payload.as_deref().map(Erasure::parse_payload);
-    erasure.payload = payload.transpose().map_err(Failure::usage)?;
-    erasure.delete = args.delete;
-    erasure.all_tenants = args.all_tenants;
+    let mut erasure = args.erasure()?;
+
     let admin = context.admin().await?;
     let mut advanced_at = Instant::now();
     loop {
-        let erased = match args.dry_run || args.check {
-            true => admin.preview_erasure(&erasure, PROGRESS_EVERY).await?,
-            false => admin.erase(&erasure, PROGRESS_EVERY).await?,
+        let erased = if args.dry_run || args.check {
+            admin.preview_erasure(&erasure, PROGRESS_EVERY).await?
+        } else {
+            admin.erase(&erasure, PROGRESS_EVERY).await?
         };
+
         if erased.next.is_none() {
             return Ok(erased);
         }
+
         if erased.next != erasure.after {
             advanced_at = Instant::now();
             bar.set_message(describe(&erased.counts));
@@ -167,10 +182,12 @@ fn summary(args: &Args, erased: &Erased) -> Vec<String> {
         (Some(_), false) => format!("cleared {found}"),
         (Some(_), true) => format!("deleted {found}"),
     };
+
     let scope = "searched only events and jobs without a tenant; see --tenant and --all-tenants";
-    match args.tenant.is_none() && !args.all_tenants {
-        true => vec![text, scope.to_owned()],
-        false => vec![text],
+    if args.tenant.is_none() && !args.all_tenants {
+        vec![text, scope.to_owned()]
+    } else {
+        vec![text]
     }
 }
 
@@ -179,6 +196,7 @@ fn describe(counts: &ErasureCounts) -> String {
         0 => counted(count, noun),
         _ => format!("{} ({some} {state})", counted(count, noun)),
     };
+
     let mut parts = vec![
         part(counts.events, "event", counts.skipped_events, "not fanned out"),
         part(counts.jobs, "job", counts.cancelled_jobs, "unfinished"),

@@ -140,6 +140,7 @@ async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
     };
     let search = EventSearch::default().key(args.key).error(args.error);
     let page = context.admin().await?.search_events(&filter, &search).await?;
+
     let EventFilter { type_glob, tenant, subject, state, since, before, .. } = &filter;
     let is_unfiltered = type_glob.is_none()
         && search == EventSearch::default()
@@ -166,6 +167,7 @@ fn table(page: &Page<EventSummary>, empty: &str, output: Output) -> String {
             event.id.map(|id| id.to_string()).unwrap_or_default(),
         ]);
     }
+
     let mut text = table.render(empty);
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
@@ -202,6 +204,7 @@ fn render(found: &EventTrail, output: Output) -> String {
             }
         });
     }
+
     fields.push(("state", output.word(detail.state.as_str())));
     fields.push(("fanned out", time_or_none(detail.fanned_out_at)));
     if let Some(failure) = &detail.failure {
@@ -212,6 +215,7 @@ fn render(found: &EventTrail, output: Output) -> String {
             ("error", safe(failure.last_error.as_deref().unwrap_or_default())),
         ]);
     }
+
     let outcome = output.word(&found.outcome.to_string());
     fields.push(("outcome", format!("{outcome}: {}", found.summary)));
     output.fields(&fields)
@@ -265,6 +269,7 @@ fn not_poisoned(event: EventRef, state: EventState) -> Failure {
         EventState::Skipped => "already skipped",
         EventState::Failing | EventState::Poisoned => "being retried right now",
     };
+
     Failure::operation(format!(
         "event {event} is neither failing nor poisoned; it is {description}"
     ))

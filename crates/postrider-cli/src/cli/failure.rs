@@ -103,9 +103,10 @@ impl Failure {
 
     /// Adds the migration command for `schema` as a hint, if a migration is needed.
     pub(super) fn in_schema(self, schema: &Schema) -> Self {
-        match self.needs_migration {
-            true => self.hint(format_args!("run: {}", schema.migrate_command())),
-            false => self,
+        if self.needs_migration {
+            self.hint(format_args!("run: {}", schema.migrate_command()))
+        } else {
+            self
         }
     }
 
@@ -155,14 +156,15 @@ impl Failure {
 }
 
 /// Whether the text looks like a connection string with credentials.
-pub(super) fn may_hold_password(text: &str) -> bool {
+pub(super) fn may_contain_password(text: &str) -> bool {
     text.to_lowercase().contains("password=") || (text.contains("://") && text.contains('@'))
 }
 
 fn conceal(message: &str, argument: &str) -> String {
-    match may_hold_password(argument) {
-        true => message.replace(argument, "(not shown: it may contain a password)"),
-        false => message.to_owned(),
+    if may_contain_password(argument) {
+        message.replace(argument, "(not shown: it may contain a password)")
+    } else {
+        message.to_owned()
     }
 }
 
@@ -178,6 +180,7 @@ impl From<Error> for Failure {
             (ErrorKind::Invalid | ErrorKind::TooLarge, _) => USAGE,
             _ => FAILED,
         };
+
         let mut message = error.to_string();
         if let Some(cause) = std::error::Error::source(&error)
             && let Some(cause) = cause.downcast_ref::<Error>().map(ToString::to_string)
@@ -190,6 +193,7 @@ impl From<Error> for Failure {
         {
             message.push_str(&format!(" (SQLSTATE {code})"));
         }
+
         let hint = error.hint().map(str::to_owned);
         let needs_migration = hint.is_none() && error.kind() == ErrorKind::Schema;
         // The server rejected the login, or does not have the database.

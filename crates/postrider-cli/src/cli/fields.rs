@@ -38,6 +38,7 @@ impl<T: Described> Flags<T> {
             let field = with_flags(T::DESCRIPTION).find(|field| field.key == key);
             field.map_or(key.to_owned(), |field| format!("--{}", long(field)))
         };
+
         let text = invalid.to_string();
         let problem = text.split_once(": ").map_or(text.as_str(), |(_, problem)| problem);
         match problem.strip_prefix("is required with ") {
@@ -68,6 +69,7 @@ impl<T: Described> clap::Args for Flags<T> {
             .help("Clear a setting or restore its default; repeatable")
             .action(ArgAction::Append)
             .value_parser(PossibleValuesParser::new(optional.map(long)));
+
         let arguments = with_flags(description).map(|field| argument(description, field));
         command.args(arguments).args(description.is_update.then_some(reset))
     }
@@ -95,36 +97,40 @@ fn argument(description: &Description, field: &'static Field) -> Arg {
         _ if kind.is_list() => " Repeatable.",
         _ => "",
     };
+
     let help = field.explanation() + note;
     let mut arg = Arg::new(field.key).help(help.trim_end_matches('.').to_owned());
-    arg = match field.flag.starts_with("--") || description.is_update {
-        true => arg
-            .long(long(field))
-            .aliases(field.old_flag)
-            .required(description.requires(field) && !kind.is_list()),
-        false => arg.required(true),
-    };
+    if field.flag.starts_with("--") || description.is_update {
+        let is_required = description.requires(field) && !kind.is_list();
+        arg = arg.long(long(field)).aliases(field.old_flag).required(is_required);
+    } else {
+        arg = arg.required(true);
+    }
+
     if kind == FieldKind::Switch {
         return arg.action(ArgAction::SetTrue);
     }
+
     if field.key.contains(".lanes.") {
         arg = arg.help_heading("Limits across all processes");
     }
     if field.group.is_some() {
         arg = arg.help_heading(field.group);
     }
+
     if kind.is_list() {
         arg = arg.action(ArgAction::Append);
     } else if !description.is_update {
         arg = arg.default_value(field.default);
     }
     arg = arg.value_name(field.flag.split_once(' ').map_or(field.flag, |(_, name)| name));
+
     match kind {
         FieldKind::Choice(_, words) | FieldKind::Choices(_, words) => {
             arg.value_parser(PossibleValuesParser::new(words.iter().copied())).ignore_case(true)
         }
         FieldKind::Json | FieldKind::Pem | FieldKind::Secret => arg.allow_hyphen_values(true),
-        // clap would quote a malformed value.
+        // These get no parser, because clap's error would quote a value that may be secret.
         FieldKind::Headers | FieldKind::SinkSettings => arg,
         _ => arg.value_parser(move |text: &str| kind.parse(&[text]).map(|_| text.to_owned())),
     }
@@ -134,6 +140,7 @@ fn read(description: &'static Description, matches: &ArgMatches) -> Result<Value
     let texts = |id: &str| -> Vec<&str> {
         matches.get_raw(id).into_iter().flatten().filter_map(std::ffi::OsStr::to_str).collect()
     };
+
     let mut values = Values::new(description);
     for field in with_flags(description) {
         let flag = format!("--{}", long(field));
@@ -154,6 +161,7 @@ fn read(description: &'static Description, matches: &ArgMatches) -> Result<Value
             return Err(failure.hint(format!("for example: {flag} '{}'", field.example)));
         }
     }
+
     Ok(values)
 }
 

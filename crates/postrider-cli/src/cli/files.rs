@@ -33,6 +33,7 @@ pub(super) fn json<T: DeserializeOwned>(path: &Path) -> Result<T, Failure> {
 pub(super) fn with_toml_hint(failure: Failure, text: &str, error: &toml::de::Error) -> Failure {
     let Some(before) = error.span().and_then(|span| text.get(..span.start)) else { return failure };
     let line = text.lines().nth(before.matches('\n').count()).unwrap_or_default().trim_ascii();
+
     // Inside a string or a comment every character is allowed.
     let unquoted = line.split(['"', '\'', '#']).next().unwrap_or_default();
     match unquoted.char_indices().find_map(|(at, _)| input::paste_artifact(&unquoted[at..])) {
@@ -54,10 +55,13 @@ pub(super) fn json_argument(flag: &str, given: &str) -> Result<Box<RawValue>, Fa
     } else {
         // `"$(cat FILE)"` keeps the file's byte-order mark.
         let read = input::decode(given.as_bytes()).and_then(|text| input::from_json(&text));
-        read.map_err(|error| match given.contains('"') {
-            true => Failure::usage(error),
-            false => Failure::usage(error)
-                .hint("protect double quotes from the shell, as in '\"text\"', or use @FILE"),
+        read.map_err(|error| {
+            if given.contains('"') {
+                Failure::usage(error)
+            } else {
+                Failure::usage(error)
+                    .hint("protect double quotes from the shell, as in '\"text\"', or use @FILE")
+            }
         })
     };
     read.map_err(|failure| failure.prefixed(format_args!("{flag}: ")))
@@ -65,9 +69,10 @@ pub(super) fn json_argument(flag: &str, given: &str) -> Result<Box<RawValue>, Fa
 
 /// Reads the file of a flag that takes certificates or a key, and returns it as PEM text.
 pub(super) fn pem_argument(flag: &str, path: &str) -> Result<String, Failure> {
-    let read = match path.contains("-----") {
-        true => Err(Failure::usage("expected the path of a file, not its content")),
-        false => pem(path).map_err(|why| Failure::usage(format!("{path} {why}")).concealing(path)),
+    let read = if path.contains("-----") {
+        Err(Failure::usage("expected the path of a file, not its content"))
+    } else {
+        pem(path).map_err(|why| Failure::usage(format!("{path} {why}")).concealing(path))
     };
     read.map_err(|failure| failure.prefixed(format_args!("{flag}: ")))
 }
@@ -82,8 +87,9 @@ fn pem(path: &str) -> Result<String, String> {
     }
 
     let text = postrider_tls::to_pem(&bytes).map_err(|error| error.to_string())?;
-    match text.contains("-----BEGIN") {
-        true => Ok(text.as_str().to_owned()),
-        false => Err("is not in DER form, and has no line that starts with -----BEGIN".to_owned()),
+    if text.contains("-----BEGIN") {
+        Ok(text.as_str().to_owned())
+    } else {
+        Err("is not in DER form, and has no line that starts with -----BEGIN".to_owned())
     }
 }

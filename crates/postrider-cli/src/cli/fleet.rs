@@ -7,11 +7,12 @@ mod scope;
 
 use std::process::ExitCode;
 
+use postrider::FleetList;
 use postrider::admin::{Admin, DatabaseState, DatabaseStatus, FleetOverview, FleetProcess};
 use serde::Serialize;
 
 pub(super) use self::joining::Joining;
-pub(super) use self::report::{Outcome, Part};
+pub(super) use self::report::{Entry, Outcome, Part};
 pub(super) use self::runner::{Work, across, each, list, note};
 pub(super) use self::scope::{Scope, id};
 use super::context::Context;
@@ -41,21 +42,24 @@ pub(super) fn require_one(option: &str, context: &Context) -> Result<(), Failure
     }
 }
 
-/// Refuses to go on without databases that the fleet's processes serve. For commands whose success
-/// is taken to mean that nothing is left anywhere.
+/// Fails if the command would omit databases that the fleet's processes serve. Commands such as
+/// `erase` call this, because users take their success to mean that nothing is left anywhere.
 pub(super) async fn require_whole(context: &Context) -> Result<(), Failure> {
     if context.is_in_fleet() && context.fleet().is_none() {
         return Ok(());
     }
+
     let main = context.database()?;
     // The command itself reports a main database that fails.
     let Ok(admin) = Admin::connect(&main, &context.schema).await else { return Ok(()) };
+
     let served = admin.fleet_overview().await.unwrap_or_default().databases;
     let mut omitted = Vec::from_iter(served.into_iter().map(|database| database.name));
     if let Some(fleet) = context.fleet() {
         let listed = fleet.list(&main).await?.databases;
         omitted.retain(|name| listed.iter().all(|database| database.name() != name));
     }
+
     if omitted.is_empty() {
         return Ok(());
     }
@@ -90,30 +94,42 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     let FleetOverview { databases, processes, .. } =
         context.admin().await?.fleet_overview().await?;
     let mut status = Status { unreported: vec![], databases, processes, list_problems: vec![] };
+
     if let Some(fleet) = context.fleet() {
-        let list = fleet.list(&context.database()?).await?;
-        let names = Vec::from_iter(list.databases.iter().map(|listed| listed.name().to_owned()));
-        // A process that has ended may have reported databases that have left since.
-        status.databases.retain(|one| {
-            one.state != DatabaseState::Unserved || names.binary_search(&one.name).is_ok()
-        });
-        let is_unreported = |name: &String| !status.databases.iter().any(|one| one.name == *name);
-        status.unreported = names.into_iter().filter(is_unreported).collect();
-        status.list_problems = list.problems.iter().map(ToString::to_string).collect();
+        status.compare_with(&fleet.list(&context.database()?).await?);
     } else if status.databases.is_empty() && status.processes.is_empty() {
         return Err(scope::no_fleet());
     }
-    for problem in status.processes.iter().filter_map(|process| process.list_problem.as_ref()) {
-        if !status.list_problems.iter().any(|known| problem.starts_with(known)) {
-            status.list_problems.push(problem.clone());
-        }
-    }
+    status.add_list_problems_of_processes();
+
     let rows = if all { usize::MAX } else { ROWS_MAX };
     context.output.print(&status, |status| status.render(rows, context.output))?;
     Ok(ExitCode::from(u8::from(status.broken() > 0 || !status.list_problems.is_empty())))
 }
 
 impl Status {
+    /// Drops the unserved databases that have left `list`, and notes the unreported ones.
+    fn compare_with(&mut self, list: &FleetList) {
+        let names = Vec::from_iter(list.databases.iter().map(|listed| listed.name().to_owned()));
+        // A process that has ended may have reported databases that have left since.
+        self.databases.retain(|one| {
+            one.state != DatabaseState::Unserved || names.binary_search(&one.name).is_ok()
+        });
+
+        let is_unreported = |name: &String| !self.databases.iter().any(|one| one.name == *name);
+        self.unreported = names.into_iter().filter(is_unreported).collect();
+        self.list_problems = list.problems.iter().map(ToString::to_string).collect();
+    }
+
+    /// Adds the problems that the processes found in their lists, unless they are known already.
+    fn add_list_problems_of_processes(&mut self) {
+        for problem in self.processes.iter().filter_map(|process| process.list_problem.as_ref()) {
+            if !self.list_problems.iter().any(|known| problem.starts_with(known)) {
+                self.list_problems.push(problem.clone());
+            }
+        }
+    }
+
     fn broken(&self) -> usize {
         let broken = self.databases.iter().filter(|one| one.state >= DatabaseState::Unserved);
         broken.count() + self.unreported.len()
@@ -137,13 +153,16 @@ impl Status {
                 one.problem.clone().unwrap_or_default(),
             ]
         });
+
         let mut table = Table::new(output, &head);
         unreported.chain(reported).take(rows).for_each(|row| table.row(row));
         let mut text = table.fit_terminal().render("the list has no databases");
+
         let total = self.unreported.len() + self.databases.len();
         if total > rows {
             text.push_str(&format!("and {} more; see --all\n", total - rows));
         }
+
         let processes = match self.processes.len() {
             0 => "no process runs; start one: postrider serve".to_owned(),
             1 => "1 process".to_owned(),
@@ -152,6 +171,7 @@ impl Status {
         let total = counted(total, "listed database");
         let broken = self.broken();
         text.push_str(&format!("\n{total}, {broken} failing or unserved; {processes}\n"));
+
         for problem in &self.list_problems {
             text.push_str(&format!("{}: {}\n", output.word("problem"), safe(problem)));
         }

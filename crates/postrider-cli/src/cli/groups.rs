@@ -158,6 +158,7 @@ fn table(page: &Page<GroupSummary>, output: Output) -> String {
             time(group.created_at),
         ]);
     }
+
     let more = page.next.map(|next| format!("\nmore: --before {next}\n"));
     table.render("no groups found") + &more.unwrap_or_default()
 }

@@ -115,9 +115,10 @@ impl KeyArgs {
         let names = [&self.subscription, &self.tenant, &self.key];
         let names: Vec<&str> =
             names.into_iter().filter(|name| !name.is_empty()).map(String::as_str).collect();
-        match shared.contains(&self.subscription) {
-            true => names.join(" ") + " and all other keys of its lane",
-            false => names.join(" "),
+        if shared.contains(&self.subscription) {
+            names.join(" ") + " and all other keys of its lane"
+        } else {
+            names.join(" ")
         }
     }
 }
@@ -188,6 +189,7 @@ async fn list(
     let admin = context.admin().await?;
     let held = admin.held_keys(subscription).await?;
     let urls = admin.held_endpoint_urls(&held).await?;
+
     context.output.print(&held, |held| {
         let head = [
             "SUBSCRIPTION",
@@ -202,6 +204,7 @@ async fn list(
             "REASON",
         ];
         let mut table = Table::new(context.output, &head);
+
         let now = OffsetDateTime::now_utc();
         for key in held {
             let url = key.endpoint_id().and_then(|id| urls.get(&id));
@@ -219,11 +222,13 @@ async fn list(
                 error_line(key.reason.as_deref().unwrap_or_default(), 500),
             ]);
         }
+
         let mut text = table.render("no held keys");
         for name in shared.iter().filter(|name| held.iter().any(|key| key.subscription == **name)) {
             text += &format!("\n{name} is batched: a held key holds all other keys of its lane");
         }
         text
     })?;
+
     Ok(ExitCode::SUCCESS)
 }

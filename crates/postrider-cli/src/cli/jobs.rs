@@ -140,6 +140,7 @@ async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let waiting = admin.waiting(&[id]).await?.remove(&id);
     let stored = admin.job_steps(id).await?;
     let job_context = admin.job_context(&detail).await?;
+
     let shown = Shown { detail, job_context, waiting, stored };
     context.output.print(&shown, |shown| render(shown, context.output))?;
     Ok(ExitCode::SUCCESS)
@@ -159,6 +160,7 @@ fn facts(Shown { detail, job_context, waiting, stored }: &Shown, output: Output)
     };
     let is_final = job.state.stored().is_final();
     let headers = serde_json::to_string(&job_context.headers).unwrap_or_default();
+
     output.fields(&[
         ("job", job.id.to_string()),
         ("state", output.word(job.state.as_str())),
@@ -199,9 +201,11 @@ fn render(shown: &Shown, output: Output) -> String {
         text.push('\n');
         text.push_str(&steps::render(&stored.steps, output));
     }
+
     if detail.attempts.is_empty() {
         return text;
     }
+
     let mut table = Table::new(output, &["TRY", "STARTED", "TOOK", "OUTCOME", "WORKER", "ERROR"]);
     for attempt in &detail.attempts {
         let took = attempt.started_at.zip(attempt.finished_at).map(|(start, end)| {
@@ -216,6 +220,7 @@ fn render(shown: &Shown, output: Output) -> String {
             error_line(attempt.error.as_deref().unwrap_or_default(), 200),
         ]);
     }
+
     text.push('\n');
     text.push_str(&table.render(""));
     text
@@ -227,6 +232,7 @@ async fn retry(id: i64, step: Option<&str>, context: &Context) -> Result<ExitCod
         Some(step) => admin.retry_job_from(id, step).await?,
         None => admin.retry_job(id).await?,
     };
+
     let from = step.map(|step| format!(", and runs from step {}", safe(step))).unwrap_or_default();
     print_outcome(
         context,

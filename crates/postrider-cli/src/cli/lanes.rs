@@ -13,8 +13,8 @@ pub(super) fn describe(lanes: &Lanes, is_batched: bool) -> String {
                 OnFailure::Park => "is parked until released",
                 OnFailure::Skip => "continues",
             };
-            let (shared, held) =
-                if is_batched { (" in shared lanes", "lane") } else { ("", "key") };
+            let shared = if is_batched { " in shared lanes" } else { "" };
+            let held = if is_batched { "lane" } else { "key" };
             format!("ordered per key{shared}; when a delivery fails permanently, its {held} {then}")
         }
         (None, LaneBy::Subscription) => format!("concurrency limit {}", lanes.running_max),
@@ -22,6 +22,7 @@ pub(super) fn describe(lanes: &Lanes, is_batched: bool) -> String {
             format!("concurrency limit {} per {}", lanes.running_max, by.as_str())
         }
     };
+
     if let Some(rate) = lanes.rate {
         let per = span(rate.per_ms);
         text.push_str(&format!("; rate limit {} per {per}", rate.jobs));

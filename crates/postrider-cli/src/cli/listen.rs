@@ -84,35 +84,55 @@ struct RequestLog<'a> {
     body: &'a str,
 }
 
+impl RequestLog<'_> {
+    fn describe(&self) -> String {
+        let verdict = match (self.verified, &self.reason) {
+            (None, _) => "not verified (no --secret)".to_owned(),
+            (Some(true), _) => "verified".to_owned(),
+            (_, reason) => format!("REJECTED: {}", reason.as_deref().unwrap_or_default()),
+        };
+
+        let id = safe(self.id);
+        let body = safe(&short(self.body, 2000));
+        format!("{id}  {verdict}  responded {}\n{body}\n", self.answered)
+    }
+}
+
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let secret = args.secret.as_deref().map(VerifyingSecret::read);
     let secret = secret.transpose().map_err(Failure::usage)?;
+
     let listener = TcpListener::bind(args.address).await.map_err(|error| {
         Failure::usage(format!("cannot listen on {}: {error}", args.address))
             .hint("try another port: --address 127.0.0.1:8788")
     })?;
     let address = listener.local_addr().unwrap_or(args.address);
     eprintln!("listening on http://{address}/; stop with Ctrl-C");
+
     let receiver = Receiver { args, secret, output: context.output, seen: AtomicU64::new(0) };
     let receiver = Arc::new(receiver);
-    let serving = async {
-        loop {
-            // Ignore connections that close before they are accepted.
-            let Ok((stream, _)) = listener.accept().await else { continue };
-            let receiver = Arc::clone(&receiver);
-            tokio::spawn(async move {
-                let service = service_fn(move |request| Arc::clone(&receiver).respond(request));
-                let server = hyper::server::conn::http1::Builder::new();
-                // The sender reports broken connections.
-                let _ = server.serve_connection(TokioIo::new(stream), service).await;
-            });
-        }
-    };
+
     tokio::select! {
-        () = serving => {}
+        () = accept(listener, receiver) => {}
         () = Signals::new().first() => {}
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Serves each connection in a task of its own, and never returns.
+async fn accept(listener: TcpListener, receiver: Arc<Receiver>) {
+    loop {
+        // Ignore connections that close before they are accepted.
+        let Ok((stream, _)) = listener.accept().await else { continue };
+
+        let receiver = Arc::clone(&receiver);
+        tokio::spawn(async move {
+            let service = service_fn(move |request| Arc::clone(&receiver).respond(request));
+            let server = hyper::server::conn::http1::Builder::new();
+            // The sender reports broken connections.
+            let _ = server.serve_connection(TokioIo::new(stream), service).await;
+        });
+    }
 }
 
 impl Receiver {
@@ -125,8 +145,10 @@ impl Receiver {
             return Ok(response(StatusCode::PAYLOAD_TOO_LARGE, None));
         };
         let body = body.to_bytes();
+
         let checked = self.secret.as_ref().map(|secret| check(secret, &parts.headers, &body));
         tokio::time::sleep(self.args.delay).await;
+
         let nth = self.seen.fetch_add(1, Ordering::Relaxed);
         let is_over = self.args.times.is_some_and(|times| nth >= times);
         let status = match &checked {
@@ -134,6 +156,7 @@ impl Receiver {
             _ if is_over => 200,
             _ => self.args.answer,
         };
+
         let id = header(&parts.headers, "webhook-id");
         let body = String::from_utf8_lossy(&body);
         let entry = RequestLog {
@@ -144,25 +167,19 @@ impl Receiver {
             body: &body,
         };
         self.print(&entry);
+
         let retry_after = self.args.retry_after.as_deref().filter(|_| status == self.args.answer);
         Ok(response(StatusCode::from_u16(status).unwrap_or(StatusCode::OK), retry_after))
     }
 
     fn print(&self, entry: &RequestLog<'_>) {
         use std::io::Write as _;
-        let line = match self.output.json {
-            true => json_for_terminal(&serde_json::to_string(entry).unwrap_or_default()),
-            false => {
-                let verdict = match (entry.verified, &entry.reason) {
-                    (None, _) => "not verified (no --secret)".to_owned(),
-                    (Some(true), _) => "verified".to_owned(),
-                    (_, reason) => format!("REJECTED: {}", reason.as_deref().unwrap_or_default()),
-                };
-                let id = safe(entry.id);
-                let body = safe(&short(entry.body, 2000));
-                format!("{id}  {verdict}  responded {}\n{body}\n", entry.answered)
-            }
+        let line = if self.output.json {
+            json_for_terminal(&serde_json::to_string(entry).unwrap_or_default())
+        } else {
+            entry.describe()
         };
+
         // Respond to the sender even if standard output is closed.
         let _ = writeln!(std::io::stdout().lock(), "{line}");
     }
@@ -175,8 +192,10 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
 /// Verifies a request's signature, returning the reason on failure.
 fn check(secret: &VerifyingSecret, headers: &HeaderMap, body: &[u8]) -> Result<(), String> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    let [id, at, signatures] =
-        ["webhook-id", "webhook-timestamp", "webhook-signature"].map(|name| header(headers, name));
+    let id = header(headers, "webhook-id");
+    let at = header(headers, "webhook-timestamp");
+    let signatures = header(headers, "webhook-signature");
+
     let verified = verify(std::slice::from_ref(secret), id, at, signatures, body, Now::At(now));
     verified.map(|_| ()).map_err(|refusal| refusal.to_string())
 }

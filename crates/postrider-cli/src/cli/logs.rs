@@ -22,6 +22,7 @@ static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
 pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Failure> {
     let (filter, handle) = reload::Layer::new(filter(global)?);
     let _ = FILTER.set(handle);
+
     let lines = fmt::layer()
         .with_writer(std::io::stderr)
         .with_ansi(!global.forbids_color() && std::io::stderr().is_terminal());
@@ -29,12 +30,14 @@ pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Fail
         Format::Text => lines.boxed(),
         Format::Json => lines.json().flatten_event(true).boxed(),
     };
+
     if let Some(url) = collector {
         check_url(url).map_err(Failure::usage).map_err(Failure::of_setting("otlp_endpoint"))?;
     }
     let spans = collector.map(Spans::to).transpose();
     let spans = spans.map_err(Failure::usage)?.map(Spans::layer);
     tracing_subscriber::registry().with(lines.with_filter(filter)).with(spans).init();
+
     if collector.is_some() {
         for warning in Variables::from_environment().warnings() {
             tracing::warn!(target: "postrider::telemetry", "{warning}");
@@ -65,6 +68,7 @@ fn requested_filter(global: &Global) -> Result<EnvFilter, Failure> {
     if let Some(filter) = from_env.and_then(|text| parse(&text).ok()) {
         return Ok(filter);
     }
+
     let level = match (global.verbose, global.log.as_deref().filter(|log| !log.is_empty())) {
         (0, Some(text)) => return parse(text).map_err(Failure::of_setting("log")),
         (0, None) => "warn",
@@ -84,6 +88,7 @@ fn parse(text: &str) -> Result<EnvFilter, Failure> {
         "verbose" => "debug",
         _ => part.trim(),
     });
+
     EnvFilter::try_new(directives.collect::<Vec<_>>().join(",")).map_err(|error| {
         Failure::usage(format!("log: invalid filter `{text}`: {error}"))
             .hint("use a filter such as `info` or `warn,postrider=debug`")

@@ -48,6 +48,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let admin = Admin::connect(&context.database()?, &context.schema).await?;
     let fleet = databases(context, keys.clone()).await?;
     let admin = admin.with_sinks(postrider_sinks::all()).with_master_keys(keys);
+
     let settings = Settings { redaction: args.redaction.rules(), ..Settings::default() };
     let caller = Delegate::of_user(&user(), args.role, PROTOCOL, admin, webhooks, settings).await?;
     postrider_mcp::serve_stdio(caller.with_fleet(fleet)).await.map_err(|problem| {

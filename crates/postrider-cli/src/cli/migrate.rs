@@ -89,18 +89,11 @@ struct Migrated<'a> {
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let schema = &context.schema;
     if args.print {
-        let from = match args.from {
-            None => 0,
-            Some(Start::Version(version)) => version,
-            Some(Start::Current) => {
-                fleet::require_one("--from current", context)?;
-                let client = context.database()?.connect().await?;
-                migrate::plan(&client, schema).await?.from_version
-            }
-        };
+        let from = start_version(args.from, context).await?;
         context.output.print_sql(&migrate::print_from(schema, from)?)?;
         return Ok(ExitCode::SUCCESS);
     }
+
     if args.plan {
         let plan = async |context: &Context| {
             let plan = migrate::plan(&context.database()?.connect().await?, schema).await?;
@@ -109,6 +102,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         };
         return fleet::each(context, Work::Brief, plan).await;
     }
+
     if args.status {
         let status = async |context: &Context| {
             let status = migrate::status(&context.database()?.connect().await?, schema).await?;
@@ -116,12 +110,14 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         };
         return fleet::each(context, Work::Brief, status).await;
     }
+
     let joining = Joining::default();
     let apply = async |context: &Context| {
         let applied = apply(args.wait, context).await?;
         if let Some(warning) = joining.join(context).await? {
             fleet::note(&warning);
         }
+
         let done = Migrated { schema: schema.name(), applied, version: migrate::version() };
         Ok(Outcome::new(done, |done| match done.applied.as_slice() {
             [] => format!("`{}` is up to date (version {})", done.schema, done.version),
@@ -132,6 +128,19 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         }))
     };
     fleet::each(context, Work::MainFirst, apply).await
+}
+
+/// Returns the schema version after which a printed script starts.
+async fn start_version(from: Option<Start>, context: &Context) -> Result<i32, Failure> {
+    match from {
+        None => Ok(0),
+        Some(Start::Version(version)) => Ok(version),
+        Some(Start::Current) => {
+            fleet::require_one("--from current", context)?;
+            let client = context.database()?.connect().await?;
+            Ok(migrate::plan(&client, &context.schema).await?.from_version)
+        }
+    }
 }
 
 async fn apply(wait: Duration, context: &Context) -> Result<Vec<String>, Failure> {
@@ -148,6 +157,7 @@ fn describe_plan(plan: &Plan, context: &Context) -> String {
     if plan.steps.is_empty() {
         return format!("`{name}` is up to date (version {to})");
     }
+
     let time =
         |ms: i64| if ms < 1000 { "under 1s".to_owned() } else { format!("about {}", span(ms)) };
     let mut table = Table::new(context.output, &["STEP", "TIME", "TABLE", "LOCK", "BLOCKS"]);
@@ -162,12 +172,14 @@ fn describe_plan(plan: &Plan, context: &Context) -> String {
             table.row(std::mem::take(&mut head).into_iter().chain(cells.unwrap_or_default()));
         }
     }
+
     let total = time(plan.steps.iter().map(|step| step.estimated_ms).sum());
     let mut text = format!(
         "{}\n\n`{name}` would go from version {from} to {to} in {total}, plus waits for locks.\n\
          Each step releases its locks when it ends. Nothing was changed.",
         table.render("").trim_end()
     );
+
     if let Some(holder) = &plan.open_transaction {
         text.push_str(&format!("\nA step may have to wait for {}.", safe(holder)));
     }
@@ -184,6 +196,7 @@ fn describe_status(status: Status, schema: &Schema) -> Outcome<StatusReport<'_>>
         Status::Current => ("current", Some(migrate::version())),
         Status::Ahead { version } => ("ahead", Some(version)),
     };
+
     let name = schema.name();
     let program_version = migrate::version();
     let command = schema.migrate_command();

@@ -1,7 +1,7 @@
-//! Imports events or jobs from NDJSON or another stream of JSON objects, one transaction per batch.
+//! Imports events or jobs from NDJSON or another stream of JSON objects, one transaction per chunk.
 //!
-//! Lines are written in order, only empty lines are skipped, and memory is bounded by one batch. An
-//! invalid line fails its whole batch; the error gives its number and the last line committed.
+//! Lines are written in order, only empty lines are skipped, and memory is bounded by one chunk. An
+//! invalid line fails its whole chunk; the error gives its number and the last line committed.
 
 use std::fmt;
 use std::io::IsTerminal as _;
@@ -18,10 +18,10 @@ use super::failure::{FAILED, Failure};
 use super::output::counted;
 use super::signals::Signals;
 
-/// A batch is written early when it reaches this size, so that memory stays bounded.
-const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// A chunk is written early when it reaches this size, so that memory stays bounded.
+const CHUNK_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// How much of the input is read at once.
-const CHUNK_BYTES: usize = 64 * 1024;
+const READ_BYTES: usize = 64 * 1024;
 
 type Input = Box<dyn AsyncRead + Unpin + Send>;
 /// Parses one JSON object into an item.
@@ -34,11 +34,11 @@ pub(super) trait Item: Sized {
     /// The past participle used in the output, such as `recorded`.
     const DONE: &'static str;
 
-    /// Writes a batch atomically and returns the number of items added.
+    /// Writes a chunk atomically and returns the number of items added.
     async fn write<T: Transaction>(
         recorder: &Recorder,
         to: &mut T,
-        batch: &[Self],
+        chunk: &[Self],
     ) -> Result<usize, Error>;
 }
 
@@ -48,7 +48,7 @@ struct Progress {
     /// The number of items added.
     done: usize,
     /// The number of committed transactions.
-    batches: u64,
+    transactions: u64,
     /// The last committed line, or 0 if there is none.
     through_line: usize,
     /// The number of input objects committed, including duplicates that added nothing.
@@ -61,13 +61,13 @@ struct Progress {
 
 /// Items that have been read but not yet written.
 #[derive(Debug)]
-struct Batch<I> {
+struct Chunk<I> {
     items: Vec<I>,
     positions: Vec<Position>,
     bytes: usize,
 }
 
-impl<I> Batch<I> {
+impl<I> Chunk<I> {
     fn new() -> Self {
         Self { items: Vec::new(), positions: Vec::new(), bytes: 0 }
     }
@@ -100,7 +100,7 @@ struct Import<'a> {
 pub(super) async fn run<I: Item>(
     source: &str,
     parse: Parse<I>,
-    batch_max: usize,
+    chunk_max: usize,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let (input, size) = open(source).await?;
@@ -108,13 +108,16 @@ pub(super) async fn run<I: Item>(
     let bar = bar(size);
     let recorder = Recorder::new(&context.schema);
     let mut import = Import { client, recorder, progress: Progress::default(), bar: &bar };
-    let ended = import.run(input, parse, batch_max).await;
+
+    let ended = import.run(input, parse, chunk_max).await;
     bar.finish_and_clear();
+
     let mut progress = import.progress;
     let Err(failure) = ended else {
         context.output.print(&progress.json::<I>(), |_| progress.summary::<I>())?;
         return Ok(ExitCode::SUCCESS);
     };
+
     progress.error = Some(failure.message().to_owned());
     if context.output.json {
         context.output.print(&progress.json::<I>(), |_| String::new())?;
@@ -124,17 +127,17 @@ pub(super) async fn run<I: Item>(
 
 impl Progress {
     fn json<I: Item>(&self) -> serde_json::Value {
-        let Self { done, batches, through_line, error, .. } = self;
+        let Self { done, transactions, through_line, error, .. } = self;
         serde_json::json!({
-            (I::DONE): done, "batches": batches, "through_line": through_line, "error": error,
+            (I::DONE): done, "batches": transactions, "through_line": through_line, "error": error,
         })
     }
 
     fn summary<I: Item>(&self) -> String {
         let done = I::DONE;
         let name = I::NAME;
-        let Self { done: count, batches, .. } = self;
-        format!("{done} {} in {}", counted(count, name), counted(batches, "transaction"))
+        let Self { done: count, transactions, .. } = self;
+        format!("{done} {} in {}", counted(count, name), counted(transactions, "transaction"))
     }
 
     fn resume_hint<I: Item>(&self) -> String {
@@ -142,6 +145,7 @@ impl Progress {
         let name = I::NAME;
         let Self { done: count, through_line, .. } = self;
         let objects = self.objects;
+
         if objects == 0 {
             return format!("nothing was {done}");
         }
@@ -151,6 +155,7 @@ impl Progress {
                  jq -cs 'flatten | .[{objects}:][]'"
             );
         }
+
         format!(
             "only lines 1 to {through_line} were {done} ({count} {name}s); resume from \
              line {}",
@@ -167,6 +172,7 @@ async fn open(source: &str) -> Result<(Input, Option<u64>), Failure> {
         }
         return Ok((Box::new(tokio::io::stdin()), None));
     }
+
     let unreadable =
         |error: std::io::Error| Failure::usage(format!("{source} cannot be read: {error}"));
     let file = tokio::fs::File::open(source).await.map_err(unreadable)?;
@@ -184,6 +190,7 @@ fn bar(size: Option<u64>) -> ProgressBar {
         ),
         None => (ProgressBar::new_spinner(), "{spinner} {bytes}  {msg}  {elapsed}"),
     };
+
     if let Ok(style) = ProgressStyle::with_template(template) {
         bar.set_style(style);
     }
@@ -197,14 +204,16 @@ impl Import<'_> {
         &mut self,
         mut input: Input,
         parse: Parse<I>,
-        batch_max: usize,
+        chunk_max: usize,
     ) -> Result<(), Failure> {
         let stop = Signals::new().first();
         tokio::pin!(stop);
+
         let mut records = JsonRecords::default();
-        let mut batch = Batch::new();
-        let mut chunk = vec![0; CHUNK_BYTES];
+        let mut chunk = Chunk::new();
+        let mut buffer = vec![0; READ_BYTES];
         let mut is_at_end = false;
+
         loop {
             let next = tokio::select! {
                 biased;
@@ -215,23 +224,24 @@ impl Import<'_> {
                 Ok(Some(record)) => {
                     let position = Position { line: record.line, item: record.item };
                     let ends_line = record.ends_line && record.item.is_none();
-                    batch.items.push(parse(&record).map_err(|failure| at(position, failure))?);
-                    batch.positions.push(position);
-                    batch.bytes += record.text.len();
-                    if batch.items.len() >= batch_max || batch.bytes >= BATCH_BYTES_MAX {
-                        self.flush(&mut batch, records.lines_done()).await?;
+                    chunk.items.push(parse(&record).map_err(|failure| at(position, failure))?);
+                    chunk.positions.push(position);
+                    chunk.bytes += record.text.len();
+
+                    if chunk.items.len() >= chunk_max || chunk.bytes >= CHUNK_BYTES_MAX {
+                        self.flush(&mut chunk, records.lines_done()).await?;
                         self.progress.resumes_by_line = ends_line;
                     }
                 }
-                Ok(None) if is_at_end => return self.flush(&mut batch, records.lines_done()).await,
+                Ok(None) if is_at_end => return self.flush(&mut chunk, records.lines_done()).await,
                 Ok(None) => {
                     let read = tokio::select! {
                         () = &mut stop => return Err(stopped()),
-                        read = input.read(&mut chunk) => read,
+                        read = input.read(&mut buffer) => read,
                     };
                     let length =
                         read.map_err(|e| unreadable(&records, format!("cannot be read: {e}")))?;
-                    records.push(&chunk[..length]);
+                    records.push(&buffer[..length]);
                     is_at_end = length == 0;
                     self.bar.inc(u64::try_from(length).unwrap_or(0));
                 }
@@ -240,36 +250,39 @@ impl Import<'_> {
         }
     }
 
-    /// Writes the batch as one transaction.
-    async fn flush<I: Item>(&mut self, batch: &mut Batch<I>, line: usize) -> Result<(), Failure> {
-        if !batch.items.is_empty() {
-            match I::write(&self.recorder, &mut self.client, &batch.items).await {
+    /// Writes the chunk as one transaction.
+    async fn flush<I: Item>(&mut self, chunk: &mut Chunk<I>, line: usize) -> Result<(), Failure> {
+        if !chunk.items.is_empty() {
+            match I::write(&self.recorder, &mut self.client, &chunk.items).await {
                 Ok(added) => self.progress.done += added,
-                Err(error) => return Err(self.blame_line(batch, error).await),
+                Err(error) => return Err(self.blame_line(chunk, error).await),
             }
-            self.progress.batches += 1;
+            self.progress.transactions += 1;
             self.bar.set_message(format!("{} {}s", self.progress.done, I::NAME));
         }
+
         self.progress.through_line = line;
-        self.progress.objects += batch.items.len();
-        *batch = Batch::new();
+        self.progress.objects += chunk.items.len();
+        *chunk = Chunk::new();
         Ok(())
     }
 
-    /// Finds the line that made a batch fail.
-    async fn blame_line<I: Item>(&mut self, batch: &Batch<I>, error: Error) -> Failure {
+    /// Finds the line that made a chunk fail.
+    async fn blame_line<I: Item>(&mut self, chunk: &Chunk<I>, error: Error) -> Failure {
         let kind = error.kind();
         let is_about_id = error.field() == Some("id");
         let (position, mut failure) = split_position::<I>(error);
         if is_about_id {
             failure = failure.hint("--new-ids ignores the ids in the input");
         }
-        if let Some(position) = position.and_then(|position| batch.positions.get(position - 1)) {
+
+        if let Some(position) = position.and_then(|position| chunk.positions.get(position - 1)) {
             return at(*position, failure);
         }
-        // JSON that PostgreSQL cannot store fails the whole batch, so try the items one by one.
+
+        // JSON that PostgreSQL cannot store fails the whole chunk, so try the items one by one.
         if kind == ErrorKind::Invalid {
-            for (item, position) in batch.items.iter().zip(&batch.positions) {
+            for (item, position) in chunk.items.iter().zip(&chunk.positions) {
                 match self.try_alone(item).await {
                     Err(error) if error.kind() == ErrorKind::Invalid => {
                         return at(*position, split_position::<I>(error).1);
@@ -306,7 +319,7 @@ fn at(position: Position, failure: Failure) -> Failure {
     failure.with_message(format!("{position}: {message}")).code(FAILED)
 }
 
-/// Splits an error into the batch position that it names, if any, and the remaining failure.
+/// Splits an error into the position in the chunk that it names, if any, and the remaining failure.
 fn split_position<I: Item>(error: Error) -> (Option<usize>, Failure) {
     match position_in_batch(I::NAME, &error.to_string()) {
         Some((position, reason)) => (Some(position), Failure::from(error).with_message(reason)),

@@ -103,6 +103,7 @@ impl OidcArgs {
             return Err(Failure::usage("oidc_issuer is not set, but a client or groups are")
                 .hint("set it to the provider's URL, or remove the other oidc settings"));
         };
+
         let mut settings = OidcSettings::new(issuer, client_id, self.address(listen, base_path)?);
         settings.client_secret = self.secret()?;
         settings.scopes = items(&self.oidc_scopes).collect();
@@ -113,6 +114,7 @@ impl OidcArgs {
         settings.name = self.oidc_name.clone();
         settings.sign_out_address = self.oidc_sign_out_address.clone();
         settings.ca_file = self.oidc_ca_file.clone();
+
         let oidc = Oidc::new(settings);
         oidc.map(Some).map_err(|error| Failure::of_setting(error.key())(Failure::usage(error)))
     }
@@ -139,6 +141,7 @@ impl OidcArgs {
                 _ => Ok(WebAddress::local(listen, base)),
             };
         };
+
         let base = base.to_string();
         match address.as_str().splitn(4, '/').nth(3) {
             None => format!("{}{base}", address.as_str())

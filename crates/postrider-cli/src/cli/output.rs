@@ -70,19 +70,19 @@ impl Output {
         value: &T,
         human: impl FnOnce(&T) -> String,
     ) -> io::Result<()> {
-        write(match self.json {
-            true => {
-                json_for_terminal(&serde_json::to_string_pretty(value).map_err(io::Error::other)?)
-            }
-            false => self.sanitize(&human(value)),
+        write(if self.json {
+            json_for_terminal(&serde_json::to_string_pretty(value).map_err(io::Error::other)?)
+        } else {
+            self.sanitize(&human(value))
         })
     }
 
     /// Prints SQL, verbatim if the output is a file or a pipe.
     pub(super) fn print_sql(self, sql: &str) -> io::Result<()> {
-        match self.json || io::stdout().is_terminal() {
-            true => self.print(sql, str::to_owned),
-            false => write(sql.to_owned()),
+        if self.json || io::stdout().is_terminal() {
+            self.print(sql, str::to_owned)
+        } else {
+            write(sql.to_owned())
         }
     }
 
@@ -139,6 +139,7 @@ fn write(mut text: String) -> io::Result<()> {
     if !text.ends_with('\n') {
         text.push('\n');
     }
+
     let mut out = io::stdout().lock();
     out.write_all(text.as_bytes())?;
     out.flush()
@@ -174,11 +175,13 @@ impl Table {
     fn fit(mut self, columns: usize) -> Self {
         const KEPT_MIN: usize = 60;
         let last = self.head.len().saturating_sub(1);
+
         let widths = (0..last).filter_map(|column| {
             let cells = self.rows.iter().filter_map(|row| row.get(column));
             let widest = cells.map(|cell| width(cell)).max()?;
             (widest > 0).then(|| widest.max(self.head[column].len()) + 2)
         });
+
         let room = columns.saturating_sub(widths.sum()).max(KEPT_MIN);
         for cell in self.rows.iter_mut().filter_map(|row| row.get_mut(last)) {
             *cell = short(cell, room);
@@ -191,6 +194,7 @@ impl Table {
         if self.rows.is_empty() {
             return format!("{empty}\n");
         }
+
         let cell = |row: &Vec<String>, column: usize| row.get(column).cloned().unwrap_or_default();
         let shown: Vec<(usize, usize)> = (0..self.head.len())
             .filter_map(|column| {
@@ -198,23 +202,10 @@ impl Table {
                 (widest > 0).then(|| (column, widest.max(self.head[column].len())))
             })
             .collect();
-        let line = |cells: &dyn Fn(usize) -> (String, Tone)| {
-            let mut text = String::new();
-            for (index, (column, column_width)) in shown.iter().enumerate() {
-                let (content, tone) = cells(*column);
-                let gap = column_width.saturating_sub(width(&content));
-                text.push_str(&self.output.paint(tone, &content));
-                if index + 1 < shown.len() {
-                    text.push_str(&" ".repeat(gap + 2));
-                }
-            }
-            text.truncate(text.trim_end().len());
-            text.push('\n');
-            text
-        };
-        let mut text = line(&|column| (self.head[column].to_owned(), Tone::Head));
+
+        let mut text = self.line(&shown, &|column| (self.head[column].to_owned(), Tone::Head));
         for row in &self.rows {
-            text.push_str(&line(&|column| {
+            text.push_str(&self.line(&shown, &|column| {
                 let content = cell(row, column);
                 let tone = match self.head[column] {
                     "STATE" | "OUTCOME" => Tone::of_word(&content),
@@ -223,6 +214,23 @@ impl Table {
                 (content, tone)
             }));
         }
+        text
+    }
+
+    /// Renders one line. `shown` has the index and the width of each column to print.
+    fn line(&self, shown: &[(usize, usize)], cells: &dyn Fn(usize) -> (String, Tone)) -> String {
+        let mut text = String::new();
+        for (index, (column, column_width)) in shown.iter().enumerate() {
+            let (content, tone) = cells(*column);
+            let gap = column_width.saturating_sub(width(&content));
+            text.push_str(&self.output.paint(tone, &content));
+            if index + 1 < shown.len() {
+                text.push_str(&" ".repeat(gap + 2));
+            }
+        }
+
+        text.truncate(text.trim_end().len());
+        text.push('\n');
         text
     }
 }

@@ -68,10 +68,12 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let Err(failure) = serve(&args, context, parent, &mut is_stuck).await else {
         return Ok(ExitCode::SUCCESS);
     };
+
     let failure = context.config.with_origin(failure).in_schema(&context.schema);
     let line = failure.to_line();
-    // A worker that reads nothing would block this write.
-    let told = tokio::task::spawn_blocking(move || writeln!(std::io::stdout(), "{line}"));
+    // The write gets its own thread, because it blocks if the worker does not read.
+    let written = tokio::task::spawn_blocking(move || writeln!(std::io::stdout(), "{line}"));
+
     if is_stuck && args.kill_stuck_parent {
         if tokio::time::timeout(EXIT_WITHIN, exit_of(parent)).await.is_ok() {
             return Ok(failure.exit_code());
@@ -79,7 +81,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         let _ = kill(parent, Signal::SIGKILL);
         return Err(failure.hint("the worker did not exit, and was killed"));
     }
-    match tokio::time::timeout(EXIT_WITHIN, told).await {
+
+    match tokio::time::timeout(EXIT_WITHIN, written).await {
         Ok(Ok(Ok(()))) => Ok(failure.exit_code()),
         _ => Err(failure),
     }
@@ -96,19 +99,24 @@ async fn serve(
         pipe = Pipe::open(tokio::io::stdin(), tokio::io::stdout()) => pipe?,
         () = signals.next() => return Ok(()),
     };
+
     let builder = builder(args, context)?;
     if args.declare_only {
         return Ok(pipe.configure(builder).declare_only().await?);
     }
+
     let on_exit = pipe.on_exit();
     tokio::spawn(async move {
         exit_of(parent).await;
         on_exit();
     });
-    // A second signal is meant for the worker, whose exit ends the drain.
-    let ended = match args.until_idle {
-        true => pipe.run_due(builder).await,
-        false => pipe.run(builder, signals.next()).await,
+
+    // A second signal does not force an exit here: it is meant for the worker, whose exit ends the
+    // drain.
+    let ended = if args.until_idle {
+        pipe.run_due(builder).await
+    } else {
+        pipe.run(builder, signals.next()).await
     };
     Ok(ended.inspect_err(|error| *is_stuck = error.kind() == ErrorKind::Stuck)?)
 }
@@ -129,7 +137,7 @@ fn builder(args: &Args, context: &Context) -> Result<EngineBuilder, Failure> {
     args.engine.with_session_mode(args.engine.with_fleet(builder, context))
 }
 
-/// Resolves when this process has got another parent.
+/// Waits until `parent` has exited, which gives this process another parent.
 async fn exit_of(parent: Pid) {
     while getppid() == parent {
         tokio::time::sleep(CHECK_EVERY).await;

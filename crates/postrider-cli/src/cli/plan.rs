@@ -123,6 +123,7 @@ struct Report {
 pub(super) async fn plan(args: PlanArgs, context: &Context) -> Result<ExitCode, Failure> {
     let file = File::read(&args.file)?;
     let is_for_fleet = context.fleet().is_some();
+
     let plan = async |context: &Context| {
         let instance = Instance::load(&file.name, context, &args.webhooks).await?;
         let changes = changes(&file, &instance, is_for_fleet).await?;
@@ -149,12 +150,15 @@ pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode
     let file = File::read(&args.file)?;
     let is_for_fleet = context.fleet().is_some();
     let joining = Joining::default();
+
     let apply = async |context: &Context| {
         // The file may rely on declarations that the main database has from elsewhere.
         let is_joining = joining.join(context).await?.is_some();
+
         let instance = Instance::load(&file.name, context, &args.webhooks).await?;
         let changes = changes(&file, &instance, is_for_fleet).await?;
         check_allowed(&changes, &args, &instance).await?;
+
         let mut secrets = BTreeMap::new();
         let mut result = file.apply(&instance, &changes, &mut secrets).await;
         if args.delete && result.is_ok() {
@@ -163,6 +167,7 @@ pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode
         if is_joining && result.is_ok() {
             result = finish_joining(&file, &joining, &instance, context).await;
         }
+
         let report = Report { applied: result.is_ok(), deleted: args.delete, changes, secrets };
         // Print generated secrets even after a failure, because they cannot be retrieved later.
         if result.is_err() && !report.secrets.is_empty() && !is_for_fleet {
@@ -225,11 +230,10 @@ fn render(report: &Report, output: Output) -> Vec<String> {
         ));
         text.push_str(&format!("\n{secret}\n"));
     }
-    let (keeps, changes) =
-        report.changes.iter().fold((false, false), |(keeps, changes), step| match step.change {
-            Change::Delete if !report.deleted => (true, changes),
-            _ => (keeps, true),
-        });
+
+    let is_kept = |step: &Step| step.change == Change::Delete && !report.deleted;
+    let keeps = report.changes.iter().any(is_kept);
+    let changes = !report.changes.iter().all(is_kept);
     text.push_str(match (report.changes.is_empty(), report.applied) {
         (true, _) => "the database matches the file\n",
         (false, true) if changes => "\napplied\n",
@@ -239,8 +243,10 @@ fn render(report: &Report, output: Output) -> Vec<String> {
         }
         (false, false) => "\npartially applied\n",
     });
+
     if keeps {
         text.push_str("items marked - are kept; to delete them: postrider apply FILE --delete\n");
     }
+
     report.changes.iter().map(|step| step.render(output)).chain([text]).collect()
 }

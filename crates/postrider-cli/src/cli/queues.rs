@@ -108,13 +108,16 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Drain { name, subscription, timeout } => {
             super::fleet::require_one("`queues drain`", context)?;
             let left = admin.drain(subscription.as_deref(), name.as_deref(), timeout).await?;
-            context.output.print(&left, |left| match left.is_nothing() {
-                true => "nothing is left".to_owned(),
-                false => format!(
-                    "{} and {} are left",
-                    counted(left.events, "event"),
-                    counted(left.jobs, "job")
-                ),
+            context.output.print(&left, |left| {
+                if left.is_nothing() {
+                    "nothing is left".to_owned()
+                } else {
+                    format!(
+                        "{} and {} are left",
+                        counted(left.events, "event"),
+                        counted(left.jobs, "job")
+                    )
+                }
             })?;
             Ok(ExitCode::from(u8::from(!left.is_nothing())))
         }

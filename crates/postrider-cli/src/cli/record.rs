@@ -7,7 +7,7 @@ mod line;
 
 use std::process::ExitCode;
 
-use postrider::{NewEvent, Recorder};
+use postrider::{Invalid, NewEvent, Recorder};
 use serde::Serialize;
 use uuid::Uuid;
 
@@ -93,6 +93,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         let read = if args.new_ids { line::read_without_id } else { line::read };
         return ndjson::run(source, read, usize::from(args.batch), context).await;
     }
+
     let event = event(&args)?;
     let mut client = context.database()?.connect().await?;
     let id = Recorder::new(&context.schema).record(&mut client, &event).await?;
@@ -105,30 +106,34 @@ fn event(args: &Args) -> Result<NewEvent, Failure> {
     let (Some(event_type), Some(subject)) = (&args.event_type, &args.subject) else {
         return Err(Failure::usage("TYPE and SUBJECT are required"));
     };
-    let build = || {
-        let mut event = NewEvent::new(event_type, subject)?;
-        if let Some(key) = &args.key {
-            event = event.key(key)?;
-        }
-        if let Some(tenant) = &args.tenant {
-            event = event.tenant(tenant)?;
-        }
-        for (index, (name, value)) in args.headers.iter().enumerate() {
-            if args.headers[..index].iter().any(|(earlier, _)| earlier == name) {
-                let problem = format!("`{name}` is given twice");
-                return Err(postrider::Invalid::new("headers", problem));
-            }
-            event = event.header(name, value)?;
-        }
-        if let Some(id) = args.id {
-            event = event.id(id);
-        }
-        Ok::<_, postrider::Invalid>(event)
-    };
-    let event =
-        build().map_err(Failure::usage)?.raw_json(files::json_argument("--data", &args.data)?);
+
+    let event = event_without_data(event_type, subject, args).map_err(Failure::usage)?;
+    let event = event.raw_json(files::json_argument("--data", &args.data)?);
+
     // Validate before connecting: rejecting an invalid event needs no database.
     event.check().map_err(Failure::usage)?;
+    Ok(event)
+}
+
+fn event_without_data(event_type: &str, subject: &str, args: &Args) -> Result<NewEvent, Invalid> {
+    let mut event = NewEvent::new(event_type, subject)?;
+    if let Some(key) = &args.key {
+        event = event.key(key)?;
+    }
+    if let Some(tenant) = &args.tenant {
+        event = event.tenant(tenant)?;
+    }
+    if let Some(id) = args.id {
+        event = event.id(id);
+    }
+
+    for (index, (name, value)) in args.headers.iter().enumerate() {
+        if args.headers[..index].iter().any(|(earlier, _)| earlier == name) {
+            let problem = format!("`{name}` is given twice");
+            return Err(Invalid::new("headers", problem));
+        }
+        event = event.header(name, value)?;
+    }
     Ok(event)
 }
 

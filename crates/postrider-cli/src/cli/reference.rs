@@ -18,6 +18,7 @@ fn meaning(arg: &Arg) -> String {
     if !arg.get_action().takes_values() {
         return text;
     }
+
     let mut choices = arg.get_possible_values();
     choices.retain(|choice| !choice.is_hide_set() && !arg.is_hide_possible_values_set());
     if choices.iter().any(|choice| choice.get_help().is_some()) {
@@ -28,6 +29,7 @@ fn meaning(arg: &Arg) -> String {
     } else if !choices.is_empty() {
         text += &format!(" One of {}.", codes(choices.iter().map(PossibleValue::get_name)));
     }
+
     let values = codes(arg.get_default_values().iter().map(|value| value.to_string_lossy()));
     let default = if default.is_empty() { values } else { default.replacen(']', "", 1) };
     if !default.is_empty() {
@@ -46,6 +48,7 @@ fn by_heading<'a>(arguments: impl IntoIterator<Item = &'a Arg>) -> Vec<Vec<&'a A
             None => groups.push(vec![arg]),
         }
     }
+
     groups.sort_by_key(|group| group[0].get_help_heading().is_some());
     groups
 }

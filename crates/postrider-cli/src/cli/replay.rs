@@ -6,7 +6,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use postrider::admin::{NewReplay, Since};
+use postrider::admin::{Admin, NewReplay, Since};
 use postrider::fields::parse_time;
 use postrider::{Glob, Globs};
 use time::OffsetDateTime;
@@ -79,30 +79,44 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             "pass --since, --until, --type, --key or --tenant; --since beginning sends all",
         ));
     }
+
     new.rate = args.rate;
     new.backlog_max = args.backlog_max.unwrap_or(new.backlog_max);
+
     let admin = context.admin().await?;
-    let name = &new.subscription;
     if args.dry_run {
-        let preview = admin.preview_replay(&new, Duration::MAX).await?;
-        context.output.print(&preview, |preview| {
-            let range = preview.oldest_at.zip(preview.newest_at).map(|(oldest, newest)| {
-                format!(", recorded from {} to {}", time(oldest), time(newest))
-            });
-            let events = counted(preview.events, "event");
-            format!("would replay {events} to {name}{}", range.unwrap_or_default())
-        })?;
-        return Ok(ExitCode::SUCCESS);
+        return print_preview(&admin, &new, context).await;
     }
+
     let replay = admin.start_replay(&new).await?;
     let id = replay.id;
+    let name = &new.subscription;
     if args.wait {
         eprintln!("started replay {id} to {name}");
         return replays::wait(&admin, id, context).await;
     }
+
     context.output.print(&replay, |replay| {
         let waiting = replay.waiting.as_ref().map(|why| format!("\n{why}")).unwrap_or_default();
         format!("started replay {id} to {name}; to follow it: postrider replays wait {id}{waiting}")
+    })?;
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn print_preview(
+    admin: &Admin,
+    new: &NewReplay,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let preview = admin.preview_replay(new, Duration::MAX).await?;
+    let name = &new.subscription;
+
+    context.output.print(&preview, |preview| {
+        let range = preview.oldest_at.zip(preview.newest_at).map(|(oldest, newest)| {
+            format!(", recorded from {} to {}", time(oldest), time(newest))
+        });
+        let events = counted(preview.events, "event");
+        format!("would replay {events} to {name}{}", range.unwrap_or_default())
     })?;
     Ok(ExitCode::SUCCESS)
 }

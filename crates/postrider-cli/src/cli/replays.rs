@@ -82,6 +82,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Resume(IdArgs { id }) => (id, ReplayAction::Resume),
         Command::Cancel(IdArgs { id }) => (id, ReplayAction::Cancel),
     };
+
     match admin.change_replay(id, action).await? {
         ReplayChanged::Done(replay) => context.output.print(&replay, summary)?,
         ReplayChanged::AlreadyFinished(replay) => {
@@ -97,6 +98,7 @@ async fn list(admin: &Admin, args: ListArgs, context: &Context) -> Result<ExitCo
     filter.before = args.before;
     filter.limit = args.limit;
     let page = admin.replays(&filter).await?;
+
     context.output.print(&page, |page| {
         let head = ["ID", "SUBSCRIPTION", "STATE", "DONE", "EVENTS", "LEFT", "STARTED", "NOTE"];
         let mut table = Table::new(context.output, &head);
@@ -122,6 +124,7 @@ async fn list(admin: &Admin, args: ListArgs, context: &Context) -> Result<ExitCo
 fn show(replay: &Replay, context: &Context) -> Result<ExitCode, Failure> {
     let since = replay.since.map(time).or(replay.since_seq.map(|seq| format!("event {seq}")));
     let yes = |is_set: bool| if is_set { "yes" } else { "" }.to_owned();
+
     let fields = [
         ("replay", replay.id.to_string()),
         ("subscription", replay.subscription.clone()),
@@ -141,6 +144,7 @@ fn show(replay: &Replay, context: &Context) -> Result<ExitCode, Failure> {
         ("started", time(replay.created_at)),
         ("finished", time_or_none(replay.finished_at)),
     ];
+
     context.output.print(replay, |_| context.output.fields(&fields))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -151,6 +155,7 @@ pub(super) async fn wait(admin: &Admin, id: i64, context: &Context) -> Result<Ex
     if let Ok(style) = ProgressStyle::with_template("{bar:32} {percent:>3} %  {wide_msg}") {
         bar.set_style(style);
     }
+
     let mut replay = admin.replay(id).await?;
     let mut reported = None;
     while !replay.state.is_final() {
@@ -164,6 +169,7 @@ pub(super) async fn wait(admin: &Admin, id: i64, context: &Context) -> Result<Ex
         tokio::time::sleep(POLL_INTERVAL).await;
         replay = admin.replay(id).await?;
     }
+
     bar.finish_and_clear();
     context.output.print(&replay, summary)?;
     Ok(if replay.state == ReplayState::Completed { ExitCode::SUCCESS } else { ExitCode::FAILURE })

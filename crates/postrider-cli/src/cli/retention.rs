@@ -89,6 +89,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
                 Some(RetentionSet::Unchanged) => format!("unchanged {glob}"),
                 Some(_) => format!("updated {glob}"),
             };
+
             output.print(&Outcome { result, retention }, |outcome| {
                 format!("{done}\n\n{}", render(&outcome.retention, output))
             })?;
@@ -105,6 +106,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 fn render(retention: &Retention, output: Output) -> String {
     let head = ["RULE", "RETENTION", "TYPES", "EVENTS/DAY", "SIZE/DAY", "PROJECTED"];
     let mut table = Table::new(output, &head);
+
     for rule in &retention.rules {
         table.row([
             format!("{}{}", rule.glob, if rule.is_default() { " (default)" } else { "" }),
@@ -115,12 +117,14 @@ fn render(retention: &Retention, output: Output) -> String {
             format_bytes(rule.projected_bytes),
         ]);
     }
+
     let mut text = table.render("");
     text.push_str(&format!("\nevents take {}", format_bytes(retention.stored_bytes)));
     text.push_str(&match retention.projected_bytes {
         0 => "; there are no recent events to estimate from\n".to_owned(),
         bytes => format!(", and will take about {} at the current rate\n", format_bytes(bytes)),
     });
+
     for warning in &retention.warnings {
         text.push_str(&format!("{}: {warning}\n", output.word("warning")));
     }

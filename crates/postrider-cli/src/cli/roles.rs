@@ -85,23 +85,29 @@ async fn grant(args: &Args, context: &Context) -> Result<Outcome<Grants>, Failur
     let made = args.make;
     let database = context.database()?;
     let schema = &context.schema;
+
     let attempt = || admin::database_role(&database, schema, args.kind.into(), &role, made);
     let statements = match attempt().await {
         // Roles belong to the server, so the run in another of its databases may have created it.
         Err(error) if matches!(error.sqlstate(), Some("23505" | "42710")) => attempt().await?,
         statements => statements?,
     };
-    let in_fleet = match made {
-        true => vec![format!("granted privileges to `{role}`")],
-        false => vec![statements.join(";\n") + ";"],
+
+    let in_fleet = if made {
+        vec![format!("granted privileges to `{role}`")]
+    } else {
+        vec![statements.join(";\n") + ";"]
     };
-    let outcome = Outcome::new(Grants { role, made, statements }, |grants| match grants.made {
-        true => format!(
-            "granted privileges to `{}` ({} statements)",
-            grants.role,
-            grants.statements.len()
-        ),
-        false => grants.statements.iter().map(|statement| format!("{statement};\n")).collect(),
+    let outcome = Outcome::new(Grants { role, made, statements }, |grants| {
+        if grants.made {
+            format!(
+                "granted privileges to `{}` ({} statements)",
+                grants.role,
+                grants.statements.len()
+            )
+        } else {
+            grants.statements.iter().map(|statement| format!("{statement};\n")).collect()
+        }
     });
     Ok(outcome.in_fleet(in_fleet))
 }

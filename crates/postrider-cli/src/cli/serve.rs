@@ -132,12 +132,14 @@ impl Serving {
     /// engines and finishes in-flight requests.
     pub(super) async fn run(self, signals: Signals) -> Result<(), Failure> {
         let stopping = self.http.as_ref().map(Server::stopping);
+
         let (stop, _) = watch::channel(false);
         let others: Vec<_> = self
             .others
             .into_iter()
             .map(|engine| tokio::spawn(run_one(engine, stop.clone())))
             .collect();
+
         let signalled = stop.clone();
         tokio::spawn(async move {
             signals.first().await;
@@ -146,12 +148,13 @@ impl Serving {
             }
             signalled.send_replace(true);
         });
+
         let mut ended = run_one(self.engine, stop).await;
         for other in others {
             ended = ended.and(other.await.map_err(Failure::operation)?);
         }
 
-        // The listeners close together, because each may wait long for incoming webhooks.
+        // The listeners close concurrently, because each may wait long for incoming webhooks.
         let close_incoming = async {
             if let Some(incoming) = self.incoming {
                 incoming.close().await;
@@ -235,10 +238,12 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let others = other_databases(also_database_url)
         .map_err(Failure::of_setting("also_database_url"))
         .map_err(|error| error.prefixed("--also-database-url: "))?;
+
     if !others.is_empty() && engine.session_url.as_deref().is_some_and(|url| !url.is_empty()) {
         let message = "--session-url cannot be used with --also-database-url";
         return Err(Failure::usage(message).hint("use --poll-only, or one `serve` per database"));
     }
+
     let mut serving = start(engine, webhooks, web, *migrate, context).await?;
     let webhooks = web.with_alert_webhook(webhooks.webhooks()?)?;
     for url in others {
@@ -252,18 +257,26 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             }
         }
     }
-    let web = serving.http.as_ref().map(|http| (http.web(), http.address));
-    tokio::spawn(reload(context.config.clone(), web));
+
+    let site =
+        serving.http.as_ref().map(|http| ReloadedSite { web: http.web(), address: http.address });
+    tokio::spawn(reload(context.config.clone(), site));
     ready(context, None, "relay and maintenance are running; stop with Ctrl-C", &serving)?;
     serving.run(signals).await?;
     Ok(ExitCode::SUCCESS)
 }
 
+/// The running HTTP server, whose settings a reload replaces.
+struct ReloadedSite {
+    web: Web,
+    address: SocketAddr,
+}
+
 /// Reloads the configuration on every SIGHUP.
-async fn reload(config: Config, web: Option<(Web, SocketAddr)>) {
+async fn reload(config: Config, site: Option<ReloadedSite>) {
     let Ok(mut hangups) = signal(SignalKind::hangup()) else { return };
     while hangups.recv().await.is_some() {
-        match reload_once(&config, web.as_ref()) {
+        match reload_once(&config, site.as_ref()) {
             Ok(()) => tracing::info!(target: LOG, "configuration reloaded"),
             Err(failure) => {
                 tracing::error!(target: LOG, "configuration not reloaded: {}", failure.message());
@@ -274,14 +287,17 @@ async fn reload(config: Config, web: Option<(Web, SocketAddr)>) {
 
 /// Applies the reloadable settings from the file. Flags and environment variables still take
 /// precedence. Nothing changes if any setting is invalid.
-fn reload_once(config: &Config, web: Option<&(Web, SocketAddr)>) -> Result<(), Failure> {
+fn reload_once(config: &Config, site: Option<&ReloadedSite>) -> Result<(), Failure> {
     let (global, args) = super::reparse_serve_args(&config.reload()?)?;
-    let oidc = match web {
-        Some((_, address)) => args.web.oidc(Some(&Listen::At(address.to_string())))?,
+    let oidc = match site {
+        Some(ReloadedSite { address, .. }) => {
+            args.web.oidc(Some(&Listen::At(address.to_string())))?
+        }
         None => None,
     };
+
     logs::change(&global)?;
-    if let Some((web, address)) = web {
+    if let Some(ReloadedSite { web, address }) = site {
         web.set(args.web.settings(*address));
         web.set_base_path(args.web.base_path());
         web.set_logo(args.web.portal_logo.clone());
@@ -301,6 +317,7 @@ async fn start_engine(
     if migrate {
         builder = builder.migrate_on_start();
     }
+
     builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
     builder = args.with_fleet(builder, context);
     let engine = args.with_session_mode(builder)?.webhooks(webhooks.clone()).start().await?;
@@ -308,12 +325,14 @@ async fn start_engine(
     Ok(engine)
 }
 
-/// Logs each subscription whose sink this build omits. The engine reports a failing database.
+/// Logs each subscription whose sink this build omits. Database errors are ignored, because the
+/// engine reports them.
 async fn warn_of_omitted_sinks(database: Database, schema: Schema) {
     let omitted = postrider_sinks::omitted();
     if omitted.is_empty() {
         return;
     }
+
     let Ok(admin) = Admin::connect(&database, &schema).await else { return };
     let Ok(subscriptions) = admin.subscriptions_at_a_glance().await else { return };
     let declared = subscriptions.into_iter().map(|info| info.declared);
@@ -339,9 +358,11 @@ pub(super) async fn start(
         Some(listener) => web.oidc(Some(&Listen::At(listener.local_addr()?.to_string())))?,
         None => None,
     };
+
     let keys = webhooks.keys()?;
     let webhooks = web.with_alert_webhook(webhooks.webhooks()?)?;
     let for_sources = bind_incoming(web, &webhooks).await?;
+
     let engine = start_engine(args, &webhooks, migrate, context).await?;
     let others = Vec::new();
     let database = context.database()?.pool_size(HTTP_POOL_SIZE);
@@ -353,13 +374,16 @@ pub(super) async fn start(
         }
         None => None,
     };
+
     let Some(listener) = listener else {
         return Ok(Serving { engine, others, http: None, incoming });
     };
+
     let fleet = databases(context, keys.clone()).await?;
     let admin = connect().await?.with_sinks(postrider_sinks::all()).with_master_keys(keys);
     let observer = engine.observer();
     let settings = web.settings(listener.local_addr()?);
+
     #[cfg(feature = "mcp")]
     let routes = postrider_mcp::router();
     #[cfg(not(feature = "mcp"))]
@@ -371,7 +395,8 @@ pub(super) async fn start(
     Ok(Serving { engine, others, http: Some(http), incoming })
 }
 
-/// Binds the address of `--incoming-listen`, which could verify nothing without a master key.
+/// Binds the address of `--incoming-listen`. Requires a master key, because the listener needs it
+/// to verify signatures.
 async fn bind_incoming(web: &WebArgs, webhooks: &Webhooks) -> Result<Option<TcpListener>, Failure> {
     let Some(Listen::At(at)) = &web.incoming_listen else { return Ok(None) };
     webhooks.check_keys()?;
@@ -391,16 +416,20 @@ pub(super) fn ready(
     serving: &Serving,
 ) -> Result<(), Failure> {
     use std::io::Write as _;
+
     let http_url = serving.http.as_ref().map(|http| format!("http://{}", http.address));
     let panel = http_url.as_ref().map(|url| format!("; panel and API: {url}")).unwrap_or_default();
     let incoming_url = serving.incoming.as_ref().map(|server| format!("http://{}", server.address));
     let sources = incoming_url.as_ref().map(|url| format!("; sources: {url}")).unwrap_or_default();
+
     let ready =
         Ready { ready: true, schema: context.schema.name(), database_url, http_url, incoming_url };
-    let line = match context.output.json {
-        true => serde_json::to_string(&ready).map_err(std::io::Error::other)?,
-        false => format!("ready: {message}{sources}{panel}"),
+    let line = if context.output.json {
+        serde_json::to_string(&ready).map_err(std::io::Error::other)?
+    } else {
+        format!("ready: {message}{sources}{panel}")
     };
+
     let mut out = std::io::stdout().lock();
     writeln!(out, "{line}")?;
     out.flush()?;

@@ -13,8 +13,7 @@ pub(super) struct Signals(Option<(Signal, Signal)>);
 
 impl Signals {
     pub(super) fn new() -> Self {
-        let both = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()));
-        match both {
+        match (signal(SignalKind::terminate()), signal(SignalKind::interrupt())) {
             (Ok(terminate), Ok(interrupt)) => Self(Some((terminate, interrupt))),
             _ => Self(None),
         }
@@ -25,7 +24,7 @@ impl Signals {
         self.first_or_else(|| ()).await;
     }
 
-    /// Like [`Signals::first`], and calls `clean_up` before such an exit.
+    /// Waits for the first signal. After that, a second signal calls `clean_up` and exits.
     pub(super) async fn first_or_else(mut self, clean_up: fn()) {
         self.next().await;
         eprintln!("stopping; press Ctrl-C again to stop immediately");

@@ -63,6 +63,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     let sources = context.admin().await?.sources(&webhooks);
     let output = context.output;
     let show = |source: WebhookSource| output.print(&source, |source| render(source, output));
+
     match command {
         Command::Create(flags) => show(sources.create(&flags.values()?, None).await?)?,
         Command::List => output.print(&sources.list().await?, |all| table(all, output))?,
@@ -103,11 +104,13 @@ fn render(source: &WebhookSource, output: Output) -> String {
         ("old secret until", time_or_none(source.old_secret_expires_at)),
         ("created", time(source.created_at)),
     ];
+
     let mut table = Table::new(output, &["OUTCOME", "REQUESTS", "LATEST", "REASON"]);
     for one in &source.outcomes {
         let reason = one.reason.clone().unwrap_or_default();
         table.row([one.outcome.clone(), one.requests.to_string(), time(one.last_at), reason]);
     }
+
     let none =
         format!("no requests within a week; the sender needs https://YOUR-HOST{}", source.path);
     let settings = super::fields::render(output, &above, &source.values(), &below);

@@ -8,7 +8,7 @@ mod sinks;
 
 use std::process::ExitCode;
 
-use postrider::admin::{ReplayFilter, Since, SubscriptionInfo};
+use postrider::admin::{Attention, ReplayFilter, Since, SubscriptionInfo};
 use postrider::{Invalid, Source, Subscription};
 use serde::Serialize;
 
@@ -16,7 +16,7 @@ use super::alerts::concerns_of;
 use super::context::Context;
 use super::failure::Failure;
 use super::fields::{self, Flags};
-use super::output::{Table, name_list, safe, span, time, time_or_none};
+use super::output::{Output, Table, name_list, safe, span, time, time_or_none};
 
 const CREATE_HELP: &str = "\
 The subscription receives all future events, and those not yet fanned out when
@@ -179,8 +179,10 @@ async fn show(name: &str, context: &Context) -> Result<(), Failure> {
         Failure::operation(format!("subscription `{name}` does not exist"))
             .hint("see: postrider subscriptions list")
     })?;
+
     let noun = if info.declared.source == Source::Enqueue { "job kind" } else { "subscription" };
     let attention = admin.subscription_attention(Some(name)).await?;
+
     let status = [
         ("state", attention.state(&info).to_owned()),
         ("waiting", info.lag.waiting.to_string()),
@@ -189,6 +191,7 @@ async fn show(name: &str, context: &Context) -> Result<(), Failure> {
         ("paused", time_or_none(info.paused_at)),
         ("created", time(info.created_at)),
     ];
+
     Ok(context.output.print(&info, |info| {
         fields::render(context.output, &[(noun, name.to_owned())], &info.values(), &status)
             + &concerns_of(std::slice::from_ref(info), &attention)
@@ -202,37 +205,11 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
     let mut filter = ReplayFilter::of(None);
     filter.unfinished = true;
     let replays = admin.replays(&filter).await?.items;
+
     context.output.print(&subscriptions, |subscriptions| {
-        let head = [
-            "NAME",
-            "STATE",
-            "WAITING",
-            "OLDEST",
-            "DISCARDED",
-            "TYPES",
-            "TENANT",
-            "SINK",
-            "QUEUE",
-            "TRIES",
-        ];
-        let mut table = Table::new(context.output, &head);
-        for info in subscriptions {
-            let declared = &info.declared;
-            table.row([
-                declared.name.clone(),
-                attention.state(info).to_owned(),
-                info.lag.waiting.to_string(),
-                info.lag.oldest_age_ms.map(span).unwrap_or_default(),
-                attention.discarded(&info.declared.name).map(|n| n.to_string()).unwrap_or_default(),
-                info.globs_in_force.to_texts().join(" "),
-                declared.tenant.clone().unwrap_or_default(),
-                declared.sink.as_str().to_owned(),
-                declared.policy.queue.clone(),
-                declared.policy.max_attempts.to_string(),
-            ]);
-        }
-        let empty = "no subscriptions yet; see: postrider subscriptions create --help";
-        let mut text = table.render(empty) + &concerns_of(subscriptions, &attention);
+        let mut text = table(subscriptions, &attention, context.output);
+        text += &concerns_of(subscriptions, &attention);
+
         let mut notes: Vec<String> = subscriptions.iter().flat_map(notes).collect();
         notes.extend(replays.iter().map(super::replays::summary));
         if !notes.is_empty() {
@@ -244,10 +221,45 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
+fn table(subscriptions: &[SubscriptionInfo], attention: &Attention, output: Output) -> String {
+    let head = [
+        "NAME",
+        "STATE",
+        "WAITING",
+        "OLDEST",
+        "DISCARDED",
+        "TYPES",
+        "TENANT",
+        "SINK",
+        "QUEUE",
+        "TRIES",
+    ];
+    let mut table = Table::new(output, &head);
+
+    for info in subscriptions {
+        let declared = &info.declared;
+        table.row([
+            declared.name.clone(),
+            attention.state(info).to_owned(),
+            info.lag.waiting.to_string(),
+            info.lag.oldest_age_ms.map(span).unwrap_or_default(),
+            attention.discarded(&info.declared.name).map(|n| n.to_string()).unwrap_or_default(),
+            info.globs_in_force.to_texts().join(" "),
+            declared.tenant.clone().unwrap_or_default(),
+            declared.sink.as_str().to_owned(),
+            declared.policy.queue.clone(),
+            declared.policy.max_attempts.to_string(),
+        ]);
+    }
+
+    table.render("no subscriptions yet; see: postrider subscriptions create --help")
+}
+
 /// Returns the details that do not fit in a table row.
 fn notes(info: &SubscriptionInfo) -> Vec<String> {
     let name = &info.declared.name;
     let mut notes = Vec::new();
+
     if let Some(filter) = &info.declared.filter {
         notes.push(format!("{name}: filter {filter}"));
     }
@@ -259,6 +271,7 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
     if let Some(error) = &info.filter_error {
         notes.push(format!("{name}: jobs were discarded because the filter failed: {error}"));
     }
+
     if info.declared.coalesce {
         notes.push(format!("{name}: coalesces events with the same subject"));
     }
@@ -269,6 +282,7 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
         notes.push(format!("{name}: records {event_type} when a job is discarded"));
     }
     notes.extend(declared_lanes(info));
+
     if !info.left_out.is_empty() {
         let types = name_list(&info.left_out);
         notes.push(format!("{name}: does not receive these internal types: {types}"));

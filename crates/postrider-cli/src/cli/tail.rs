@@ -100,21 +100,25 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if args.from.is_some() {
         fleet::require_one("--from", context)?;
     }
-    // Not audited: the engine role cannot write the audit log, which even an audited read requires.
+
+    // Avoids `Context::admin`, which audits even reads: the engine role cannot write the audit log.
     let admin = Admin::connect(&context.database()?, &context.schema).await?;
     // clap guarantees exactly one of the two.
     let name = args.kind.as_deref().or(args.subscription.as_deref()).unwrap_or_default();
-    let subscription = match args.kind.is_some() {
-        true => kind(name, &admin).await?,
-        false => subscription(name, &args.types, args.from, &admin, context).await?,
+    let subscription = if args.kind.is_some() {
+        kind(name, &admin).await?
+    } else {
+        subscription(name, &args.types, args.from, &admin, context).await?
     };
     drop(admin);
+
     let default = if args.exec.is_some() { 1 } else { 50 };
     let concurrency = usize::from(args.concurrency.unwrap_or(default));
     let mut builder = Engine::builder(args.engine.database(context)?)
         .schema(context.schema.clone())
         .queue(subscription.policy.queue.clone(), concurrency);
     builder = args.engine.with_session_mode(args.engine.with_fleet(builder, context))?;
+
     let main = context.is_in_fleet().then_some(Fleet::MAIN);
     let printer = Arc::new(print::Printer::new());
     let database = context.config.development.url().cloned();
@@ -123,6 +127,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Source::Enqueue => handle_jobs(builder, subscription, script, Arc::clone(&printer), main)?,
         _ => handle_events(builder, subscription, script, Arc::clone(&printer), main),
     };
+
     let handle = builder.start().await?;
     eprintln!("following `{name}`; stop with Ctrl-C");
     let stop = async {
@@ -131,6 +136,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             () = printer.failed() => {}
         }
     };
+
     handle.run_until(stop).await?;
     match printer.failure() {
         Some(error) => Err(error.into()),
@@ -174,6 +180,7 @@ fn handle_jobs(
             "`{name}` is a job kind: without --exec, a job counts as done once it is printed"
         );
     }
+
     let kind = Kind::named(name).map_err(Failure::usage)?;
     let kind = declared.discard_event_type().into_iter().fold(kind, Kind::discard_event);
     Ok(builder.handle(kind.policy(declared.policy).version(declared.version), move |job| {
@@ -192,9 +199,10 @@ fn handle_jobs(
 
 /// Rejects an empty command, which would mark every event as handled.
 fn parse_command(text: &str) -> Result<String, &'static str> {
-    match text.trim().is_empty() {
-        true => Err("the command is empty; omit --exec to print the events"),
-        false => Ok(text.to_owned()),
+    if text.trim().is_empty() {
+        Err("the command is empty; omit --exec to print the events")
+    } else {
+        Ok(text.to_owned())
     }
 }
 
@@ -234,6 +242,7 @@ async fn subscription(
 ) -> Result<Subscription, Failure> {
     postrider::admin::reject_reserved("name", name).map_err(Failure::usage)?;
     let globs = postrider::Globs::new(types.iter().cloned());
+
     let Some(info) = admin.subscription(name).await? else {
         if globs.is_empty() {
             return Err(Failure::operation(format!("subscription `{name}` does not exist"))
@@ -244,6 +253,7 @@ async fn subscription(
         eprintln!("created `{name}`: {}", start_notice(from));
         return Ok(created.declared);
     };
+
     if info.declared.source == Source::Enqueue {
         if !globs.is_empty() || from.is_some() {
             return Err(Failure::operation(format!("`{name}` is a job kind, which has no events"))
@@ -253,12 +263,26 @@ async fn subscription(
         }
         return runnable_kind(info);
     }
-    let declared = info.declared;
+
+    check_followable(&info.declared, &globs)?;
+    if info.paused_at.is_some() {
+        eprintln!("`{name}` is paused; to receive events: postrider subscriptions resume {name}");
+    }
+    if from.is_some() {
+        eprintln!("`{name}` already exists, so --from has no effect; see: postrider replay --help");
+    }
+    Ok(info.declared)
+}
+
+/// Rejects a subscription that has another sink, or other types than `globs`, if there are any.
+fn check_followable(declared: &Subscription, globs: &postrider::Globs) -> Result<(), Failure> {
+    let name = &declared.name;
     if declared.sink != SinkKind::Handler {
         let sink = declared.sink.as_str();
         return Err(Failure::operation(format!("`{name}` delivers to {sink}, not to a handler"))
             .hint("use a different --subscription"));
     }
+
     let same = globs.len() == declared.globs.len()
         && globs.iter().all(|glob| declared.globs.iter().any(|known| known == glob));
     if !globs.is_empty() && !same {
@@ -268,11 +292,5 @@ async fn subscription(
                 "omit --type to follow it as it is, or: postrider subscriptions delete {name}"
             )));
     }
-    if info.paused_at.is_some() {
-        eprintln!("`{name}` is paused; to receive events: postrider subscriptions resume {name}");
-    }
-    if from.is_some() {
-        eprintln!("`{name}` already exists, so --from has no effect; see: postrider replay --help");
-    }
-    Ok(declared)
+    Ok(())
 }

@@ -72,6 +72,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Failure::usage("cannot move a tenant: no fleet is configured")
             .hint("list the databases with --fleet or --fleet-query")
     })?;
+
     let main = context.admin().await?;
     let list = fleet.list(&context.database()?).await?;
     let tenant = args.tenant.as_str();
@@ -83,31 +84,29 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     if args.allow_differences {
         moving = moving.map(TenantMove::allowing_differences);
     }
+
     let (state, words) = match &moving {
         Some(moving) => advance(moving, &args).await?,
         None if args.cancel => return Err(Failure::operation("the move has already finished")),
         None => ("moved", format!("is already in {to}")),
     };
+
     let from = moving.as_ref().map(TenantMove::source);
     let report = json!({"tenant": tenant, "from": from, "to": to, "state": state});
     context.output.print(&report, |_| format!("`{}` {words}", safe(tenant)))?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Takes a move as far as the arguments allow. Returns its state, and the words for that.
+/// Takes a move as far as the arguments allow. Returns its state, and a description for the user.
 async fn advance(moving: &TenantMove<'_>, args: &Args) -> Result<(&'static str, String), Failure> {
     let from = moving.source();
     let to = &args.to;
     if args.cancel {
         moving.cancel().await?;
         return Ok(("cancelled", format!("stays in {from}")));
-    } else if moving.shard().is_some() && (args.switched || args.run.is_some()) {
-        return Err(Failure::usage("Citus moves the data").hint("leave out --run and --switched"));
-    } else if moving.shard().is_none() && args.block_writes {
-        return Err(Failure::usage("--block-writes is only for Citus"));
-    } else if args.switched && moving.stage() == MoveStage::New {
-        return Err(Failure::usage("this move has not begun").hint("first leave out --switched"));
     }
+    check_flags(moving, args)?;
+
     if moving.stage() != MoveStage::Switched {
         moving.hold().await?;
         if let Some(shard) = moving.shard() {
@@ -121,8 +120,23 @@ async fn advance(moving: &TenantMove<'_>, args: &Args) -> Result<(&'static str, 
             return Ok(("held", format!("is held: copy its data from {from} to {to}, {next}")));
         }
     }
+
     moving.finish().await?;
     Ok(("moved", format!("moved from {from} to {to}")))
+}
+
+/// Rejects the flags that do not fit this move or its stage.
+fn check_flags(moving: &TenantMove<'_>, args: &Args) -> Result<(), Failure> {
+    if moving.shard().is_some() && (args.switched || args.run.is_some()) {
+        return Err(Failure::usage("Citus moves the data").hint("leave out --run and --switched"));
+    }
+    if moving.shard().is_none() && args.block_writes {
+        return Err(Failure::usage("--block-writes is only for Citus"));
+    }
+    if args.switched && moving.stage() == MoveStage::New {
+        return Err(Failure::usage("this move has not begun").hint("first leave out --switched"));
+    }
+    Ok(())
 }
 
 async fn switch(script: &str, from: &str, args: &Args) -> Result<(), Failure> {

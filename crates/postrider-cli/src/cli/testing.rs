@@ -68,6 +68,7 @@ async fn lend_database(context: &Context) -> Result<(), Failure> {
         Ok::<_, postrider::Error>(server.connect().await?.batch_execute(&sql).await?)
     };
     execute(format!("create database {name}")).await?;
+
     let lent = async {
         let url = context.url().with_database(&name);
         migrate::apply(&mut url.database()?.connect().await?, &context.schema).await?;
@@ -75,10 +76,12 @@ async fn lend_database(context: &Context) -> Result<(), Failure> {
         let _ = tokio::io::copy(&mut tokio::io::stdin(), &mut tokio::io::sink()).await;
         Ok(())
     };
+
     let ended = tokio::select! {
         ended = Box::pin(lent) => ended,
         () = signals.next() => Ok(()),
     };
+
     execute(format!("drop database {name} with (force)")).await?;
     ended
 }

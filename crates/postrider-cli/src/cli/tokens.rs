@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::builder::NonEmptyStringValueParser;
-use postrider::admin::{ListedToken, NewToken, Role, TokenInfo};
+use postrider::admin::{Admin, ListedToken, NewToken, Role, TokenInfo};
 use postrider_http::{Keys, Purpose, new_token};
 use serde::Serialize;
 
@@ -90,42 +90,8 @@ struct Created {
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     match command {
-        Command::Create(CreateArgs { name, role, days, handles }) => {
-            let keys = Keys::new(admin.access_key().await?);
-            let token = new_token();
-            let hash = keys.hash(Purpose::Token, &token);
-            let lifetime = Duration::from_secs(u64::from(days) * 86_400);
-            let info = admin
-                .create_worker_token(&NewToken { name, role, hash, lifetime }, &handles)
-                .await?;
-            if !context.output.json {
-                let until = time(info.expires_at);
-                eprintln!(
-                    "created token `{}` with role {}, valid until {until}:",
-                    info.name, info.role
-                );
-            }
-            context.output.print(&Created { token, info }, |created| created.token.clone())?;
-        }
-        Command::List => {
-            let page = admin.tokens_with_handles(None, postrider::admin::PAGE_MAX).await?;
-            context.output.print(&page, |page| {
-                let head = ["NAME", "ROLE", "CREATED", "EXPIRES", "USED", "REVOKED", "HANDLES"];
-                let mut table = Table::new(context.output, &head);
-                for ListedToken { info, handles, .. } in &page.items {
-                    table.row([
-                        info.name.clone(),
-                        info.role.to_string(),
-                        time(info.created_at),
-                        time(info.expires_at),
-                        time_or_none(info.used_at),
-                        time_or_none(info.revoked_at),
-                        handles.join(" "),
-                    ]);
-                }
-                table.render("no tokens yet: the server only accepts local requests")
-            })?;
-        }
+        Command::Create(args) => create(args, &admin, context).await?,
+        Command::List => list(&admin, context).await?,
         Command::Revoke { name } => {
             admin.revoke_token(&name).await?;
             context
@@ -134,4 +100,43 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn create(args: CreateArgs, admin: &Admin, context: &Context) -> Result<(), Failure> {
+    let CreateArgs { name, role, days, handles } = args;
+    let keys = Keys::new(admin.access_key().await?);
+    let token = new_token();
+    let hash = keys.hash(Purpose::Token, &token);
+    let lifetime = Duration::from_secs(u64::from(days) * 86_400);
+    let info =
+        admin.create_worker_token(&NewToken { name, role, hash, lifetime }, &handles).await?;
+
+    if !context.output.json {
+        let until = time(info.expires_at);
+        eprintln!("created token `{}` with role {}, valid until {until}:", info.name, info.role);
+    }
+    context.output.print(&Created { token, info }, |created| created.token.clone())?;
+    Ok(())
+}
+
+async fn list(admin: &Admin, context: &Context) -> Result<(), Failure> {
+    let page = admin.tokens_with_handles(None, postrider::admin::PAGE_MAX).await?;
+
+    context.output.print(&page, |page| {
+        let head = ["NAME", "ROLE", "CREATED", "EXPIRES", "USED", "REVOKED", "HANDLES"];
+        let mut table = Table::new(context.output, &head);
+        for ListedToken { info, handles, .. } in &page.items {
+            table.row([
+                info.name.clone(),
+                info.role.to_string(),
+                time(info.created_at),
+                time(info.expires_at),
+                time_or_none(info.used_at),
+                time_or_none(info.revoked_at),
+                handles.join(" "),
+            ]);
+        }
+        table.render("no tokens yet: the server only accepts local requests")
+    })?;
+    Ok(())
 }

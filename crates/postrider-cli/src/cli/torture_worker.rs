@@ -18,7 +18,8 @@ use std::time::Duration;
 
 use postrider::admin::Admin;
 use postrider::{
-    Batch, Delivery, Engine, HandlerError, Job, Kind, Outcome, SinkKind, Source, Subscription,
+    Batch, Delivery, Engine, EngineBuilder, HandlerError, Job, Kind, Outcome, SinkKind, Source,
+    Subscription,
 };
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -34,7 +35,7 @@ use super::signals::Signals;
 const EFFECT: &str = "insert into torture.effect (subscription, event_id) select $1, unnest($2)";
 /// The interval between reads from a broker, and the length of a snooze.
 const PAUSE: Duration = Duration::from_millis(200);
-/// Longer than any run, so that no timeout makes up for a lost wake-up.
+/// The timeout of waits. It is longer than any run, so that it cannot hide a lost wake-up.
 const WAIT_LIMIT: Duration = Duration::from_secs(24 * 3600);
 
 /// The attempts that wait for their outcome, by call number.
@@ -79,48 +80,60 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         let sink: SinkKind = sink.parse().map_err(Failure::usage)?;
         return consume(sink, url).await.map_err(Failure::operation);
     }
+
     let signals = Signals::new();
     let admin = Admin::connect(&context.database()?, &context.schema).await?;
     let builder = Engine::builder(args.engine.database(context)?).schema(context.schema.clone());
     let mut builder = args.engine.with_session_mode(args.engine.with_fleet(builder, context))?;
+
     for name in &args.names {
-        let declared = declaration(&admin, name).await?;
-        let queue = declared.policy.queue.clone();
-        builder = if args.interpreter.contains(name) {
-            builder.queue(queue, args.concurrency).handle(kind(declared)?, programs::interpret)
-        } else if args.guilty.contains(name) {
-            builder.queue(queue, args.concurrency).handle(kind(declared)?, guilty::misbehave)
-        } else if args.waiter.contains(name) {
-            builder.queue(queue, args.concurrency).handle(kind(declared)?, waiter::wait_for_all)
-        } else if declared.source == Source::Enqueue {
-            let handler = |job| attempt(of_job(&job));
-            builder.queue(queue, args.concurrency).handle(kind(declared)?, handler)
-        } else if args.batch_handler.contains(name) && args.in_transaction.contains(name) {
-            builder
-                .queue(queue, 2)
-                .subscribe_batch_in_transaction(declared, |batch, transaction| {
-                    Box::pin(attempt_batch(batch, Some(transaction)))
-                })
-        } else if args.batch_handler.contains(name) {
-            let handler = |batch| attempt_batch(batch, None);
-            builder.queue(queue, args.concurrency).subscribe_batch(declared, handler)
-        } else if args.in_transaction.contains(name) {
-            builder.queue(queue, 2).subscribe_in_transaction(declared, |delivery, transaction| {
-                Box::pin(attempt_in(delivery, transaction))
-            })
-        } else {
-            let handler = |delivery: Delivery| attempt(of_delivery(&delivery));
-            builder.queue(queue, args.concurrency).subscribe(declared, handler)
-        };
+        builder = add_handler(builder, declaration(&admin, name).await?, &args)?;
     }
+
     if args.steps {
         builder = Box::pin(steps::handle(builder, &admin, context.database()?)).await?;
     }
     drop(admin);
+
     std::thread::spawn(read_outcomes);
     let handle = builder.start().await?;
     handle.run_until(signals.first()).await?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Adds the handler that the arguments choose for a subscription or job kind.
+fn add_handler(
+    builder: EngineBuilder,
+    declared: Subscription,
+    args: &Args,
+) -> Result<EngineBuilder, Failure> {
+    let name = &declared.name;
+    let queue = declared.policy.queue.clone();
+
+    Ok(if args.interpreter.contains(name) {
+        builder.queue(queue, args.concurrency).handle(kind(declared)?, programs::interpret)
+    } else if args.guilty.contains(name) {
+        builder.queue(queue, args.concurrency).handle(kind(declared)?, guilty::misbehave)
+    } else if args.waiter.contains(name) {
+        builder.queue(queue, args.concurrency).handle(kind(declared)?, waiter::wait_for_all)
+    } else if declared.source == Source::Enqueue {
+        let handler = |job| attempt(of_job(&job));
+        builder.queue(queue, args.concurrency).handle(kind(declared)?, handler)
+    } else if args.batch_handler.contains(name) && args.in_transaction.contains(name) {
+        builder.queue(queue, 2).subscribe_batch_in_transaction(declared, |batch, transaction| {
+            Box::pin(attempt_batch(batch, Some(transaction)))
+        })
+    } else if args.batch_handler.contains(name) {
+        let handler = |batch| attempt_batch(batch, None);
+        builder.queue(queue, args.concurrency).subscribe_batch(declared, handler)
+    } else if args.in_transaction.contains(name) {
+        builder.queue(queue, 2).subscribe_in_transaction(declared, |delivery, transaction| {
+            Box::pin(attempt_in(delivery, transaction))
+        })
+    } else {
+        let handler = |delivery: Delivery| attempt(of_delivery(&delivery));
+        builder.queue(queue, args.concurrency).subscribe(declared, handler)
+    })
 }
 
 async fn declaration(admin: &Admin, name: &str) -> Result<Subscription, Failure> {
@@ -141,6 +154,7 @@ async fn consume(sink: SinkKind, url: &str) -> Result<ExitCode, HandlerError> {
     let settings: Vec<String> =
         settings.iter().map(|(name, value)| format!("{name}={value}")).collect();
     report(json!({ "settings": settings }));
+
     loop {
         report(json!({ "arrived": trial.arrived().await? }));
         tokio::time::sleep(PAUSE).await;
@@ -233,8 +247,8 @@ async fn attempt_in(
     }
 }
 
-/// Reports each delivery as an attempt that lasts as long as the call. The outcome `fail-call` of
-/// any of them fails all, after the effects are written.
+/// Reports each delivery as an attempt that lasts as long as the call. If the driver answers
+/// `fail-call` for any of them, the whole call fails after the effects are written.
 async fn attempt_batch(
     batch: Batch,
     transaction: Option<&tokio_postgres::Transaction<'_>>,
@@ -246,6 +260,7 @@ async fn attempt_batch(
         Call::start(line)
     };
     let (mut calls, decisions): (Vec<_>, Vec<_>) = deliveries.iter().map(start).unzip();
+
     let mut outcomes = Vec::new();
     let mut done = Vec::new();
     for (index, decision) in decisions.into_iter().enumerate() {
@@ -258,12 +273,14 @@ async fn attempt_batch(
         }
         outcomes.push(outcome);
     }
+
     if let Some(transaction) = transaction {
         apply(transaction, &deliveries[0].subscription, &done).await?;
     }
     if outcomes.iter().any(|outcome| outcome == "fail-call") {
         return Err("the call failed on purpose".into());
     }
+
     calls.iter_mut().zip(outcomes).for_each(|(call, outcome)| call.outcome = outcome);
     Ok(())
 }

@@ -104,8 +104,8 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     }
 }
 
-/// Scripts pass these flags with `--file`. Applying them would change what those scripts declare,
-/// and `--external` would expose internal types.
+/// Warns about flags that have no effect with `--file`. They are not rejected, because scripts pass
+/// them, and not applied, because `--external` would then expose internal types.
 fn warn_of_ignored_flags(args: &DeclareArgs, file: &Path) {
     let flags = [
         ("--external", args.external),
@@ -133,8 +133,10 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
     } = args;
     let check: Check = check.parse().map_err(Failure::usage)?;
     let schema = json_schema.as_deref().map(read_schema).transpose()?;
+
     let admin = context.admin().await?;
     let known = admin.types().await?;
+
     let types: Vec<EventType> = types
         .into_iter()
         .map(|declared| {
@@ -143,6 +145,7 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
             let kept = known.iter().find(|info| info.name == declared.name.as_str());
             let was_external = kept.is_some_and(|info| info.exposure == Exposure::External);
             let kept = kept.map(|info| info.description.clone()).unwrap_or_default();
+
             let declared = declared.version(version);
             let declared = match &schema {
                 Some(schema) => declared.schema(schema.clone(), check),
@@ -152,8 +155,10 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
             if external || (was_external && !internal) { declared.external() } else { declared }
         })
         .collect();
+
     let declared = admin.declare_types(&types).await?;
     context.output.print(&declared, |declared| declared.iter().map(render).collect())?;
+
     let outdated: Vec<&DeclaredType> =
         declared.iter().filter(|declared| declared.result == Declaration::Outdated).collect();
     match outdated.first() {
@@ -187,6 +192,7 @@ async fn show(name: &str, context: &Context) -> Result<ExitCode, Failure> {
     let info = types.into_iter().find(|info| info.name == name).ok_or_else(|| {
         Failure::operation(format!("`{name}` is not declared")).hint("see: postrider types list")
     })?;
+
     context.output.print(&info, |info| {
         let schema = info.schema.as_ref().map(|schema| format!("{schema:#}")).unwrap_or_default();
         context.output.fields(&[

@@ -65,10 +65,12 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
     let directory = std::path::absolute(&directory)
         .map_err(|error| Failure::usage(format!("--data-dir: {error}")))?;
     let directory: PathBuf = directory.components().collect();
+
     let mut ports = Ports::load(&directory);
     eprintln!("starting PostgreSQL in {}", directory.display());
     let server = start_postgres(&directory, args.port, &mut ports).await.map_err(start_failure)?;
     let url = server.url();
+
     let context = context.with_url(DatabaseUrl::private(&server));
     let serving = match start(&mut args, &directory, &mut ports, &context).await {
         Ok(serving) => serving,
@@ -78,6 +80,7 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
             return Err(failure);
         }
     };
+
     ports.save(&directory);
     let announced = announce(&args.webhooks, &directory, &url, &serving, &context);
     let printed = serve::ready(&context, Some(&url), &format!("DATABASE_URL={url}"), &serving);
@@ -88,6 +91,7 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
             Err(failure)
         }
     };
+
     drop(announced);
     server.stop().await.map_err(Failure::operation)?;
     ended.map(|()| ExitCode::SUCCESS)
@@ -109,6 +113,7 @@ async fn start_postgres(
             started => return started,
         }
     }
+
     let server = PrivateServer::start(options).await?;
     ports.postgres.get_or_insert(server.port());
     Ok(server)
@@ -132,12 +137,15 @@ async fn start(
 ) -> Result<Serving, Failure> {
     args.webhooks.for_development(directory)?;
     set_search_path(context).await?;
+
     if args.engine.session_url.take().is_some() {
         eprintln!("warning: `up` ignores the session URL, which is meant for another database");
     }
+
     let saves_port = args.engine.listen.is_some() || ports.http.is_none();
     args.engine.listen.get_or_insert_with(|| ports.choose_http());
     let serving = serve::start(&args.engine, &args.webhooks, &args.web, true, context).await?;
+
     let local = serving.http_address().filter(|address| address.ip() == Ipv4Addr::LOCALHOST);
     if saves_port && let Some(address) = local {
         ports.http = Some(address.port());
@@ -156,6 +164,7 @@ fn announce(
     // A key given as text takes precedence over the file, and a pipe cannot be read again.
     let key_file = webhooks.master_key_file.as_ref().filter(|_| webhooks.master_key.is_none());
     let key_file = key_file.filter(|path| path.is_file()).map(|path| path.display().to_string());
+
     let announcement = Announcement {
         database_url: url.to_owned(),
         schema: context.schema.name().to_owned(),
@@ -163,6 +172,7 @@ fn announce(
         master_key_file: key_file,
         webhook_allow: webhooks.webhook_allow.join(","),
     };
+
     let published = announcement.publish(directory);
     match &published {
         Ok(_) => eprintln!("commands in this directory use this server unless given a database"),
@@ -190,6 +200,7 @@ fn default_directory() -> Result<PathBuf, Failure> {
         // PostgreSQL runs as another user, who cannot access root's home directory.
         return Ok(PathBuf::from("/var/lib/postrider/up"));
     }
+
     let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
     let share = set("XDG_DATA_HOME").map(PathBuf::from);
     let share = share.or_else(|| Some(PathBuf::from(set("HOME")?).join(".local/share")));

@@ -25,10 +25,13 @@ pub(super) fn apply(arg: Arg, from_file: Option<&str>) -> Arg {
     let raw = std::env::var_os(name);
     let value = value_of(&arg);
     let is_clean = raw.is_some_and(|raw| value.as_deref() == Some(&*raw.to_string_lossy()));
+
     let is_switch = matches!(arg.get_action(), ArgAction::SetTrue);
-    // Left attached, a switch that is off would conflict with other arguments as if it were on.
+    // A switch that is off is detached from its variable too, or clap would report conflicts with
+    // other arguments as if it were on.
     let is_off = is_switch && value.as_deref().map(input::parse_switch) == Some(Ok(false));
     let arg = if is_switch { arg.value_parser(input::parse_switch) } else { arg.ignore_case(true) };
+
     match value.as_deref().or(from_file) {
         _ if is_clean && !is_off => arg,
         Some(value) => arg

@@ -57,10 +57,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     // A clap value parser would echo the text, which may be a mistyped secret.
     let secret = VerifyingSecret::read(&args.secret).map_err(invalid_secret)?;
     let body = body().await?;
-    let now = match args.any_time {
-        true => Now::AnyTime,
-        false => Now::At(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |t| t.as_secs())),
+
+    let now = if args.any_time {
+        Now::AnyTime
+    } else {
+        Now::At(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |t| t.as_secs()))
     };
+
     match verify(&[secret], &args.id, &args.timestamp, &args.signature, &body, now) {
         Ok(verified) => {
             let version = verified.version;
@@ -70,8 +73,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         }
         Err(refusal) => {
             if context.output.json {
-                let reason = (refusal.code(), refusal.to_string());
-                let result = json!({ "verified": false, "code": reason.0, "reason": reason.1 });
+                let reason = refusal.to_string();
+                let result = json!({ "verified": false, "code": refusal.code(), "reason": reason });
                 context.output.print(&result, |_| String::new())?;
             }
             Err(verification_failure(refusal))
@@ -84,9 +87,10 @@ async fn body() -> Result<Vec<u8>, Failure> {
     let read = tokio::io::stdin().take(BODY_BYTES_MAX + 1).read_to_end(&mut body).await;
     let read =
         read.map_err(|error| Failure::operation(format!("cannot read the body: {error}")))?;
-    match read as u64 > BODY_BYTES_MAX {
-        true => Err(Failure::usage("the body is larger than 16 MiB")),
-        false => Ok(body),
+    if read as u64 > BODY_BYTES_MAX {
+        Err(Failure::usage("the body is larger than 16 MiB"))
+    } else {
+        Ok(body)
     }
 }
 

@@ -133,12 +133,14 @@ pub(super) async fn watch(args: WatchArgs, context: &Context) -> Result<ExitCode
     if let Some(Command::List) = args.command {
         return list(context).await;
     }
+
     let missing = || Failure::usage("a table, a type and a subject are required");
     let (table, event_type) = args.table.zip(args.event_type).ok_or_else(missing)?;
     if let (None, Some(mode)) = (&args.subject, args.snapshot) {
         return snapshot::run(mode, &table, &event_type, &context.admin().await?, context.output)
             .await;
     }
+
     let watch = Watch {
         table,
         event_type,
@@ -149,15 +151,18 @@ pub(super) async fn watch(args: WatchArgs, context: &Context) -> Result<ExitCode
         tenant: args.tenant,
         named_only: args.named_only,
     };
+
     let admin = context.admin().await?;
     if args.dry_run {
         let statements = admin.watch_preview(&watch).await?;
-        match context.output.json {
-            true => context.output.print(&statements, |_| String::new())?,
-            false => context.output.print_sql(&format!("{};", statements.join(";\n")))?,
+        if context.output.json {
+            context.output.print(&statements, |_| String::new())?;
+        } else {
+            context.output.print_sql(&format!("{};", statements.join(";\n")))?;
         }
         return Ok(ExitCode::SUCCESS);
     }
+
     admin.watch(&watch).await?;
     match args.snapshot {
         Some(mode) => {

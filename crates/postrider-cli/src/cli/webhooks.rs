@@ -51,9 +51,10 @@ pub(super) struct WebhookArgs {
 
 /// Validates the origin. It is sent as a header, so an invalid one would fail every handshake.
 fn parse_origin(name: &str) -> Result<String, &'static str> {
-    match name.bytes().all(|byte| byte.is_ascii_graphic()) {
-        true => Ok(name.to_owned()),
-        false => Err("expected an ASCII name such as hooks.example.com"),
+    if name.bytes().all(|byte| byte.is_ascii_graphic()) {
+        Ok(name.to_owned())
+    } else {
+        Err("expected an ASCII name such as hooks.example.com")
     }
 }
 
@@ -66,22 +67,14 @@ fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
 impl WebhookArgs {
     /// Builds the webhook configuration.
     pub(super) fn webhooks(&self) -> Result<Webhooks, Failure> {
-        let mut guard = Guard::default();
-        for range in self.webhook_allow.iter().filter(|range| !range.trim().is_empty()) {
-            guard = guard
-                .allow(range)
-                .map_err(Failure::usage)
-                .map_err(Failure::of_setting("webhook_allow"))?;
-        }
-        if self.webhook_https_only {
-            guard = guard.https_only();
-        }
+        let guard = self.guard()?;
         let client = match &self.webhook_ca_file {
             Some(path) => Client::with_ca_file(guard, path)
                 .map_err(|error| Failure::usage(format!("webhook_ca_file: {error}")))
                 .map_err(Failure::of_setting("webhook_ca_file"))?,
             None => Client::new(guard),
         };
+
         let webhooks = Webhooks::new(self.keys()?, client).deadline(self.webhook_timeout);
         let webhooks =
             webhooks.source(&self.webhook_source).map_err(Failure::of_setting("webhook_source"))?;
@@ -90,6 +83,22 @@ impl WebhookArgs {
             return Ok(webhooks);
         };
         Ok(webhooks.ask_for_consent(origin))
+    }
+
+    /// Builds the rules for the addresses that webhooks may be sent to.
+    fn guard(&self) -> Result<Guard, Failure> {
+        let mut guard = Guard::default();
+        for range in self.webhook_allow.iter().filter(|range| !range.trim().is_empty()) {
+            guard = guard
+                .allow(range)
+                .map_err(Failure::usage)
+                .map_err(Failure::of_setting("webhook_allow"))?;
+        }
+
+        if self.webhook_https_only {
+            guard = guard.https_only();
+        }
+        Ok(guard)
     }
 
     /// Reads the master keys.
@@ -103,9 +112,11 @@ impl WebhookArgs {
         if self.webhook_allow.is_empty() {
             self.webhook_allow = vec!["127.0.0.0/8".into(), "::1".into()];
         }
+
         if self.master_key.is_some() || self.master_key_file.is_some() {
             return Ok(());
         }
+
         let path = directory.with_added_extension("master-key");
         let created = create_private_file(&path, &MasterKeys::generate());
         created.map_err(|error| {
@@ -129,6 +140,7 @@ fn read_keys(text: Option<&str>, file: Option<&Path>) -> Result<Option<MasterKey
     if let Some(text) = text.filter(|text| !text.trim().is_empty()) {
         return Ok(Some(MasterKeys::parse(text).map_err(Failure::of_setting("master_key"))?));
     }
+
     let Some(path) = file else { return Ok(None) };
     let text = files::text(path).map_err(|failure| failure.prefixed("the master key file "));
     let keys = text.and_then(|text| Ok(MasterKeys::parse(&text)?));

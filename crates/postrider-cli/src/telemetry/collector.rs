@@ -29,6 +29,7 @@ impl Collector {
                 .map_err(|error| format!("{name}: {error}"))?,
             None => Vec::new(),
         };
+
         let connector =
             ().chain(ConnectProxyConnector::default())
                 .chain(TcpConnector::default())

@@ -47,6 +47,7 @@ impl Variables {
                 return Some(url.to_owned());
             }
         }
+
         let base = base.map(str::trim).filter(|base| !base.is_empty())?;
         Some(format!("{}/v1/traces", base.trim_end_matches('/')))
     }

@@ -10,7 +10,7 @@ pub(super) fn describe(part: &TablePart) -> String {
     format!("{} {} {}", part.kind, part.name, part.fate)
 }
 
-/// Rejects a step while a part that stops it is not `accepted`. With `force`, only warns.
+/// Rejects `step` if it would lose a part that is not `accepted`. With `force`, only warns.
 pub(super) fn check(
     parts: &[TablePart],
     step: AdoptionStep,
@@ -20,14 +20,17 @@ pub(super) fn check(
     if let Some(name) = accepted.iter().find(|name| parts.iter().all(|part| part.name != **name)) {
         return Err(Failure::usage(format!("--accept: the table has no part named `{name}`")));
     }
-    let is_open = |part: &&TablePart| part.stops == Some(step) && !accepted.contains(&part.name);
-    let open: Vec<&TablePart> = parts.iter().filter(is_open).collect();
-    if force || open.is_empty() {
-        open.iter().for_each(|part| eprintln!("warning: {}", safe(&describe(part))));
+
+    let is_blocking =
+        |part: &&TablePart| part.stops == Some(step) && !accepted.contains(&part.name);
+    let blocking: Vec<&TablePart> = parts.iter().filter(is_blocking).collect();
+    if force || blocking.is_empty() {
+        blocking.iter().for_each(|part| eprintln!("warning: {}", safe(&describe(part))));
         return Ok(());
     }
+
     let failure =
         Failure::operation("a part of the table would lose its meaning, so nothing was changed");
-    let failure = open.iter().map(|part| describe(part)).fold(failure, Failure::hint);
+    let failure = blocking.iter().map(|part| describe(part)).fold(failure, Failure::hint);
     Err(failure.hint("or accept each loss with --accept NAME"))
 }

@@ -116,20 +116,24 @@ pub(super) async fn run(args: Args, admin: &Admin, context: &Context) -> Result<
     let accepted = args.accept.clone();
     let outbox = args.into_outbox();
     let plan = admin.adoption_plan(&outbox).await?;
+
     if !apply {
         context.output.print(&plan, |plan| describe(plan, context))?;
         return Ok(ExitCode::SUCCESS);
     }
+
     let warnings = warnings(&plan);
     if !force && !warnings.is_empty() {
         let failure =
             Failure::operation("some rows would not be delivered, so nothing was changed");
         return Err(warnings.iter().fold(failure, Failure::hint).hint("or pass --force"));
     }
+
     losses::check(&plan.parts, AdoptionStep::Apply, &accepted, force)?;
     for part in plan.parts.iter().filter(|part| part.stops == Some(AdoptionStep::Finish)) {
         eprintln!("warning: {}; this stops `adopt finish`", safe(&losses::describe(part)));
     }
+
     let adoption = admin.adopt(&outbox).await.map_err(|error| {
         Failure::from(error)
             .hint("repeat the command: once a takeover begins, new rows wait for it")
@@ -139,6 +143,7 @@ pub(super) async fn run(args: Args, admin: &Admin, context: &Context) -> Result<
 
 fn warnings(plan: &AdoptionPlan) -> Vec<String> {
     let mut warnings = Vec::new();
+
     if !plan.undeclared.is_empty() {
         let types = plan.undeclared.join(" ");
         warnings.push(format!(
@@ -146,6 +151,7 @@ fn warnings(plan: &AdoptionPlan) -> Vec<String> {
              postrider types declare {types}"
         ));
     }
+
     if !plan.unrouted.is_empty() {
         let types = name_list(&plan.unrouted);
         warnings.push(format!(
@@ -153,6 +159,7 @@ fn warnings(plan: &AdoptionPlan) -> Vec<String> {
              get only types that are declared with --external"
         ));
     }
+
     warnings.extend(plan.problems.iter().map(|text| format!("rows would be set aside: {text}")));
     warnings
 }
@@ -171,7 +178,9 @@ fn describe(plan: &AdoptionPlan, context: &Context) -> String {
         Some(_) => format!("warning: {}; this stops `adopt finish`", losses::describe(part)),
         None => losses::describe(part),
     }));
+
     lines.push(String::new());
+
     lines.extend(warnings(plan).iter().map(|text| format!("warning: {text}")));
     lines.push(format!(
         "Nothing was changed. --apply runs this SQL, takes over {}, then forwards inserts.",

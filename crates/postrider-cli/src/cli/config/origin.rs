@@ -52,23 +52,28 @@ impl Config {
             let long = usage.strip_prefix("--")?.split(' ').next();
             settings.iter().find(|arg| arg.get_long() == long)
         };
+
         let arg = setting(ContextKind::InvalidArg)?;
+
         if error.kind() == ErrorKind::ArgumentConflict {
             let other = setting(ContextKind::PriorArg)?;
             self.origin(arg).or_else(|| self.origin(other))?;
-            let [one, other] = [arg, other].map(|arg| self.origin(arg).unwrap_or(flag(arg)));
+            let one = self.origin(arg).unwrap_or(flag(arg));
+            let other = self.origin(other).unwrap_or(flag(other));
             return Some(Failure::usage(format!("{one} cannot be used with {other}")));
         }
+
         let value = context(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
         // clap checks a global setting even where a flag after the command overrides it.
         let (origin, _) =
             self.source(arg).filter(|(_, given)| *given == value || self.origin(arg).is_some())?;
+
         let choices = || Some(format!("expected one of {}", context(ContextKind::ValidValue)?));
         let reason = error.source().map(ToString::to_string).or_else(choices)?;
-        Some(Failure::usage(match is_secret(arg.get_id().as_str()) {
-            true => format!("invalid value for {origin}: {reason}"),
-            false => format!("invalid value `{value}` for {origin}: {reason}"),
-        }))
+        if is_secret(arg.get_id().as_str()) {
+            return Some(Failure::usage(format!("invalid value for {origin}: {reason}")));
+        }
+        Some(Failure::usage(format!("invalid value `{value}` for {origin}: {reason}")))
     }
 
     /// Converts any clap error to a failure, for callers that must not exit.
@@ -85,6 +90,7 @@ impl Config {
             .and_then(|key| keys(&Cli::command()).into_iter().find(|arg| arg.get_id() == key));
         let value =
             if failure.setting() == Some("database_url") { "database URL" } else { "value" };
+
         match arg.and_then(|arg| self.origin(&arg)) {
             Some(origin) => failure.hint(format!("the {value} comes from {origin}")),
             None => failure,

@@ -20,6 +20,7 @@ pub(super) async fn run(id: i64, endpoints: &Endpoints, context: &Context) -> Re
         Err(error) if error.kind() == postrider::ErrorKind::NotFound => "(deleted)".to_owned(),
         Err(error) => return Err(error.into()),
     };
+
     let shown = WithWait { job: detail, waiting: endpoints.waiting(&[id]).await?.remove(&id) };
     let output = context.output;
     output.print(&shown, |WithWait { job, waiting }| {
@@ -36,6 +37,7 @@ fn fields(detail: &JobDetail, url: &str, next: &str, output: Output) -> String {
         Payload::Json(json) => short(json.get(), BODY_SHOWN),
         Payload::Bytes { content_type, body } => format!("{} bytes of {content_type}", body.len()),
     });
+
     output.fields(&[
         ("delivery", job.id.to_string()),
         ("state", output.word(job.state.as_str())),
@@ -64,6 +66,7 @@ fn fields(detail: &JobDetail, url: &str, next: &str, output: Output) -> String {
 fn attempts(detail: &JobDetail, output: Output) -> String {
     let mut table =
         Table::new(output, &["ATTEMPT", "OUTCOME", "STATUS", "TOOK", "STARTED", "ERROR"]);
+
     let mut latest = None;
     for attempt in &detail.attempts {
         let report = AttemptReport::of(attempt);
@@ -78,6 +81,7 @@ fn attempts(detail: &JobDetail, output: Output) -> String {
         ]);
         latest = report.or(latest);
     }
+
     let exchange = latest.as_ref().map(exchange).unwrap_or_default();
     format!("\n{}{exchange}", table.render("no attempts"))
 }
@@ -87,12 +91,15 @@ fn attempts(detail: &JobDetail, output: Output) -> String {
 fn exchange(report: &AttemptReport) -> String {
     let mut lines = vec![String::new(), format!("> POST {}", report.url)];
     lines.extend(report.request.iter().map(|(name, value)| format!("> {name}: {value}")));
+
     lines.push(String::new());
+
     lines.push(match report.status {
         Some(status) => format!("< {status}"),
         None => format!("no response: {}", report.failure.as_deref().unwrap_or("cause unknown")),
     });
     lines.extend(report.response.iter().map(|(name, value)| format!("< {name}: {value}")));
+
     let body = short(&report.body, BODY_SHOWN);
     if !body.is_empty() {
         lines.push("<".to_owned());
@@ -101,5 +108,6 @@ fn exchange(report: &AttemptReport) -> String {
     if report.body_is_cut || body != report.body {
         lines.push("the body is truncated".to_owned());
     }
+
     lines.iter().map(|line| safe(line) + "\n").collect()
 }

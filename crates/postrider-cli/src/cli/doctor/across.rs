@@ -10,7 +10,7 @@ use super::declarations::{self, warning};
 use super::{Diagnosis, Doctor, line};
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
-use crate::cli::fleet::{self, Outcome, Part, Work};
+use crate::cli::fleet::{self, Entry, Outcome, Part, Work};
 use crate::cli::output::Output;
 
 /// The length of the longest name of a check.
@@ -33,33 +33,27 @@ pub(super) async fn run(
         let mut diagnosis = doctor.examine(context).await?;
         let has_problem = diagnosis.report.level == Level::Problem;
         let declarations = declarations::read(context).await;
+
         if !has_problem && let Err(failure) = &declarations {
             let found = format!("not compared: {}", failure.message());
             diagnosis.add(warning(found, "run this with the role of `serve`".to_owned()));
         }
+
         let examined = Examined { diagnosis, declarations: declarations.ok() };
         Ok(Outcome::new(examined, |_| String::new()).negative_if(has_problem))
     };
+
     let mut report = fleet::across(list, context, Work::Brief, examine).await?;
-    let results = report.entries.iter().map(|entry| entry.result.as_ref().ok());
-    let mut all = results.map(|outcome| outcome?.value.declarations.as_ref());
-    let expected = all.next().flatten().map(|main| declarations::expected(main, all.flatten()));
-    for (index, entry) in report.entries.iter_mut().enumerate() {
-        let Ok(outcome) = &mut entry.result else { continue };
-        let Examined { diagnosis, declarations } = &mut outcome.value;
-        if index > 0
-            && let Some((own, expected)) = declarations.as_ref().zip(expected.as_ref())
-        {
-            declarations::compare(own, expected)
-                .into_iter()
-                .for_each(|finding| diagnosis.add(finding));
-        }
-        let found = diagnosis.report.findings.iter().filter(|one| one.level != Level::Ok);
+    compare_declarations(&mut report.entries);
+    for outcome in report.entries.iter_mut().filter_map(|entry| entry.result.as_mut().ok()) {
+        let findings = &outcome.value.diagnosis.report.findings;
+        let found = findings.iter().filter(|finding| finding.level != Level::Ok);
         outcome.parts = found.map(|finding| part(finding, context.output)).collect();
         if outcome.parts.is_empty() {
             outcome.parts.push("all checks passed".to_owned().into());
         }
     }
+
     let ended = report.print(context.output);
     if !context.output.json {
         eprintln!("\nadd --in NAME to an advised command, or to this one to see all its checks");
@@ -67,7 +61,25 @@ pub(super) async fn run(
     ended
 }
 
-/// Findings that differ only in their counts and durations are shown once.
+/// Adds a warning to each listed database whose declarations differ from the expected ones.
+fn compare_declarations(entries: &mut [Entry<Examined>]) {
+    let results = entries.iter().map(|entry| entry.result.as_ref().ok());
+    let mut all = results.map(|outcome| outcome?.value.declarations.as_ref());
+    let Some(main) = all.next().flatten() else { return };
+    let expected = declarations::expected(main, all.flatten());
+
+    for entry in entries.iter_mut().skip(1) {
+        let Ok(outcome) = &mut entry.result else { continue };
+        let Examined { diagnosis, declarations } = &mut outcome.value;
+        let Some(own) = declarations else { continue };
+        for finding in declarations::compare(own, &expected) {
+            diagnosis.add(finding);
+        }
+    }
+}
+
+/// Formats a finding for the report. Its key omits counts and durations, so that findings that
+/// differ only in those are shown once.
 fn part(finding: &Finding, output: Output) -> Part {
     let text = line(finding, CHECK_WIDTH, output);
     let is_figure = |word: &str| word.trim_start_matches('(').starts_with(char::is_numeric);

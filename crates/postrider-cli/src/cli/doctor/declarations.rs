@@ -11,8 +11,9 @@ pub(super) async fn read(context: &Context) -> Result<Declarations, Failure> {
     Ok(context.admin().await?.declarations().await?)
 }
 
-/// Returns what every database should have: the declarations of the main one. That may lack the
-/// application's tables, so a watch that it does not have is taken from the first that does.
+/// Returns what every database should have: the declarations of the main one. The main database may
+/// lack the application's tables, so each watch that it lacks comes from the first of `others` that
+/// has it.
 pub(super) fn expected<'a>(
     main: &Declarations,
     others: impl Iterator<Item = &'a Declarations>,

@@ -23,6 +23,7 @@ pub(super) async fn test(
 ) -> Result<ExitCode, Failure> {
     let before = endpoints.get(id).await?.state;
     let sent = endpoints.test(id).await?;
+
     let response = match (&sent.failure, sent.status) {
         (Some(failure), _) => failure.clone(),
         (None, status) => format!("the receiver returned {}", status.unwrap_or_default()),
@@ -41,6 +42,7 @@ pub(super) async fn test(
         )),
         EndpointState::Healthy => Ok(response),
     };
+
     print_outcome(context, &sent, outcome)
 }
 
@@ -62,6 +64,7 @@ pub(super) async fn outlook(endpoint: &Endpoint, endpoints: &Endpoints) -> Resul
     if endpoint.state != EndpointState::Failing {
         return Ok(String::new());
     }
+
     let id = endpoint.id;
     let health = endpoints.health(endpoint.id).await?;
     let next = match health.next_attempt_at {

@@ -58,7 +58,9 @@ pub(super) async fn create(
     if args.ed25519 {
         values.set("signing", "ed25519");
     }
+
     let created = endpoints.create_from(&values, None).await?;
+
     context.output.print(&created, |created| {
         let text = super::render(&created.endpoint, context.output);
         format!(

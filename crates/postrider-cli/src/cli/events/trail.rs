@@ -11,6 +11,7 @@ pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
         (&trail.subscriptions, ["SUBSCRIPTION", "URL", "STATE", "JOB", "TRIES", "FINISHED"]),
         (&trail.endpoints, ["ENDPOINT", "URL", "STATE", "DELIVERY", "TRIES", "FINISHED"]),
     ];
+
     let mut text = String::new();
     let mut omitted = 0;
     for (recipients, head) in sections {
@@ -21,6 +22,7 @@ pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
             text.push_str(&table(&listed, &head, output));
         }
     }
+
     let mut notes: Vec<String> = trail.notes.iter().map(|note| safe(note)).collect();
     if omitted > 0 {
         let count = counted(omitted, "subscriber");
@@ -29,6 +31,7 @@ pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
     if trail.endpoints.iter().any(|one| one.job.is_some()) {
         notes.push("requests and responses: postrider deliveries show DELIVERY".to_owned());
     }
+
     if !notes.is_empty() {
         text.push_str(&format!("\n{}\n", notes.join("\n")));
     }
@@ -49,6 +52,7 @@ fn table(recipients: &[&Recipient], head: &[&'static str], output: Output) -> St
         });
         table.row([name, url, one.state().to_owned()].into_iter().chain(job));
     }
+
     let below = std::iter::once(Vec::new()).chain(recipients.iter().map(|one| details(one)));
     let mut text = String::new();
     for (line, details) in table.render("").lines().zip(below) {
@@ -66,6 +70,7 @@ fn details(one: &Recipient) -> Vec<String> {
         let command = if one.endpoint_id.is_some() { "deliveries redeliver" } else { "jobs retry" };
         format!("no more retries; to try again: postrider {command} {}", job.id)
     });
+
     let try_now = job.and_then(|job| match (job.waiting.as_ref()?.reason, one.endpoint_id) {
         (WaitReason::FailingEndpoint, Some(id)) => Some(format!("endpoints retry {id}")),
         (WaitReason::Backoff | WaitReason::Unreachable, _) => {
@@ -73,6 +78,7 @@ fn details(one: &Recipient) -> Vec<String> {
         }
         _ => None,
     });
+
     let lines = [
         one.replay_id.map(|id| format!("sent by replay {id}")),
         one.why.as_ref().map(|why| why.sentence.clone()),

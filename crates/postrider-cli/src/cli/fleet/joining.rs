@@ -8,7 +8,7 @@ use super::note;
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
 
-/// The main database, connected once for all that join.
+/// A connection to the main database, shared by all databases that join the fleet.
 #[derive(Default)]
 pub(in crate::cli) struct Joining(OnceCell<Admin>);
 
@@ -18,12 +18,13 @@ impl Joining {
         main.map_err(|failure| failure.prefixed("the main database: "))
     }
 
-    /// Lets the context's database join, if it is a listed one. Returns a warning if a plan must be
-    /// applied first. That is no failure, so that a script goes on to that `apply`.
+    /// Lets the context's database join, if it is a listed one. If a plan must be applied first,
+    /// returns a warning instead of failing, so that a script continues to its `apply`.
     pub(in crate::cli) async fn join(&self, context: &Context) -> Result<Option<String>, Failure> {
         if context.listed().is_none() {
             return Ok(None);
         }
+
         let admin = context.admin().await?;
         match Box::pin(admin.join_fleet(self.main(context).await?)).await {
             Ok(true) => note("joined the fleet, with the declarations of `main`"),

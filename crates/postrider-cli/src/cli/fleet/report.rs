@@ -59,15 +59,16 @@ impl<T: Serialize> Outcome<T> {
 /// A database with its result.
 pub(in crate::cli) struct Entry<T> {
     pub(in crate::cli) name: String,
-    place: String,
+    /// The server and the database's name, as error messages quote them.
+    location: String,
     pub(in crate::cli) result: Result<Outcome<T>, Failure>,
     notes: Vec<String>,
 }
 
 impl<T> Entry<T> {
-    pub(super) fn unfinished(name: &str, place: String) -> Self {
+    pub(super) fn unfinished(name: &str, location: String) -> Self {
         let result = Err(Failure::operation("unfinished, because the command was interrupted"));
-        Self { name: name.to_owned(), place, result, notes: Vec::new() }
+        Self { name: name.to_owned(), location, result, notes: Vec::new() }
     }
 
     pub(super) fn finish(&mut self, result: Result<Outcome<T>, Failure>, notes: Vec<String>) {
@@ -85,10 +86,12 @@ impl<T> Entry<T> {
             Err(failure) => vec![failure.text().into()],
         };
         parts.extend(self.notes.iter().cloned().map(Part::from));
+
         // The databases of a server that is down have the same error, except for their names.
-        let (server, dbname) = self.place.rsplit_once('/').unwrap_or_default();
+        let (server, dbname) = self.location.rsplit_once('/').unwrap_or_default();
         for Part { key, .. } in &mut parts {
-            *key = key.replace(&self.place, server).replace(&format!("database \"{dbname}\""), "");
+            *key =
+                key.replace(&self.location, server).replace(&format!("database \"{dbname}\""), "");
         }
         parts
     }
@@ -98,6 +101,16 @@ impl<T> Entry<T> {
 pub(in crate::cli) struct Report<T> {
     pub(in crate::cli) entries: Vec<Entry<T>>,
     pub(super) list_problems: Vec<Failure>,
+}
+
+/// A part of the report that one or more databases have in common.
+struct SharedPart {
+    /// The text in the first of these databases.
+    text: String,
+    /// The databases, as indexes into [`Report::entries`].
+    members: BTreeSet<usize>,
+    /// Whether the text differs between them.
+    varies: bool,
 }
 
 #[derive(Serialize)]
@@ -139,6 +152,7 @@ impl<T: Serialize> Report<T> {
             databases: databases.collect(),
             list_problems: self.list_problems.iter().map(Failure::message).collect(),
         };
+
         match output.print(&document, |_| self.render(output)) {
             // A reader that stops early must not turn a failure into success.
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
@@ -156,40 +170,54 @@ impl<T: Serialize> Report<T> {
             let total = counted(self.entries.len(), "database");
             reasons.push(format!("not finished in {count} of {total}: {}", name_list(&names)));
         }
+
         if !self.list_problems.is_empty() {
             reasons.push(format!("skipped {} of the list's entries", self.list_problems.len()));
         }
+
         let failure = Failure::operation(reasons.join("; ")).code(self.code());
         let hint = "remove the cause and run the same command again; what is done stays done";
         (!reasons.is_empty()).then(|| failure.hint(hint))
     }
 
-    /// Returns each set of databases with the text that they share, the largest set first.
-    fn groups(&self) -> Vec<(BTreeSet<usize>, String)> {
-        // Each distinct part, its databases, and whether its text varies between them.
-        let mut distinct: Vec<(String, BTreeSet<usize>, bool)> = Vec::new();
+    /// Merges the parts that have the same key, in the order of their first appearance.
+    fn shared_parts(&self) -> Vec<SharedPart> {
+        let mut shared = Vec::new();
         let mut by_key = BTreeMap::new();
+
         for (index, entry) in self.entries.iter().enumerate() {
+            // A key that repeats within one database gives a separate part each time.
             let mut seen = BTreeMap::<String, usize>::new();
             for Part { key, text } in entry.parts() {
                 let repeat = *seen.entry(key.clone()).and_modify(|count| *count += 1).or_default();
                 let at = *by_key.entry((key, repeat)).or_insert_with(|| {
-                    distinct.push((text.clone(), BTreeSet::new(), false));
-                    distinct.len() - 1
+                    shared.push(SharedPart {
+                        text: text.clone(),
+                        members: BTreeSet::new(),
+                        varies: false,
+                    });
+                    shared.len() - 1
                 });
-                let (first, members, varies) = &mut distinct[at];
-                members.insert(index);
-                *varies |= *first != text;
+
+                let part = &mut shared[at];
+                part.members.insert(index);
+                part.varies |= part.text != text;
             }
         }
+        shared
+    }
+
+    /// Returns each set of databases with the text that they share, the largest set first.
+    fn groups(&self) -> Vec<(BTreeSet<usize>, String)> {
         let mut groups = BTreeMap::<_, String>::new();
-        for (mut text, members, varies) in distinct {
+        for SharedPart { mut text, members, varies } in self.shared_parts() {
             if varies && let Some(first) = members.first() {
                 let source = format!(" (in {}; similar in the others)", self.entries[*first].name);
                 text.insert_str(text.find('\n').unwrap_or(text.len()), &source);
             }
             groups.entry(members).or_default().push_str(&indented(&text));
         }
+
         let mut groups = Vec::from_iter(groups);
         groups.sort_by_key(|(members, _)| Reverse(members.len()));
         groups
@@ -201,6 +229,7 @@ impl<T: Serialize> Report<T> {
             let some = all.filter(|(index, _)| members.contains(index) == are_members);
             name_list(&Vec::from_iter(some.map(|(_, entry)| entry.name.clone())))
         };
+
         match (members.len(), self.entries.len() - members.len()) {
             (count @ 2.., 0) => format!("all {count} databases"),
             (..=5, _) => names(true),
@@ -217,6 +246,7 @@ impl<T: Serialize> Report<T> {
             let text = self.list_problems.iter().map(|problem| indented(&problem.text()));
             blocks.push(("skipped entries".to_owned(), text.collect()));
         }
+
         let block = |(heading, text): (String, String)| {
             format!("{}:\n{text}", output.paint(Tone::Head, &heading))
         };

@@ -41,11 +41,11 @@ pub(in crate::cli) fn note(line: &str) {
 /// The kind of work that a command does in a database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::cli) enum Work {
-    /// It takes moments, so a database that does not answer is given up.
+    /// The work takes moments, so a database that does not answer in time is unreachable.
     Brief,
-    /// It takes as long as the data needs, and limits its own waits.
+    /// The work takes as long as the data needs, and limits its own waits.
     Long,
-    /// It is long, and must succeed in the main database first, because the others copy from that.
+    /// The work is long, and must succeed in the main database before the others copy from it.
     MainFirst,
 }
 
@@ -83,6 +83,7 @@ pub(in crate::cli) async fn across<T>(
     for listed in &list.databases {
         entries.push(Entry::unfinished(listed.name(), listed.database().place()));
     }
+
     let progress = Progress::new(entries.len());
     let entries = RefCell::new(entries);
 
@@ -104,6 +105,7 @@ pub(in crate::cli) async fn across<T>(
             tokio::join!(main, others);
             return;
         }
+
         main.await;
         let code = entries.borrow()[0].code();
         if code == 0 {
@@ -120,6 +122,7 @@ pub(in crate::cli) async fn across<T>(
         () = progress.log() => {}
         () = signals.next() => {}
     }
+
     progress.bar.finish_and_clear();
     let list_problems = list.problems.into_iter().map(Failure::from).collect();
     Ok(Report { entries: entries.into_inner(), list_problems })
@@ -179,7 +182,7 @@ impl Progress {
         Self { bar: ProgressBar::new(databases as u64), total, running: RefCell::default() }
     }
 
-    /// Keeps naming the databases in progress, unless a bar shows that they advance.
+    /// Periodically names the databases in progress, unless a visible progress bar is advancing.
     async fn log(&self) {
         loop {
             let before = self.bar.position();

@@ -40,6 +40,21 @@ enum Reach {
     Nothing,
 }
 
+impl Reach {
+    /// Classifies a command by its words, such as `["endpoints", "rewrap"]`.
+    fn of(path: &[&str]) -> Self {
+        match path {
+            ["migrate" | "plan" | "apply" | "roles" | "erase" | "doctor" | "check"]
+            | ["tail" | "pipe" | "mcp" | "torture-worker"]
+            | ["endpoints", "rewrap" | "portal"] => Self::All,
+            ["serve" | "tokens" | "fleet" | "citus" | "tenants", ..] => Self::Main,
+            ["up" | "testing" | "demo" | "bench" | "torture", ..] => Self::Apart,
+            ["verify" | "listen" | "completions"] => Self::Nothing,
+            _ => Self::One,
+        }
+    }
+}
+
 /// What the command line says about the databases of a command.
 #[derive(Debug)]
 pub(in crate::cli) struct Scope {
@@ -60,15 +75,8 @@ impl Scope {
             path.push(name);
             leaf = inner;
         }
-        let reach = match path.as_slice() {
-            ["migrate" | "plan" | "apply" | "roles" | "erase" | "doctor" | "check"]
-            | ["tail" | "pipe" | "mcp" | "torture-worker"]
-            | ["endpoints", "rewrap" | "portal"] => Reach::All,
-            ["serve" | "tokens" | "fleet" | "citus" | "tenants", ..] => Reach::Main,
-            ["up" | "testing" | "demo" | "bench" | "torture", ..] => Reach::Apart,
-            ["verify" | "listen" | "completions"] => Reach::Nothing,
-            _ => Reach::One,
-        };
+        let reach = Reach::of(&path);
+
         let mut names = BTreeSet::from_iter(matches.get_one::<String>("in_database").cloned());
         let mut id_problem = None;
         for arg in leaf.ids().map(clap::Id::as_str) {
@@ -76,6 +84,7 @@ impl Scope {
             if !is_event && leaf.try_get_one::<i64>(arg).is_err() {
                 continue;
             }
+
             for text in leaf.get_raw(arg).into_iter().flatten().filter_map(OsStr::to_str) {
                 let Some((name, _)) = split(text) else { continue };
                 names.insert(name.to_owned());
@@ -85,6 +94,7 @@ impl Scope {
                 });
             }
         }
+
         let lists = ["fleet", "fleet_query"].map(|arg| matches.value_source(arg));
         Self {
             command: path.first().copied().unwrap_or_default().to_owned(),
@@ -104,6 +114,7 @@ impl Scope {
             let message = format!("the command names several databases: {}", name_list(&names));
             return Err(Failure::usage(message).hint("run it once for each"));
         }
+
         let is_listed = names.iter().any(|name| name != Fleet::MAIN);
         match self.reach {
             Reach::Apart if is_listed || self.has_fleet_flag => {
@@ -137,6 +148,7 @@ impl Scope {
             (None, _) => return Ok(context.clone()),
             (Some(fleet), _) => fleet,
         };
+
         if context.config.development.url().is_some() {
             if listed.is_some() || self.has_fleet_flag {
                 return Err(Failure::usage("the development server has no fleet")
@@ -145,6 +157,7 @@ impl Scope {
             eprintln!("note: this concerns the development server only, not the fleet");
             return Ok(context.without_fleet());
         }
+
         if let Some(name) = listed {
             let chosen = find(name, &fleet, context).await?;
             if ["tail", "pipe"].contains(&self.command.as_str()) {
@@ -152,6 +165,7 @@ impl Scope {
             }
             return Ok(chosen);
         }
+
         if !self.names.is_empty() {
             return Ok(context.in_main());
         }
@@ -167,6 +181,7 @@ async fn find(name: &str, fleet: &Fleet, context: &Context) -> Result<Context, F
     if let Some(listed) = list.databases.iter().find(|listed| listed.name() == name) {
         return Ok(context.in_database(listed));
     }
+
     let names = list.databases.iter().map(postrider::FleetDatabase::name);
     let names = Vec::from_iter([Fleet::MAIN].into_iter().chain(names).map(str::to_owned));
     let failure = Failure::usage(format!("the fleet has no database `{name}`"))
@@ -175,9 +190,10 @@ async fn find(name: &str, fleet: &Fleet, context: &Context) -> Result<Context, F
     Err(skipped.fold(failure, Failure::hint))
 }
 
-/// An engine must not fan out events before the database has the fleet's subscriptions.
+/// Lets the chosen database join the fleet, so that it has the fleet's subscriptions before an
+/// engine fans out its events.
 async fn join(chosen: &Context) -> Result<(), Failure> {
-    // Not audited, because the engine role cannot write the audit log.
+    // Avoids `Context::admin`, which audits: the engine role cannot write the audit log.
     let main = Admin::connect(&chosen.in_main().database()?, &chosen.schema).await?;
     Admin::connect(&chosen.database()?, &chosen.schema).await?.join_fleet(&main).await?;
     Ok(())

@@ -1,6 +1,6 @@
 //! `postrider jobs bulk`: retry, cancel, move or purge many jobs.
 //!
-//! Exits with code 2 if there is no filter, or a state that the action does not apply to. Batches
+//! Exits with code 2 if there is no filter, or a state that the action does not apply to. Chunks
 //! committed before an outage stay committed. A dry run changes nothing.
 
 use std::process::ExitCode;
@@ -116,6 +116,21 @@ struct Summary {
     left: Option<i64>,
 }
 
+impl Summary {
+    fn describe(&self) -> String {
+        let action = self.action;
+        let jobs = counted(self.jobs, "job");
+
+        match self.left {
+            _ if self.dry_run => format!("{action} would change {jobs}"),
+            None => format!("{action}: {jobs}"),
+            Some(left) => format!(
+                "{action}: {jobs}; {left} more are in use by open transactions: run it again later"
+            ),
+        }
+    }
+}
+
 pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let (name, action, selection) = match command {
         Command::Retry(selection) => ("retry", BulkAction::Retry, selection),
@@ -127,6 +142,7 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
             ("move", BulkAction::Move { run_at }, selection)
         }
     };
+
     let dry_run = selection.dry_run;
     let all = selection.all;
     let ids = selection.ids;
@@ -138,6 +154,7 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
         created_before: selection.before,
         after: None,
     };
+
     let JobSelection { subscription, states, tenant, error, created_before, .. } = &selection;
     let has_filter = !states.is_empty()
         || created_before.is_some()
@@ -146,6 +163,7 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
         return Err(Failure::usage("no filter was given")
             .hint("pass --id, --state, --subscription, --tenant, --error or --before, or --all"));
     }
+
     let admin = context.admin().await?;
     let bar = bar();
     let show = |progress: BulkProgress| {
@@ -153,28 +171,19 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
         bar.set_position(u64::try_from(progress.looked_up_to).unwrap_or(0));
         bar.set_message(format!("{} jobs", progress.jobs));
     };
-    let done = match dry_run {
-        true => admin.preview_jobs(action, &selection, show).await.map(|jobs| (jobs, 0)),
-        false if !ids.is_empty() => {
-            admin.change_jobs_by_id(action, &ids).await.map(|done| (done.jobs, done.left))
-        }
-        false => {
-            let done = admin.change_jobs(action, &selection, |at, _| show(at)).await;
-            done.map(|done| (done.jobs, done.left))
-        }
+    let done = if dry_run {
+        admin.preview_jobs(action, &selection, show).await.map(|jobs| (jobs, 0))
+    } else if ids.is_empty() {
+        let done = admin.change_jobs(action, &selection, |at, _| show(at)).await;
+        done.map(|done| (done.jobs, done.left))
+    } else {
+        admin.change_jobs_by_id(action, &ids).await.map(|done| (done.jobs, done.left))
     };
     bar.finish_and_clear();
+
     let (jobs, left) = done?;
     let done = Summary { action: name, dry_run, jobs, left: (left > 0).then_some(left) };
-    context.output.print(&done, |done| match (done.dry_run, done.left) {
-        (true, _) => format!("{} would change {}", done.action, counted(done.jobs, "job")),
-        (false, None) => format!("{}: {}", done.action, counted(done.jobs, "job")),
-        (false, Some(left)) => format!(
-            "{}: {}; {left} more are in use by open transactions: run it again later",
-            done.action,
-            counted(done.jobs, "job")
-        ),
-    })?;
+    context.output.print(&done, Summary::describe)?;
     Ok(ExitCode::SUCCESS)
 }
 

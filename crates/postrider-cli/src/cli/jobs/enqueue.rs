@@ -82,6 +82,30 @@ struct WaitResult {
     error: Option<String>,
 }
 
+impl WaitResult {
+    /// Returns the message for a completed job, or else a failure with the hint `see`.
+    fn outcome(&self, wait: Duration, see: String) -> Result<String, Failure> {
+        let id = self.enqueued.job_id();
+        match self.ended {
+            Some(JobState::Completed) => {
+                let output =
+                    self.output.as_deref().map(|output| format!(": {}", safe(output.get())));
+                Ok(format!("job {id} completed{}", output.unwrap_or_default()))
+            }
+            Some(state) => {
+                let error = self.error.as_deref().unwrap_or("no reason given");
+                let message =
+                    format!("job {id} was {}: {}", state.as_str(), safe(&error_line(error, 500)));
+                Err(Failure::operation(message).hint(see))
+            }
+            None => {
+                let message = format!("job {id} did not finish within {} s", wait.as_secs());
+                Err(Failure::operation(message).hint(format!("the job was not cancelled; {see}")))
+            }
+        }
+    }
+}
+
 impl Item for JobRequest {
     const NAME: &'static str = "job";
     const DONE: &'static str = "enqueued";
@@ -89,9 +113,9 @@ impl Item for JobRequest {
     async fn write<T: Transaction>(
         recorder: &Recorder,
         to: &mut T,
-        batch: &[Self],
+        chunk: &[Self],
     ) -> Result<usize, Error> {
-        let enqueued = recorder.enqueue_requests(to, batch).await?;
+        let enqueued = recorder.enqueue_requests(to, chunk).await?;
         Ok(enqueued.iter().filter(|job| matches!(job, Enqueued::Inserted(_))).count())
     }
 }
@@ -100,6 +124,7 @@ pub(in crate::cli) async fn run(args: Args, context: &Context) -> Result<ExitCod
     if let Some(source) = &args.ndjson {
         return ndjson::run(source, read_job, usize::from(args.batch), context).await;
     }
+
     let wait = args.wait.map(Duration::from_secs);
     let job = job(&args)?;
     let admin = context.admin().await?;
@@ -107,6 +132,7 @@ pub(in crate::cli) async fn run(args: Args, context: &Context) -> Result<ExitCod
     if let Some(wait) = wait {
         return wait_for(enqueued, wait, &admin, context).await;
     }
+
     context.output.print(&enqueued, |enqueued| match enqueued {
         Enqueued::Inserted(id) => format!("enqueued job {id}"),
         Enqueued::Exists(id) => format!("not enqueued: duplicate of job {id}"),
@@ -139,6 +165,7 @@ async fn wait_for(
     let id = enqueued.job_id();
     let mut waited = WaitResult { enqueued, ended: None, output: None, error: None };
     let see = format!("see: postrider jobs show {id}");
+
     match admin.await_job(id, wait).await {
         Ok(Awaited::Done(end)) => {
             waited.ended = Some(end.state);
@@ -152,21 +179,6 @@ async fn wait_for(
             return print_outcome(context, &waited, Err(failure.prefixed(prefix).hint(see)));
         }
     }
-    let outcome = match waited.ended {
-        Some(JobState::Completed) => {
-            let output = waited.output.as_deref().map(|output| format!(": {}", safe(output.get())));
-            Ok(format!("job {id} completed{}", output.unwrap_or_default()))
-        }
-        Some(state) => {
-            let error = waited.error.as_deref().unwrap_or("no reason given");
-            let message =
-                format!("job {id} was {}: {}", state.as_str(), safe(&error_line(error, 500)));
-            Err(Failure::operation(message).hint(see))
-        }
-        None => {
-            let message = format!("job {id} did not finish within {} s", wait.as_secs());
-            Err(Failure::operation(message).hint(format!("the job was not cancelled; {see}")))
-        }
-    };
-    print_outcome(context, &waited, outcome)
+
+    print_outcome(context, &waited, waited.outcome(wait, see))
 }

@@ -44,6 +44,7 @@ pub(super) async fn declare(args: DeclareArgs, context: &Context) -> Result<Exit
     let kind = args.flags.values()?.into_kind().map_err(Failure::usage)?;
     let name = kind.name().to_owned();
     let result = context.admin().await?.declare_kind(kind).await?;
+
     let outcome = match result {
         KindDeclared::Declared => Ok(format!("declared {name}")),
         KindDeclared::Unchanged => Ok(format!("{name} is unchanged")),
@@ -59,6 +60,7 @@ pub(super) async fn list(context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     let kinds = admin.kinds().await?;
     let attention = admin.subscription_attention(None).await?;
+
     context.output.print(&kinds, |kinds| {
         let head = ["NAME", "STATE", "WAITING", "OLDEST", "DISCARDED", "QUEUE", "TRIES", "VERSION"];
         let mut table = Table::new(context.output, &head);

@@ -119,10 +119,12 @@ pub(super) async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, 
     if items.is_empty() {
         check_name(&admin, subscription.as_deref()).await?;
     }
+
     let ids: Vec<i64> = items.iter().map(|job| job.id).collect();
     let mut waiting = admin.waiting(&ids).await?;
     let items = items.into_iter().map(|job| WithWait { waiting: waiting.remove(&job.id), job });
     let page = Page { items: items.collect(), next };
+
     let is_unfiltered = state.is_none()
         && before.is_none()
         && search.is_empty()
@@ -140,6 +142,7 @@ fn table(page: &Page<WithWait<JobSummary>>, empty: &str, output: Output) -> Stri
     let head =
         ["ID", "STATE", "SUBSCRIPTION", "TRIES", "WHEN", "TYPE", "SUBJECT", "TENANT", "DETAILS"];
     let mut table = Table::new(output, &head);
+
     for WithWait { job, waiting } in &page.items {
         table.row([
             job.id.to_string(),
@@ -157,6 +160,7 @@ fn table(page: &Page<WithWait<JobSummary>>, empty: &str, output: Output) -> Stri
             },
         ]);
     }
+
     let mut text = table.fit_terminal().render(empty);
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
@@ -182,6 +186,7 @@ pub(super) async fn errors(args: ListArgs, context: &Context) -> Result<ExitCode
     if groups.items.is_empty() {
         check_name(&admin, filter.subscription.as_deref()).await?;
     }
+
     context.output.print(&groups, |groups| {
         let mut table =
             Table::new(context.output, &["JOBS", "SUBSCRIPTION", "LATEST JOB", "ERROR"]);
@@ -190,6 +195,7 @@ pub(super) async fn errors(args: ListArgs, context: &Context) -> Result<ExitCode
             let latest = group.job_id.to_string();
             table.row([jobs, group.subscription.clone(), latest, group.error.clone()]);
         }
+
         let state = filter.state.unwrap_or(JobView::Discarded);
         let mut text =
             table.fit_terminal().render(&format!("no matching {state} jobs with errors"));
@@ -208,6 +214,7 @@ pub(super) async fn counts(args: CountArgs, context: &Context) -> Result<ExitCod
     if counts.iter().all(|count| count.jobs.at_least == 0) {
         check_name(&admin, subscription).await?;
     }
+
     context.output.print(&counts, |counts| {
         let mut table = Table::new(context.output, &["STATE", "JOBS"]);
         for count in counts {

@@ -32,6 +32,7 @@ fn result(step: &JobStep) -> Option<String> {
     if let Some(bytes) = step.omitted_bytes {
         return Some(format!("({bytes} bytes, not shown)"));
     }
+
     let Some(event) = &step.event else {
         return step.result.as_ref().map(|result| short(result.get(), RESULT_SHOWN));
     };

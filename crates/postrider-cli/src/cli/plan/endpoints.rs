@@ -53,32 +53,46 @@ async fn compared<'a>(
             Some(id) => Some((id, endpoints.values(&endpoints.get(id).await?).await?)),
             None => None,
         };
+
         let given = read(entry.clone(), now.is_none()).map_err(reject)?;
         let stored = now.as_ref().map(|(_, stored)| stored);
         let checked =
             |values| endpoints.checked(stored, values).map_err(|why| reject(why.to_string()));
         let mut desired = checked(given)?;
+
         if let Some(stored) = stored {
-            // The login may be the tenant's, and nobody else could restore it.
-            let names_login = LOGIN.fields().any(|field| entry.contains_key(field.key));
-            if !names_login && stored.get("url") == desired.get("url") {
-                LOGIN
-                    .fields()
-                    .for_each(|field| desired.set(field.key, stored.get(field.key).clone()));
-                desired = checked(desired)?;
-            }
-            // These texts are the tenant's, unless the file sets them.
-            for key in ["label", "tenant_description"] {
-                if !entry.contains_key(key) {
-                    desired.set(key, stored.get(key).clone());
-                }
-            }
+            desired = keep_settings_of_tenant(desired, stored, entry, checked)?;
             check_fixed(SECTION, name, stored, &desired)?;
             instance.respell_filter(&mut desired, stored.get("filter").as_str()).await?;
         }
         all.push(Compared { name, desired, now });
     }
     Ok(all)
+}
+
+/// Copies into `desired` the stored settings that a tenant may have made in the portal, unless the
+/// file's `entry` sets them. `checked` validates the settings after the login is copied.
+fn keep_settings_of_tenant(
+    mut desired: Values,
+    stored: &Values,
+    entry: &Entry,
+    checked: impl Fn(Values) -> Result<Values, Failure>,
+) -> Result<Values, Failure> {
+    // The login stays while the URL does, because only the tenant could enter it again.
+    let names_login = LOGIN.fields().any(|field| entry.contains_key(field.key));
+    if !names_login && stored.get("url") == desired.get("url") {
+        for field in LOGIN.fields() {
+            desired.set(field.key, stored.get(field.key).clone());
+        }
+        desired = checked(desired)?;
+    }
+
+    for key in ["label", "tenant_description"] {
+        if !entry.contains_key(key) {
+            desired.set(key, stored.get(key).clone());
+        }
+    }
+    Ok(desired)
 }
 
 pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, Failure> {
@@ -109,6 +123,7 @@ pub(super) async fn apply(
 ) -> Result<(), Failure> {
     for Compared { name, desired, now } in compared(section, instance).await? {
         let Some(step) = steps.iter().find(|step| step.is_about(SECTION, name)) else { continue };
+
         if let Some((id, _)) = now {
             let updated = instance.endpoints.patch(id, &desired).await?;
             warn_about_types(&updated, &instance.endpoints).await;

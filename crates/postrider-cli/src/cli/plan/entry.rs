@@ -20,6 +20,7 @@ pub(super) fn values<T: Described>(entry: &Entry, mut implied: Entry) -> Result<
     if let Some(field) = implied.keys().find(|field| entry.contains_key(*field)) {
         return Err(format!("`{field}` is implied by the section"));
     }
+
     implied.extend(entry.clone());
     let body: Value = json(implied).map_err(|error| error.message().to_owned())?;
     let given = postrider::input::from_json::<Given<T>>(&body.to_string());
@@ -68,6 +69,7 @@ pub(super) fn json<'de, D: Deserializer<'de>, T: From<Value>>(from: D) -> Result
             _ => Ok(()),
         }
     }
+
     let mut value = Value::deserialize(from)?;
     convert(&mut value).map_err(D::Error::custom)?;
     Ok(value.into())

@@ -52,6 +52,7 @@ impl File {
             files::with_toml_hint(Failure::usage(message), &text, &error)
                 .hint("see: postrider plan --help")
         })?;
+
         if text.parse::<toml::Table>().is_ok_and(|table| table.is_empty()) {
             eprintln!("warning: {} declares nothing", safe(&shown.to_string()));
         }

@@ -19,7 +19,8 @@ pub(super) fn glob(name: &str) -> Result<Glob, Failure> {
     Glob::parse(name).map_err(|why| invalid_entry(SECTION, name, why))
 }
 
-/// Parses the rules, longest first, so that applying them never shortens a retention in passing.
+/// Parses the rules, longest retention first, so that no type has too short a retention while only
+/// some of them are applied.
 fn parse(section: &Section<String>) -> Result<Vec<(Glob, Duration)>, Failure> {
     let mut rules: Vec<(Glob, Duration)> = Vec::new();
     for (name, text) in section {
@@ -38,9 +39,11 @@ pub(super) async fn plan(
     if section.is_empty() {
         return Ok(steps);
     }
+
     let desired = instance.admin.estimate_retention(&parse(section)?).await?.rules;
     let stored = instance.admin.retention().await?.rules;
     let fields = |rule: &RetentionRule| json!({ "retention": format_millis(rule.retention_ms) });
+
     for rule in desired.iter().filter(|rule| section.contains_key(rule.glob.as_str())) {
         let now = stored.iter().find(|now| now.glob == rule.glob).map(fields);
         steps.extend(Step::between(SECTION, rule.glob.as_str(), now.as_ref(), &fields(rule)));

@@ -14,6 +14,7 @@ pub(super) fn resolved(mut entry: Entry, description: &Description) -> Result<En
             let expected = || format!("{}: expected {{ env = \"NAME\" }}", field.key);
             *value = value_of(variable(value).ok_or_else(expected)?, field.kind)?;
         }
+
         for (_, value) in value.as_table_mut().into_iter().flatten() {
             if let Some(name) = variable(value) {
                 *value = value_of(name, field.kind)?;
@@ -31,7 +32,8 @@ fn value_of(variable: &str, kind: FieldKind) -> Result<toml::Value, String> {
     let value = std::env::var_os(variable).unwrap_or_default();
     let text = match value.to_str() {
         Some(text) => text,
-        // A binary certificate has lost its NUL bytes here, so its field advises converting it.
+        // A variable cannot carry a binary certificate. This placeholder fails the field's check,
+        // whose message advises converting the certificate.
         None if kind == FieldKind::Pem => "binary",
         None => return Err(format!("environment variable {variable} is not UTF-8 text")),
     };
@@ -65,6 +67,7 @@ fn redacted(values: &Values, before: Option<&Values>) -> Value {
             _ => "(another value)".into(),
         }
     }
+
     let mut shown = values.to_public_json();
     for field in values.description().fields().filter(|f| f.kind.is_sealed() && !f.is_fixed) {
         let before = before.map_or(&Value::Null, |before| before.get(field.key));

@@ -22,6 +22,7 @@ impl File {
         steps.extend(endpoints::plan(self, instance).await?);
         steps.extend(sources::plan(self, instance).await?);
         steps.extend(watches::plan(self, instance).await?);
+
         let (mut removed, mut steps): (Vec<_>, Vec<_>) =
             steps.into_iter().partition(|step| step.change == Change::Delete);
         removed.reverse();
@@ -40,6 +41,7 @@ impl File {
         let changes = |section: &str| {
             steps.iter().any(|step| step.section == section && step.change != Change::Delete)
         };
+
         if changes(types::SECTION) {
             types::apply(&self.types, &instance.admin).await?;
         }
@@ -81,6 +83,7 @@ pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Fa
             }
             _ => admin.delete_subscription(&step.name).await,
         };
+
         // The resource may have been deleted concurrently.
         match deleted {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),

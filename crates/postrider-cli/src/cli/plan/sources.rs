@@ -29,6 +29,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
             Err(error) if error.kind() == ErrorKind::NotFound => None,
             stored => Some(stored?),
         };
+
         stored.iter().try_for_each(|stored| check_fixed(SECTION, name, stored, &desired))?;
         steps.extend(secrets::step(SECTION, name, stored.as_ref(), &desired));
     }

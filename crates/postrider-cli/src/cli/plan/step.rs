@@ -64,6 +64,7 @@ impl Step {
         let is_new = now.is_none();
         let now = now.map(flatten).unwrap_or_default();
         let then = flatten(then);
+
         let mut fields: Vec<Difference> = then
             .iter()
             .filter(|(field, _)| *field != "name")
@@ -74,6 +75,7 @@ impl Step {
                 then: value.clone(),
             })
             .collect();
+
         let removed =
             now.iter().filter(|(field, value)| !then.contains_key(*field) && !value.is_null());
         fields.extend(removed.map(|(field, value)| Difference {
@@ -81,6 +83,7 @@ impl Step {
             now: value.clone(),
             then: Value::Null,
         }));
+
         let differs = is_new || !fields.is_empty();
         let change = if is_new { Change::Create } else { Change::Update };
         differs.then(|| Self { section, name: name.to_owned(), change, id: None, fields })
@@ -105,13 +108,15 @@ impl Step {
         };
         let name = safe(&self.name);
         let mut text = format!("{} {} {name}\n", output.paint(tone, sign), self.section);
+
         let width = self.fields.iter().map(|one| one.field.len()).max().unwrap_or(0);
         for Difference { field, now, then } in &self.fields {
             let now = safe(&now.to_string());
             let then = safe(&then.to_string());
-            text.push_str(&match self.change == Change::Create {
-                true => format!("    {field:<width$}  {then}\n"),
-                false => format!("    {field:<width$}  {now} -> {then}\n"),
+            text.push_str(&if self.change == Change::Create {
+                format!("    {field:<width$}  {then}\n")
+            } else {
+                format!("    {field:<width$}  {now} -> {then}\n")
             });
         }
         text
@@ -133,6 +138,7 @@ fn flatten(value: &impl Serialize) -> Map<String, Value> {
             }
         }
     }
+
     let mut fields = Map::new();
     // Serialization cannot fail: declarations only have string keys.
     add("", serde_json::to_value(value).unwrap_or_default(), &mut fields);

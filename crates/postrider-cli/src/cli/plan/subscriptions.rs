@@ -47,33 +47,42 @@ fn implied(section: &str, name: &str) -> Entry {
     implied
 }
 
+/// A declared subscription, with the stored one if it exists.
+struct Compared {
+    desired: Subscription,
+    now: Option<Subscription>,
+}
+
 /// Pairs each declaration with the stored one.
 async fn compared(
     section: &'static str,
     file: &File,
     instance: &Instance,
-) -> Result<Vec<(Subscription, Option<Subscription>)>, Failure> {
+) -> Result<Vec<Compared>, Failure> {
     let known = instance.admin.subscriptions_at_a_glance().await?;
     let mut all = Vec::new();
     for (name, entry) in entries(file, section) {
         let now = known.iter().find(|info| info.declared.name == *name);
         let now = now.map(|info| instance.admin.canonical_subscription(&info.declared));
+
         let mut entry = entry.clone();
         if start(file, name)?.is_some() {
             entry.remove(FROM);
         }
+
         let mut given = values::<Subscription>(&entry, implied(section, name))
             .and_then(|given| with_version(given, now.as_ref().map(|now| now.version)))
             .map_err(|problem| invalid_entry(section, name, problem))?;
         let filter = now.as_ref().and_then(|now| now.filter.as_deref());
         instance.respell_filter(&mut given, filter).await?;
         let desired = given.into_subscription().map_err(|why| invalid_entry(section, name, why))?;
+
         if now.as_ref().is_some_and(|now| now.source != desired.source) {
             let other =
                 if desired.source == Source::Events { "a job kind" } else { "a subscription" };
             return Err(invalid_entry(section, name, format!("{other} already has this name")));
         }
-        all.push((instance.admin.canonical_subscription(&desired), now));
+        all.push(Compared { desired: instance.admin.canonical_subscription(&desired), now });
     }
     Ok(all)
 }
@@ -84,8 +93,9 @@ pub(super) async fn plan(
     instance: &Instance,
 ) -> Result<Vec<Step>, Failure> {
     let compared = compared(section, file, instance).await?;
-    check_globs(file, instance, compared.iter().map(|(desired, _)| desired)).await?;
-    let step = |(desired, now): &(Subscription, Option<Subscription>)| {
+    check_globs(file, instance, compared.iter().map(|compared| &compared.desired)).await?;
+
+    let step = |Compared { desired, now }: &Compared| {
         Step::between(section, &desired.name, now.as_ref(), desired)
             .map(|step| step.at_creation(FROM, from_text(file, &desired.name)))
     };
@@ -104,11 +114,13 @@ async fn check_globs(
     let known = instance.admin.types().await?;
     let names = file.types.keys().chain(known.iter().map(|info| &info.name));
     let types: Vec<TypeName> = names.filter_map(|name| TypeName::parse(name).ok()).collect();
+
     let unmatched = desired.find_map(|desired| {
         let mut globs = desired.globs.iter().filter(|glob| desired.needs_type_for(glob.as_str()));
         let unmatched = globs.find(|glob| !types.iter().any(|name| glob.matches(name)));
         unmatched.map(|glob| (&desired.name, glob.as_str()))
     });
+
     let Some((name, glob)) = unmatched else { return Ok(()) };
     Err(invalid_entry(SECTION, name, format!("the glob `{glob}` matches no type"))
         .hint("declare the type in the same file, in a [types.\"…\"] section"))
@@ -121,14 +133,17 @@ pub(super) async fn apply(
     instance: &Instance,
 ) -> Result<(), Failure> {
     let compared = compared(section, file, instance).await?;
-    for (desired, now) in &compared {
+    for Compared { desired, now } in &compared {
         let from = start(file, &desired.name)?;
         if now.is_none() && from.is_some() {
             Box::pin(instance.admin.create_subscription_from(desired, from)).await?;
         }
     }
-    let desired: Vec<Subscription> = compared.into_iter().map(|(desired, _)| desired).collect();
+
+    let desired: Vec<Subscription> =
+        compared.into_iter().map(|compared| compared.desired).collect();
     instance.admin.declare_subscriptions(&desired).await?;
+
     for step in steps.iter().filter(|step| step.section == section) {
         if step.change == Change::Create {
             instance.record_ownership(step, None).await?;

@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use postrider::admin::{Admin, TypeInfo};
-use postrider::{Check, EventType, Exposure, TypeSchema};
+use postrider::{Check, EventType, Exposure, Invalid, TypeSchema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -42,6 +42,18 @@ impl Declared {
             check: info.check,
         }
     }
+
+    /// Builds the event type that this entry of the file declares.
+    fn event_type(&self, name: &str, version: i32) -> Result<EventType, Invalid> {
+        let mut event_type = EventType::new(name)?.description(&self.description).version(version);
+        if self.exposure == Exposure::External {
+            event_type = event_type.external();
+        }
+        if let Some(schema) = &self.schema {
+            event_type = event_type.schema(TypeSchema::new(schema.clone())?, self.check);
+        }
+        Ok(event_type)
+    }
 }
 
 /// Loads the schemas that are given as paths, relative to `file`.
@@ -56,11 +68,15 @@ pub(super) fn read_schemas(section: &mut Section<Declared>, file: &Path) -> Resu
     Ok(())
 }
 
+/// A declared type, with its settings in the database and in the file.
+struct Compared {
+    desired: EventType,
+    now: Option<Declared>,
+    then: Declared,
+}
+
 /// Pairs each declaration, with its version filled in, with the stored one.
-async fn compared(
-    section: &Section<Declared>,
-    admin: &Admin,
-) -> Result<Vec<(EventType, Option<Declared>, Declared)>, Failure> {
+async fn compared(section: &Section<Declared>, admin: &Admin) -> Result<Vec<Compared>, Failure> {
     let known = admin.types().await?;
     let compare = |(name, declared): (&String, &Declared)| {
         let now = known.iter().find(|info| info.name == *name).map(Declared::known);
@@ -70,39 +86,24 @@ async fn compared(
             let problem = format!("version {version} is below {stored}; versions cannot decrease");
             return Err(invalid_entry(SECTION, name, problem));
         }
+
         let mut then = Declared { version: Some(version), ..declared.clone() };
         if then.schema.is_none() {
             // Keep the stored schema if the file has none.
-            (then.schema, then.check) = match &now {
-                Some(now) => (now.schema.clone(), now.check),
-                None => (None, Check::default()),
-            };
+            then.schema = now.as_ref().and_then(|now| now.schema.clone());
+            then.check = now.as_ref().map(|now| now.check).unwrap_or_default();
         }
-        let desired =
-            EventType::new(name).map_err(|invalid| invalid_entry(SECTION, name, invalid))?;
-        let desired = desired.description(&then.description).version(version);
-        let desired = match then.exposure {
-            Exposure::External => desired.external(),
-            Exposure::Internal => desired,
-        };
-        let desired = match &declared.schema {
-            Some(schema) => {
-                let schema = TypeSchema::new(schema.clone());
-                desired.schema(
-                    schema.map_err(|invalid| invalid_entry(SECTION, name, invalid))?,
-                    then.check,
-                )
-            }
-            None => desired,
-        };
-        Ok((desired, now, then))
+
+        let desired = declared.event_type(name, version);
+        let desired = desired.map_err(|invalid| invalid_entry(SECTION, name, invalid))?;
+        Ok(Compared { desired, now, then })
     };
     section.iter().map(compare).collect()
 }
 
 pub(super) async fn plan(section: &Section<Declared>, admin: &Admin) -> Result<Vec<Step>, Failure> {
     let compared = compared(section, admin).await?;
-    let step = |(desired, now, then): &(EventType, Option<Declared>, Declared)| {
+    let step = |Compared { desired, now, then }: &Compared| {
         Step::between(SECTION, desired.name.as_str(), now.as_ref(), then)
     };
     Ok(compared.iter().filter_map(step).collect())
@@ -110,7 +111,7 @@ pub(super) async fn plan(section: &Section<Declared>, admin: &Admin) -> Result<V
 
 pub(super) async fn apply(section: &Section<Declared>, admin: &Admin) -> Result<(), Failure> {
     let compared = compared(section, admin).await?;
-    let types: Vec<EventType> = compared.into_iter().map(|(desired, ..)| desired).collect();
+    let types: Vec<EventType> = compared.into_iter().map(|compared| compared.desired).collect();
     admin.declare_types(&types).await?;
     Ok(())
 }

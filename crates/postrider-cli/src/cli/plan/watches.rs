@@ -29,7 +29,8 @@ fn differing<'a>(section: &'a [Watch], known: &[WatchReport]) -> Vec<(&'a Watch,
     let compare = |desired: &'a Watch| {
         let found = known.iter().find(|report| is_same_watch(desired, report));
         let now = found.filter(|report| report.info.state == WatchState::Active).map(|report| {
-            // A watch that does not tell whether it was on all columns keeps those that it has.
+            // If a watch has not stored whether it covers all columns, assume what the file says,
+            // so that the watch keeps its columns.
             let is_all = report.all_columns.unwrap_or(desired.columns.is_none());
             let declared = report.info.declared.clone();
             let columns = declared.columns.filter(|_| !is_all);
@@ -46,6 +47,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
         let found = known.iter().find(|report| Some(i64::from(report.info.id)) == owned.id);
         found.is_some_and(|found| file.watches.iter().any(|desired| is_same_watch(desired, found)))
     };
+
     let mut steps = instance.removed(SECTION, has);
     for (desired, now) in differing(&file.watches, &known) {
         match instance.admin.watch_preview(desired).await {
@@ -53,7 +55,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
             Err(error)
                 if error.kind() == ErrorKind::UndeclaredType
                     && file.types.contains_key(&desired.event_type) => {}
-            // The main database of a fleet need not hold the application.
+            // The main database of a fleet need not have the application's tables.
             Err(error) if instance.is_main_of_fleet && is_missing_table(&error) => {
                 note(&format!("note: not watched in the main database: {error}"));
                 continue;
@@ -63,6 +65,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
             }
             Ok(_) => {}
         }
+
         let name = name(&desired.table, &desired.event_type);
         steps.extend(Step::between(SECTION, &name, now.as_ref(), desired));
     }
@@ -70,15 +73,16 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
 }
 
 fn is_missing_table(error: &postrider::Error) -> bool {
-    // What the SQL function refuses about an existing table has a SQLSTATE.
+    // Errors about an existing table come from the SQL function, and so have a SQLSTATE.
     error.field() == Some("table") && error.sqlstate().is_none()
 }
 
-/// Gives the file the existing watches that it created in `main`. Until then, a database in which
-/// they were made by hand could not join the fleet.
+/// Records the file as the owner of this database's watches that it also owns in `main`. Without
+/// that, a database in which they were made by hand could not join the fleet.
 pub(super) async fn adopt(file: &File, main: &Admin, instance: &Instance) -> Result<(), Failure> {
     let known = instance.admin.watch_reports().await?;
     let of_main = main.applied(&file.name).await?;
+
     for desired in &file.watches {
         let name = name(&desired.table, &desired.event_type);
         if of_main.iter().any(|owned| owned.section == SECTION && owned.name == name)
@@ -119,11 +123,14 @@ pub(super) async fn apply(
         let name = name(&desired.table, &desired.event_type);
         let Some(step) = steps.iter().find(|step| step.is_about(SECTION, &name)) else { continue };
         let found = known.iter().find(|report| is_same_watch(desired, report));
-        // Otherwise the watch would stay on the old table, beside a second one.
+
+        // If another table has replaced the watched one, move the watch to it first. Otherwise the
+        // watch would stay on the old table, beside a second one.
         if found.is_some_and(WatchReport::is_replaced) {
             instance.admin.rewatch(&desired.table, None).await?;
         }
         let id = instance.admin.watch(desired).await?;
+
         // Recreating a lost watch does not change its owner.
         if found.is_none() && step.change == Change::Create {
             instance.record_ownership(step, Some(id.into())).await?;

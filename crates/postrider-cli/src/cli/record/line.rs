@@ -69,9 +69,9 @@ impl Item for ImportedEvent {
     async fn write<T: Transaction>(
         recorder: &Recorder,
         to: &mut T,
-        batch: &[Self],
+        chunk: &[Self],
     ) -> Result<usize, Error> {
-        Ok(recorder.import(to, batch).await?.len())
+        Ok(recorder.import(to, chunk).await?.len())
     }
 }
 
@@ -85,6 +85,7 @@ fn id<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Uuid>, D::Error> {
 fn event(line: Line) -> Result<ImportedEvent, Invalid> {
     let invalid = |field, problem: &str| Err(Invalid::new(field, problem));
     let is_copy = input::is_printed_event(line.seq, line.occurred_at.as_deref())?;
+
     let mut event = NewEvent::new(line.r#type, line.subject)?;
     event = match (line.data, line.body, line.content_type) {
         (Some(_), Some(_), _) => return invalid("data", "an event has data or a body, not both"),
@@ -97,6 +98,7 @@ fn event(line: Line) -> Result<ImportedEvent, Invalid> {
         (_, None, Some(_)) => return invalid("body", "is required with content_type"),
         (None, None, None) => event,
     };
+
     if let Some(key) = line.key {
         event = event.key(key)?;
     }

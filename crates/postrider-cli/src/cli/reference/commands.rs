@@ -58,11 +58,14 @@ fn describe(page: &mut Page, command: &Command, parent: &Command, settings: &[Ar
     let name = full_name(command);
     page.add(format!("##{} {name}", "#".repeat(name.matches(' ').count())));
     page.add(sentence(&command.get_long_about().or(command.get_about()).unwrap().to_string()));
+
     if !command.is_subcommand_required_set() {
         let usage = command.clone().render_usage().to_string().replace("Usage:", "");
         page.block("text", &Vec::from_iter(usage.lines().map(str::trim)).join("\n"));
     }
+
     index(page, "Command", subcommands(command));
+
     let inherited = || parent.get_arguments().filter(|arg| arg.is_global_set());
     let (shared, mut own): (Vec<&Arg>, Vec<&Arg>) = command
         .get_arguments()
@@ -74,10 +77,12 @@ fn describe(page: &mut Page, command: &Command, parent: &Command, settings: &[Ar
         let heading = group[0].get_help_heading().unwrap_or("Argument");
         page.table([heading, "Meaning"], group.into_iter().map(row));
     }
+
     if !shared.is_empty() {
         let flags = codes(shared.iter().map(|arg| format!("--{}", arg.get_long().unwrap())));
         page.add(format!("These [settings](settings.md) apply: {flags}."));
     }
+
     notes(page, &command.get_after_help().map(ToString::to_string).unwrap_or_default());
     subcommands(command).for_each(|below| describe(page, below, command, settings));
 }
@@ -96,20 +101,24 @@ fn the_page_has_every_command_and_flag() {
     let mut root = Cli::command();
     let settings = config::keys(&root);
     root.build();
+
     let mut page = Page::new("Commands", "the help texts in crates/postrider-cli");
     page.add(
         "This page has the text of `postrider COMMAND --help` for every command. All of them take \
          the [global options](#global-options). Results go to standard output, and everything \
          else goes to standard error.",
     );
+
     for (heading, commands) in help::groups(&root) {
         index(&mut page, heading, commands.into_iter().filter(|command| is_documented(command)));
     }
+
     page.add("## Global options");
     let options = root.get_arguments().filter(|arg| !arg.is_hide_set());
     page.table(["Option", "Meaning"], options.map(row));
     page.add("## Exit codes");
     page.table(["Code", "Meaning"], exit_codes());
+
     subcommands(&root).for_each(|command| describe(&mut page, command, &root, &settings));
     page.assert_current("docs/reference/commands.md");
 }

@@ -42,6 +42,7 @@ fn row(field: &Field, has_portal: bool) -> [String; 2] {
     meaning.extend(field.is_fixed.then_some(" Cannot be changed."));
     meaning.extend(field.alias.map(|alias| format!(" Also accepted: `{alias}`.")));
     meaning.extend(field.old_flag.map(|flag| format!(" Also accepted: `--{flag}`.")));
+
     let default = match field.default {
         _ if field.is_required => " Required.".to_owned(),
         None | Some("") => String::new(),

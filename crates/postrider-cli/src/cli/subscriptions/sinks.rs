@@ -63,11 +63,14 @@ pub(super) fn list(args: &SinksArgs, context: &Context) -> Result<ExitCode, Fail
     let all = postrider_sinks::all();
     let selected = |sink: &&SinkType| args.sink.is_none_or(|selected| sink.kind == selected);
     let sinks: Vec<Sink> = all.iter().filter(selected).map(describe).collect();
-    if let (Some(selected), true) = (args.sink, sinks.is_empty()) {
+    if let Some(selected) = args.sink
+        && sinks.is_empty()
+    {
         let known: Vec<&str> = all.iter().map(|sink| sink.kind.as_str()).collect();
         let failure = Failure::from(Error::missing_sink(selected));
         return Err(failure.hint(format!("available sinks: {}", known.join(", "))));
     }
+
     context.output.print(&sinks, |sinks| {
         let mut text = String::new();
         for sink in sinks {
@@ -117,6 +120,7 @@ pub(super) async fn check(name: &str, context: &Context) -> Result<ExitCode, Fai
         Err(error) if error.kind() == postrider::ErrorKind::Sink => (false, error.to_string()),
         Err(error) => return Err(error.into()),
     };
+
     let checked = CheckResult { name, takes_events, found };
     let word = if takes_events { "ok" } else { "problem" };
     let line =

@@ -58,6 +58,7 @@ pub(super) async fn for_event(
     ];
     variables.extend(delivery.replay_id().map(|id| ("POSTRIDER_EVENT_REPLAY_ID", id.to_string())));
     variables.extend(database.map(|name| ("POSTRIDER_EVENT_DATABASE", name.to_owned())));
+
     let line = serde_json::to_vec(&Line::of(delivery, database));
     run(script, Input { line, variables }).await
 }
@@ -76,48 +77,44 @@ pub(super) async fn for_job(
         ("POSTRIDER_JOB_IDEMPOTENCY_KEY", job.idempotency_key().to_string()),
     ];
     variables.extend(database.map(|name| ("POSTRIDER_JOB_DATABASE", name.to_owned())));
+
     run(script, Input { line, variables }).await
 }
 
 async fn run(script: &Script, input: Input) -> Outcome {
     match attempt(script, input).await {
         Ok((status, _)) if status.success() => Outcome::Done(None),
-        Ok((status, reason)) => {
-            let ended = match (status.code(), status.signal()) {
-                (Some(code), _) => format!("exit code {code}"),
-                (None, signal) => format!("killed by signal {}", signal.unwrap_or_default()),
-            };
-            let reason = match reason.trim() {
-                "" => ended,
-                stderr => format!("{ended}: {stderr}"),
-            };
-            match status.code() {
-                Some(DATA_ERROR) => Outcome::Discard(reason),
-                _ => Outcome::Retry(reason),
-            }
-        }
+        Ok((status, stderr)) => failure(status, &stderr),
         Err(error) => Outcome::Retry(format!("cannot run the command: {error}")),
+    }
+}
+
+/// Returns the outcome of a command that has failed, with the end of its standard error.
+fn failure(status: ExitStatus, stderr: &str) -> Outcome {
+    let ended = match (status.code(), status.signal()) {
+        (Some(code), _) => format!("exit code {code}"),
+        (None, signal) => format!("killed by signal {}", signal.unwrap_or_default()),
+    };
+    let reason = match stderr.trim() {
+        "" => ended,
+        stderr => format!("{ended}: {stderr}"),
+    };
+
+    match status.code() {
+        Some(DATA_ERROR) => Outcome::Discard(reason),
+        _ => Outcome::Retry(reason),
     }
 }
 
 async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, String)> {
     let line = input.line?;
-    let mut command = Command::new("/bin/sh");
-    if let Some(database) = &script.database {
-        command.env("DATABASE_URL", &**database);
-    }
-    let mut child = command
-        .args(["-c", WAIT, "sh", &script.text])
-        .envs(input.variables)
-        .stdin(Stdio::piped())
-        .stderr(Stdio::piped())
-        // A separate process group keeps Ctrl-C from the command, so that it can finish.
-        .process_group(0)
-        .spawn()?;
+    let mut child = spawn(script, input.variables)?;
+
     let mut group = Group::of(&child);
     if let Some(group) = group.0 {
         guard::register(group)?;
     }
+
     let stdin = child.stdin.take();
     let stderr = child.stderr.take();
     let writing = async {
@@ -128,12 +125,14 @@ async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, 
             let _ = stdin.write_all(b"\n").await;
         }
     };
+
     let mut reason = Vec::new();
     let status = {
         let waiting = async {
             let ((), status) = tokio::join!(writing, child.wait());
             status
         };
+
         let mut reading = std::pin::pin!(read_tail(stderr, &mut reason));
         let mut waiting = std::pin::pin!(waiting);
         tokio::select! {
@@ -144,9 +143,27 @@ async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, 
             () = &mut reading => waiting.await?,
         }
     };
+
     group.ended();
     // PostgreSQL text cannot contain NUL.
     Ok((status, String::from_utf8_lossy(&reason).replace('\0', "\u{fffd}")))
+}
+
+/// Starts a shell that runs the script once it has read a line.
+fn spawn(script: &Script, variables: Vec<(&'static str, String)>) -> std::io::Result<Child> {
+    let mut command = Command::new("/bin/sh");
+    if let Some(database) = &script.database {
+        command.env("DATABASE_URL", &**database);
+    }
+
+    command
+        .args(["-c", WAIT, "sh", &script.text])
+        .envs(variables)
+        .stdin(Stdio::piped())
+        .stderr(Stdio::piped())
+        // A separate process group keeps Ctrl-C from the command, so that it can finish.
+        .process_group(0)
+        .spawn()
 }
 
 /// Forwards the command's standard error and keeps its last bytes.
@@ -157,6 +174,7 @@ async fn read_tail(stderr: Option<ChildStderr>, kept: &mut Vec<u8>) {
         if length == 0 {
             return;
         }
+
         // Keep the output even if our own standard error is closed.
         let _ = tokio::io::stderr().write_all(&buffer[..length]).await;
         kept.extend_from_slice(&buffer[..length]);

@@ -57,11 +57,13 @@ pub(super) fn register(group: Pid) -> io::Result<()> {
     if watched.send("begun", group) {
         return Ok(());
     }
+
     watched.guard = Some(start()?);
     let running: Vec<Pid> = watched.running.iter().copied().collect();
-    match running.into_iter().all(|group| watched.send("begun", group)) {
-        true => Ok(()),
-        false => Err(io::ErrorKind::BrokenPipe.into()),
+    if running.into_iter().all(|group| watched.send("begun", group)) {
+        Ok(())
+    } else {
+        Err(io::ErrorKind::BrokenPipe.into())
     }
 }
 

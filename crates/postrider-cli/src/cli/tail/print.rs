@@ -100,6 +100,7 @@ impl Printer {
             Err(error) => return Outcome::Discard(format!("cannot be written as JSON: {error}")),
         };
         line.push('\n');
+
         let mut out = self.out.lock().await;
         let written = async {
             out.write_all(line.as_bytes()).await?;

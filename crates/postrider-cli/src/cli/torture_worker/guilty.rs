@@ -7,14 +7,15 @@ use serde_json::json;
 
 use super::report;
 
-/// Longer than the timeout of healthy jobs, and shorter than a lease.
+/// How long `block` stalls its thread: longer than the timeout of healthy jobs, and shorter than a
+/// lease.
 const BLOCK: Duration = Duration::from_secs(12);
 
 /// Commits the misdeed that the job names, and then hangs.
 pub(super) async fn misbehave(job: Job<String>) {
     report(json!({ "misdeed": job.arguments }));
     match job.arguments.as_str() {
-        // A panic that is not logged, because the driver would take that for a crash.
+        // `resume_unwind` logs no panic message, which the driver would take for a crash.
         "throw" => std::panic::resume_unwind(Box::new("thrown on purpose")),
         "block" => std::thread::sleep(BLOCK),
         "abort" => std::process::abort(),

@@ -12,7 +12,8 @@ use tokio_postgres::types::Type;
 
 use super::{Failure, PAUSE, WAIT_LIMIT, attempt, declaration, kind};
 
-/// Overrides hostile defaults, and keeps a frozen worker from locking its job for long.
+/// Begins a step's transaction. It overrides the database's hostile defaults, and keeps a frozen
+/// worker from locking its job for long.
 const BEGIN: &str = "begin isolation level read committed read write;
     set local statement_timeout = 0; set local lock_timeout = 0;
     set local idle_in_transaction_session_timeout = '10s'";
@@ -59,15 +60,18 @@ impl Application {
 
     async fn process(&self, steps: &Steps, id: i64) -> Result<(), HandlerError> {
         let wait = |event_type: &str, limit| Wait::new(event_type, format!("process:{id}"), limit);
+
         self.step(steps, id, "reserve", Value::Null).await?;
         steps.sleep("sleep", PAUSE).await?;
         self.step(steps, id, "charge", Value::Null).await?;
+
         let signal = steps.wait("signal", wait("process.signalled", WAIT_LIMIT)).await?;
         if id % 4 == 0 && steps.wait("timeout", wait("process.signalled", PAUSE)).await?.is_some() {
             return Err(HandlerError::permanent(
                 "a second wait got an event, but there is only one",
             ));
         }
+
         self.step(steps, id, "split", json!(signal.map(|event| event.id))).await?;
         let joined = steps.wait("join", wait("process.joined", WAIT_LIMIT)).await?;
         let counts = joined.map(|event| event.data::<Value>()).transpose()?;
@@ -96,12 +100,14 @@ impl Application {
                 Some(client) => client,
                 None => self.database.connect().await?,
             };
+
             client.batch_execute(BEGIN).await?;
             let step = name.to_owned();
             let input = input.to_string();
             steps
                 .run_in(name, &mut client, |client| Box::pin(write(client, id, step, input)))
                 .await?;
+
             client.batch_execute("commit").await?;
             self.idle.lock().await.push(client);
             Ok::<(), HandlerError>(())

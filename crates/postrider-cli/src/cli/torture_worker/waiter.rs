@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::{WAIT_LIMIT, attempt, of_job};
 
-/// Long enough that a move finds some jobs asleep.
+/// The length of each job's sleep, long enough that a move finds some jobs asleep.
 const SLEEP: Duration = Duration::from_secs(1);
 
 /// The arguments of a job.

@@ -39,6 +39,7 @@ pub(in crate::cli) struct Args {
 pub(in crate::cli) async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     let mut types = context.admin().await?.types().await?;
     types.retain(|info| !args.external || info.exposure == Exposure::External);
+
     let document = match args.format.to_lowercase().as_str() {
         "asyncapi" => json_for_terminal(&format!("{:#}", asyncapi(&args.title, &types))),
         _ => markdown(&args.title, &types),
@@ -54,31 +55,22 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
     let mut operations = Map::new();
     let mut messages = Map::new();
     let mut schemas = Map::new();
+
     for info in types {
         let name = &info.name;
         let message = json!({"$ref": format!("#/components/messages/{name}")});
         channels.insert(name.clone(), json!({"address": name, "messages": {name: message}}));
         let channel = format!("#/channels/{name}");
+
         let operation = json!({
             "action": "send",
             "channel": {"$ref": channel},
             "messages": [{"$ref": format!("{channel}/messages/{name}")}],
         });
         operations.insert(name.clone(), operation);
-        let mut message = json!({
-            "name": name,
-            "contentType": "application/json",
-            "x-exposure": info.exposure.as_str(),
-            "x-version": info.version,
-        });
-        if !info.description.is_empty() {
-            message["description"] = info.description.as_str().into();
-        }
-        if let Some(schema) = &info.schema {
-            message["payload"] = draft7::translate(name, schema, &mut schemas);
-        }
-        messages.insert(name.clone(), message);
+        messages.insert(name.clone(), asyncapi_message(info, &mut schemas));
     }
+
     // Derive the version from the declarations, so that it changes only when they do.
     let version = types.iter().map(|info| i64::from(info.version)).sum::<i64>();
     json!({
@@ -91,12 +83,27 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
     })
 }
 
+/// Builds the message of a type, and adds the schemas that its payload refers to to `schemas`.
+fn asyncapi_message(info: &TypeInfo, schemas: &mut Map<String, Value>) -> Value {
+    let name = &info.name;
+    let mut message = json!({
+        "name": name,
+        "contentType": "application/json",
+        "x-exposure": info.exposure.as_str(),
+        "x-version": info.version,
+    });
+
+    if !info.description.is_empty() {
+        message["description"] = info.description.as_str().into();
+    }
+    if let Some(schema) = &info.schema {
+        message["payload"] = draft7::translate(name, schema, schemas);
+    }
+    message
+}
+
 /// Builds a Markdown catalogue with a table of contents and a section for each type.
 fn markdown(title: &str, types: &[TypeInfo]) -> String {
-    // A description must not inject scripts into the rendered page, whether through HTML, inline
-    // links or link reference definitions.
-    let escape =
-        |text: &str| text.replace('<', "&lt;").replace("](", "]&#40;").replace("]:", "]&#58;");
     let mut text = format!("# {title}\n\n| type | exposure | description |\n|---|---|---|\n");
     for info in types {
         let description = escape(&info.description).replace('|', "\\|").replace('\n', " ");
@@ -105,24 +112,33 @@ fn markdown(title: &str, types: &[TypeInfo]) -> String {
         let exposure = info.exposure.as_str();
         text.push_str(&format!("| [{}](#{anchor}) | {exposure} | {description} |\n", info.name));
     }
-    for info in types {
-        text.push_str(&format!("\n## {}\n", info.name));
-        if !info.description.is_empty() {
-            text.push_str(&format!("\n{}\n", escape(&info.description)));
-        }
-        if let Some(schema) = &info.schema {
-            let enforcement = match info.check {
-                Check::Off => "is not checked",
-                Check::Warn => "is checked, but violations only cause a warning",
-                Check::Enforce => "is enforced",
-            };
-            let schema = json_for_terminal(&format!("{schema:#}"));
-            text.push_str(&format!(
-                "\nThe payload schema {enforcement}:\n\n```json\n{schema}\n```\n"
-            ));
-        }
+
+    text.extend(types.iter().map(markdown_section));
+    text
+}
+
+fn markdown_section(info: &TypeInfo) -> String {
+    let mut text = format!("\n## {}\n", info.name);
+    if !info.description.is_empty() {
+        text.push_str(&format!("\n{}\n", escape(&info.description)));
+    }
+
+    if let Some(schema) = &info.schema {
+        let enforcement = match info.check {
+            Check::Off => "is not checked",
+            Check::Warn => "is checked, but violations only cause a warning",
+            Check::Enforce => "is enforced",
+        };
+        let schema = json_for_terminal(&format!("{schema:#}"));
+        text.push_str(&format!("\nThe payload schema {enforcement}:\n\n```json\n{schema}\n```\n"));
     }
     text
+}
+
+/// Keeps a description from injecting scripts into the rendered page, whether through HTML, inline
+/// links or link reference definitions.
+fn escape(text: &str) -> String {
+    text.replace('<', "&lt;").replace("](", "]&#40;").replace("]:", "]&#58;")
 }
 
 #[cfg(test)]

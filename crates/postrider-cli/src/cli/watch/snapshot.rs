@@ -31,6 +31,7 @@ pub(super) async fn run(
     if mode != Mode::Once {
         admin.forget_snapshot(table, event_type).await?;
     }
+
     let started_at = admin.now().await?;
     let mut due = Instant::now();
     let progress = |snapshot: &WatchSnapshot| {
@@ -39,10 +40,12 @@ pub(super) async fn run(
             due = Instant::now() + PROGRESS_EVERY;
         }
     };
+
     let snapshot = match mode {
         Mode::Forget => None,
         _ => Some(admin.snapshot(table, event_type, progress).await?),
     };
+
     let text = match &snapshot {
         Some(WatchSnapshot { finished_at: Some(at), .. }) if *at < started_at => {
             format!("already finished at {}; to repeat it: --snapshot=again", time(*at))
@@ -50,6 +53,7 @@ pub(super) async fn run(
         Some(snapshot) => describe(snapshot),
         None => "forgotten".to_owned(),
     };
+
     let result = json!({ "table": table, "result": "watched", "snapshot": snapshot });
     output.print(&result, |_| format!("watched {table}; snapshot: {text}"))?;
     Ok(ExitCode::SUCCESS)
@@ -60,6 +64,7 @@ pub(super) fn describe(snapshot: &WatchSnapshot) -> String {
     if snapshot.finished_at.is_some() {
         return format!("finished with {rows}");
     }
+
     let all = snapshot.estimated_rows.filter(|all| *all > snapshot.rows);
     let part = all.map(|all| format!(" of about {all} ({} %)", snapshot.rows * 100 / all));
     let state = match snapshot.waits_for {

@@ -20,6 +20,7 @@ pub(super) fn translate(name: &str, root: &Value, components: &mut Object) -> Va
         let schema = as_object(translator.schema(target));
         translator.components.insert(key, schema);
     }
+
     // Code generators name classes after `$id`, but it would change the base of references.
     if translator.keys.is_empty() && root["$id"].is_string() {
         payload["$id"] = root["$id"].clone();
@@ -45,9 +46,10 @@ impl Translator<'_> {
     }
 
     fn keywords(&mut self, keywords: &Object, schema: &Value) -> Value {
-        // The conditions that draft-07 can express only in `allOf`.
         let mut result = Object::new();
+        // The conditions that draft-07 can express only in `allOf`.
         let mut conditions = Vec::new();
+
         for (keyword, value) in keywords {
             match keyword.as_str() {
                 "allOf" => conditions.extend(self.list(value)),
@@ -68,6 +70,7 @@ impl Translator<'_> {
                 }
             }
         }
+
         if result.is_empty() && conditions.len() == 1 && !keywords.contains_key("allOf") {
             return conditions.remove(0);
         }
@@ -123,10 +126,12 @@ impl Translator<'_> {
             .collect()
     }
 
-    /// A reference to the component for a target. Only an unchecked annotation can lack its target.
+    /// Returns a reference to the target's component. The target can be missing only inside an
+    /// annotation, which is not checked when a type is declared.
     fn reference(&mut self, reference: &Value) -> Option<Value> {
         let pointer = reference.as_str()?.strip_prefix('#')?;
         let target = self.root.pointer(pointer)?;
+
         if !self.keys.contains_key(pointer) {
             let key = self.reserve_key(pointer);
             self.keys.insert(pointer.to_owned(), key.clone());
@@ -139,6 +144,7 @@ impl Translator<'_> {
     fn reserve_key(&mut self, pointer: &str) -> String {
         let last = pointer.rsplit_once('/').map_or("root", |(_, last)| last);
         let last = last.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_");
+
         let mut key = format!("{}.{last}", self.name);
         let mut number = 1;
         while self.components.contains_key(&key) {
@@ -159,7 +165,7 @@ fn distinct(values: &[Value]) -> Value {
     firsts.map(|(_, value)| value.clone()).collect()
 }
 
-/// Tools expect payloads and components to be objects, not `true` or `false`.
+/// Turns a boolean schema into an object, which tools expect of payloads and components.
 fn as_object(schema: Value) -> Value {
     match schema {
         Value::Bool(true) => json!({}),
@@ -174,6 +180,7 @@ fn or_null(mut schema: Value) -> Value {
     if may_refuse_null.iter().any(|keyword| schema.get(keyword).is_some()) {
         return json!({"anyOf": [schema, {"type": "null"}]});
     }
+
     if let Some(declared) = schema.get_mut("type") {
         let mut types = declared.as_array().cloned().unwrap_or_else(|| vec![declared.clone()]);
         types.push("null".into());
@@ -191,7 +198,7 @@ fn hide_ref_property(mut schema: Value) -> Value {
     schema
 }
 
-/// Declaring a type does not check annotations, but AsyncAPI does.
+/// Whether AsyncAPI accepts this annotation. Declaring a type does not check annotations.
 fn is_valid_annotation(keyword: &str, value: &Value) -> bool {
     match keyword {
         "title" | "description" | "$comment" | "discriminator" => value.is_string(),
