@@ -56,6 +56,7 @@ pub async fn run(url: &str, count: usize) -> Result<(), Box<dyn Error + Send + S
         .subscribe(payments("billing.mirror")?, move |delivery| {
             mirror(for_mirror.clone(), delivery)
         })
+        .completes_in_transaction()
         .queue("default", 2) // each transactional handler holds a connection
         .migrate_on_start()
         .start()

@@ -4,7 +4,8 @@
 //! [`settle`] writes their outcomes. [`lease`] keeps the session alive and rescues the jobs of dead
 //! ones, [`upkeep`] does the periodic work, and [`signals`] lets idle loops sleep. While the
 //! database is down, every loop waits and retries; a loop exits only at shutdown.
-//! [`fleet`] starts and stops such engines for many databases.
+//! [`fleet`] starts and stops such engines for many databases. [`worker`] lists the steps of a
+//! job from its claim to its settle.
 //!
 //! No connection is held while user code runs, except by a handler that works in an engine
 //! transaction. The engine refuses to start unless the pool can serve all holders at once.

@@ -73,8 +73,8 @@ impl EngineBuilder {
             queues: HashMap::new(),
             name: None,
             relay: Some(RelayConfig {
-                batch_max: 200,
-                batched_max: 1_000,
+                events_max: 200,
+                events_max_if_batched: 1_000,
                 sweep: Duration::from_secs(1),
                 uses_sessions: true,
                 attempts_max: 5,
@@ -219,6 +219,32 @@ impl EngineBuilder {
             + 'static,
     {
         self.subscriptions.push((subscription, Handler::batch_in_transaction(handler)));
+        self
+    }
+
+    /// Declares that the preceding handler completes its jobs in transactions of its own, with
+    /// [`Delivery::complete`] or [`Job::complete`]. If its subscription is batched, each delivery
+    /// then gets a row of its own before it runs, so that the transactions do not conflict. A
+    /// handler in the engine's transaction needs no declaration.
+    ///
+    /// ```no_run
+    /// # use postrider::{Delivery, HandlerError, Subscription};
+    /// # async fn book(_: Delivery) -> Result<(), HandlerError> { Ok(()) }
+    /// # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
+    /// let ledger = Subscription::new("billing.ledger", ["order.paid"])?;
+    /// builder.subscribe(ledger, book).completes_in_transaction();
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn completes_in_transaction(mut self) -> Self {
+        match self.subscriptions.last_mut() {
+            Some((_, handler)) => handler.completes_in_transaction = true,
+            None => {
+                let message = "`completes_in_transaction` must follow `subscribe` or `handle`";
+                self.problem = Some(Error::new(ErrorKind::Configuration, message));
+            }
+        }
         self
     }
 
@@ -370,8 +396,8 @@ impl EngineBuilder {
             self.problem = Some(Error::new(ErrorKind::Configuration, message));
         }
         if let Some(relay) = &mut self.relay {
-            relay.batch_max = events;
-            relay.batched_max = events;
+            relay.events_max = events;
+            relay.events_max_if_batched = events;
         }
         self
     }

@@ -1,14 +1,21 @@
 //! From a claimed job to the end of its attempt.
 //!
-//! A [`Consumer`] says how many jobs it takes and reports how they ended: [`handler`], [`pipe`],
-//! [`sink`], [`sql`] and `webhook`. The [`supervisor`] runs every attempt under its timeout, its
-//! cancellation and the session's lease. [`concurrent`] and [`serial`] are the two ways to line
-//! attempts up. One more consumer, [`pull`], runs in its client, so the lease in the database
-//! supervises it.
+//! A [`Consumer`] does the work of jobs and returns how they ended: [`handler`], [`pipe`],
+//! [`sink`], [`sql`] and `webhook`. The [`supervisor`] makes every [`call`] of a consumer, under
+//! its timeout, its cancellation and the session's lease. One more consumer, [`pull`], runs in its
+//! client, so the lease in the database supervises it.
+//!
+//! A dispatcher decides which jobs share a call, and when it starts. There are three ways:
+//!
+//! - [`concurrent`] gives each job of a handler a call and a task of its own.
+//! - [`together`] does the same for a batched subscription in one task, and gathers the outcomes so
+//!   that a batch's row can be settled whole. It also forms the calls of batch handlers.
+//! - [`serial`] makes the calls of a sink or a SQL function one after another.
 
 #[cfg(feature = "webhook")]
 pub(super) mod alert;
 mod batch;
+mod call;
 mod checkpoints;
 mod concurrent;
 mod consumer;
@@ -26,15 +33,17 @@ mod sinks;
 mod sql;
 mod steps;
 mod supervisor;
+mod task;
 mod timeout;
 mod together;
 mod trace;
 mod transaction;
+mod undeclared;
 #[cfg(feature = "webhook")]
 pub(super) mod webhook;
 
 pub use batch::Batch;
-pub(super) use concurrent::Concurrent;
+pub(super) use concurrent::ConcurrentDispatcher;
 pub(super) use consumer::Consumer;
 pub use delivery::Delivery;
 pub use failure::FailedAttempt;
@@ -43,4 +52,5 @@ pub(super) use handler::Handler;
 pub use job::Job;
 pub(super) use sinks::Sinks;
 pub use steps::Steps;
-pub(super) use supervisor::{STOP_GRACE, Supervision};
+pub(super) use supervisor::SupervisorContext;
+pub(super) use task::STOP_GRACE;

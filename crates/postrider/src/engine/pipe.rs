@@ -9,9 +9,9 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, BufReader};
 use tokio::task::JoinHandle;
 
-use self::start::Start;
+use self::start::WorkerDeclarations;
 use super::builder::EngineBuilder;
-use super::consume::pipe::{Closed, Link, ToWorker, read_line};
+use super::consume::pipe::{CloseReason, Link, ToWorker, read_line};
 use crate::{Error, ErrorKind};
 
 /// How long a worker may take to read the engine's last lines.
@@ -28,7 +28,7 @@ const READ_BYTES: usize = 64 * 1024;
 /// # }
 /// ```
 pub struct Pipe {
-    start: Start,
+    declarations: WorkerDeclarations,
     link: Arc<Link>,
     reading: JoinHandle<()>,
     writing: JoinHandle<()>,
@@ -48,20 +48,21 @@ impl Pipe {
         if !read_line(&mut input, &mut line).await.map_err(|problem| invalid_line(&problem))? {
             return Err(invalid_line("the input ended before the line `start`"));
         }
-        let start = Start::parse(&String::from_utf8_lossy(&line))?;
+        let declarations = WorkerDeclarations::parse(&String::from_utf8_lossy(&line))?;
+
         let link = Arc::new(Link::default());
         let reader = Arc::clone(&link);
         let writer = Arc::clone(&link);
         let reading = tokio::spawn(async move { reader.read(input).await });
         let writing = tokio::spawn(async move { writer.write(output).await });
-        Ok(Self { start, link, reading, writing })
+        Ok(Self { declarations, link, reading, writing })
     }
 
     /// Adds the worker's declarations, handlers and limits to an engine. Set its fleet before this.
     /// The fleet is removed unless the worker asks for it, so that a test declares nothing there.
     #[must_use]
     pub fn configure(&self, builder: EngineBuilder) -> EngineBuilder {
-        self.start.configure(builder, &self.link)
+        self.declarations.configure(builder, &self.link)
     }
 
     /// Runs an engine for the worker, until `shutdown` resolves or the worker stops or exits.
@@ -76,13 +77,14 @@ impl Pipe {
         builder: EngineBuilder,
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), Error> {
-        if builder.fleet.is_some() && !self.start.knows_fleets {
+        if builder.fleet.is_some() && !self.declarations.knows_fleets {
             let message = "a fleet is configured, but the worker does not say that it serves one";
             return Err(Error::new(ErrorKind::Configuration, message).with_hint(
                 "upgrade its package and give its `App` the option `fleet`; a worker of your own \
                  sends `\"fleet\": true` in its first line",
             ));
         }
+
         let link = Arc::clone(&self.link);
         let mut stop = std::pin::pin!(async {
             tokio::select! {
@@ -90,6 +92,7 @@ impl Pipe {
                 () = link.until_closed() => {}
             }
         });
+
         let ended = tokio::select! {
             () = &mut stop => Ok(()),
             engine = Box::pin(self.configure(builder).start()) => {
@@ -114,13 +117,14 @@ impl Pipe {
         self.finish(ended).await
     }
 
-    /// Sends the last lines, and prefers the worker's fault to the engine's result.
+    /// Sends the last lines. Returns the worker's fault if there was one, and otherwise `ended`.
     async fn finish(&mut self, ended: Result<(), Error>) -> Result<(), Error> {
-        self.link.hang_up(Closed::ByWorker);
+        self.link.hang_up(CloseReason::ByWorker);
         let _ = tokio::time::timeout(FLUSH_WITHIN, &mut self.writing).await;
+
         match self.link.closed() {
-            Some(Closed::Invalid(problem)) => Err(invalid_line(&problem)),
-            Some(Closed::Stuck(problem)) => Err(Error::new(ErrorKind::Stuck, problem)
+            Some(CloseReason::Invalid(problem)) => Err(invalid_line(&problem)),
+            Some(CloseReason::Stuck(problem)) => Err(Error::new(ErrorKind::Stuck, problem)
                 .with_hint("let the handler's calls time out, or raise its timeout")),
             _ => ended,
         }
@@ -130,13 +134,13 @@ impl Pipe {
     /// that while a forked process keeps the input open.
     pub fn on_exit(&self) -> impl Fn() + Send + use<> {
         let link = Arc::clone(&self.link);
-        move || link.hang_up(Closed::ByWorker)
+        move || link.hang_up(CloseReason::ByWorker)
     }
 }
 
 impl Drop for Pipe {
     fn drop(&mut self) {
-        self.link.hang_up(Closed::ByWorker);
+        self.link.hang_up(CloseReason::ByWorker);
         self.reading.abort();
         self.writing.abort();
     }

@@ -18,9 +18,10 @@ use tracing::Instrument as _;
 use uuid::Uuid;
 
 use super::claim::{
-    Capacity, Handover, Holdings, Isolation, Permits, ProcessLimits, Scheduler, Takers,
+    Capacity, Dispatchers, Handover, Isolation, Permits, ProcessLimits, Queues, Scheduler,
+    SessionLeases,
 };
-use super::consume::{Concurrent, Consumer, FailureHooks, Sinks, Supervision};
+use super::consume::{ConcurrentDispatcher, Consumer, FailureHooks, Sinks, SupervisorContext};
 use super::lease::neighbours::Presence;
 use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus};
 use super::settle::Settler;
@@ -137,9 +138,11 @@ impl Sessions {
         let id = self.store.mark().session_id();
         let opened_at = Instant::now();
         let presence = Presence::of(id);
+
         let lease = self.connectivity.lease();
         let renewal = self.store.open_session(id, &self.config.new_session(), lease).await?;
         self.connectivity.renewed(renewal);
+
         let ids = self.config.register(&self.store, id).await?;
         let stored = self.store.subscriptions().await?;
         let register = |(id, own): (i32, &Subscription)| {
@@ -155,76 +158,57 @@ impl Sessions {
     /// Runs one session after another until told to stop.
     pub(super) async fn run(self, mut session: Session, mut stop: watch::Receiver<bool>) {
         while self.run_one(&session, &mut stop).await == Phase::Lost {
-            session = loop {
-                let opened = self.open().await;
-                self.signals.health.note(Part::Lease, &opened);
-                match opened {
-                    Ok(session) => break session,
-                    Err(error) => tracing::warn!(%error, "no new session could be opened yet"),
-                }
-                tokio::select! {
-                    () = tokio::time::sleep(SESSION_AGAIN) => {}
-                    _ = stop.wait_for(|stop| *stop) => return,
-                }
-            };
+            match self.reopen(&mut stop).await {
+                Some(next) => session = next,
+                None => return,
+            }
         }
-        let closed = self.store.close_session(session.id).await;
-        if closed.is_ok() {
-            self.store.write_tally().await;
-        }
-        // Drop the globs that only this session still needed.
-        let narrowed = if closed.is_ok() { self.store.narrow_globs().await } else { closed };
-        if let Err(error) = narrowed {
+
+        if let Err(error) = self.close(&session).await {
             tracing::debug!(%error, "the session could not be closed; its lease will expire");
         }
+    }
+
+    /// Tries to open a session until that succeeds. Returns `None` if told to stop first.
+    async fn reopen(&self, stop: &mut watch::Receiver<bool>) -> Option<Session> {
+        loop {
+            let opened = self.open().await;
+            self.signals.health.note(Part::Lease, &opened);
+            match opened {
+                Ok(session) => return Some(session),
+                Err(error) => tracing::warn!(%error, "no new session could be opened yet"),
+            }
+
+            tokio::select! {
+                () = tokio::time::sleep(SESSION_AGAIN) => {}
+                _ = stop.wait_for(|stop| *stop) => return None,
+            }
+        }
+    }
+
+    async fn close(&self, session: &Session) -> Result<(), Error> {
+        self.store.close_session(session.id).await?;
+        self.store.write_tally().await;
+        // Drop the globs that only this session still needed.
+        self.store.narrow_globs().await
     }
 
     /// Claims until told to stop, then drains, renewing all along. Returns the session's last
     /// phase.
     async fn run_one(&self, session: &Session, stop: &mut watch::Receiver<bool>) -> Phase {
         let status = SessionStatus::default();
-        let (finished, to_settle) = mpsc::unbounded_channel();
-        let heartbeat = Heartbeat {
-            store: self.renewals.clone(),
-            session: session.id,
-            opened_at: session.opened_at,
-            connectivity: Arc::clone(&self.connectivity),
-            signals: Arc::clone(&self.signals),
-            status: status.clone(),
-        };
-        let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
-        let settling = tokio::spawn(settler.run(to_settle).in_current_span());
-        let signals = Arc::clone(&self.signals);
-        let running = watch::Sender::new(());
-        let supervision = Supervision {
-            status: status.clone(),
-            signals,
-            finished,
-            running,
-            process_limit: None,
-            isolation: None,
-            failure_hooks: FailureHooks::default(),
-        };
-        let worker = self.worker(session, supervision);
-        self.handover.open(Arc::clone(&worker.holdings), worker.takers.clone());
-        let Config { poll, drain_limit, .. } = self.config;
-        let mut tasks = Tasks {
-            heartbeat: tokio::spawn(heartbeat.run().in_current_span()),
-            worker: tokio::spawn(
-                worker.run(Arc::clone(&self.handover), poll, drain_limit).in_current_span(),
-            ),
-            status: &status,
-            handover: &self.handover,
-        };
+        let (mut tasks, settler) = self.start_tasks(session, &status);
+
         let working = async {
             tokio::select! {
                 _ = &mut tasks.worker => return Phase::Lost,
                 _ = stop.wait_for(|stop| *stop) => status.enter(Phase::Draining),
             }
             let _ = (&mut tasks.worker).await;
+
             // The settler ends when the last outcome is written or known to be stale.
             tokio::select! {
-                _ = settling => {}
+                _ = settler => {}
                 () = status.until(|status| status.is_expired) => tracing::warn!(
                     "stopping while the database is down; unsettled jobs will run again"
                 ),
@@ -236,6 +220,7 @@ impl Sessions {
             phase = working => Some(phase),
             _ = &mut tasks.heartbeat => None,
         };
+
         status.enter(Phase::Lost);
         if phase == Some(Phase::Lost) {
             // The worker panicked. Its jobs must not stay under a lease that is still renewed.
@@ -250,56 +235,119 @@ impl Sessions {
         phase.unwrap_or(Phase::Lost)
     }
 
-    /// Sets up the worker of a session, with a capacity for each queue of its subscriptions.
-    fn worker(&self, session: &Session, supervision: Supervision) -> Worker {
+    /// Starts a session's heartbeat and worker, and its settler, which is returned apart because it
+    /// is never aborted.
+    fn start_tasks<'a>(
+        &'a self,
+        session: &Session,
+        status: &'a SessionStatus,
+    ) -> (SessionTasks<'a>, JoinHandle<()>) {
+        let (to_settler, results) = mpsc::unbounded_channel();
+        let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
+        let settler = tokio::spawn(settler.run(results).in_current_span());
+
+        let heartbeat = Heartbeat {
+            store: self.renewals.clone(),
+            session: session.id,
+            opened_at: session.opened_at,
+            connectivity: Arc::clone(&self.connectivity),
+            signals: Arc::clone(&self.signals),
+            status: status.clone(),
+        };
+
+        let context = SupervisorContext {
+            status: status.clone(),
+            signals: Arc::clone(&self.signals),
+            settler: to_settler,
+            running: watch::Sender::new(()),
+            process_limit: None,
+            isolation: None,
+            failure_hooks: FailureHooks::default(),
+        };
+        let worker = self.worker(session, context);
+        self.handover.open(Arc::clone(&worker.leases), worker.dispatchers.clone());
+        let Config { poll, drain_limit, .. } = self.config;
+        let working = worker.run(Arc::clone(&self.handover), poll, drain_limit);
+
+        let tasks = SessionTasks {
+            heartbeat: tokio::spawn(heartbeat.run().in_current_span()),
+            worker: tokio::spawn(working.in_current_span()),
+            status,
+            handover: &self.handover,
+        };
+        (tasks, settler)
+    }
+
+    fn worker(&self, session: &Session, context: SupervisorContext) -> Worker {
         let config = &self.config;
-        let holdings = Holdings::new(self.store.clone(), session.id);
-        let mut scheduler = Scheduler::new(Arc::clone(&holdings), config.poll);
-        let all = || session.registered.iter().zip(&config.declared);
+        let leases = SessionLeases::new(self.store.clone(), session.id);
+        let mut scheduler = Scheduler::new(Arc::clone(&leases), config.poll);
+        let dispatchers = self.dispatchers(session, scheduler.queues(), &context);
+
+        let sinks = Sinks::new(
+            self.store.clone(),
+            session.id,
+            context.clone(),
+            config.sinks.clone(),
+            config.function_slots,
+        );
+        let isolation = Arc::clone(&config.isolation);
+        Worker { scheduler, leases, dispatchers, sinks, context, isolation }
+    }
+
+    /// Creates a dispatcher for each declared subscription. Those of one queue share a capacity.
+    fn dispatchers(
+        &self,
+        session: &Session,
+        queues: &mut Queues,
+        context: &SupervisorContext,
+    ) -> Dispatchers {
+        let config = &self.config;
         let mut capacities = HashMap::new();
-        let mut takers = Takers::new();
-        for ((id, queue), own) in all() {
+        let mut dispatchers = Dispatchers::new();
+
+        for ((id, queue), own) in session.registered.iter().zip(&config.declared) {
             let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
             let process_limit = config.process_limits.of(queue, limit);
             let capacity = capacities.entry(queue).or_insert_with(|| {
-                // The pool check did not cover a queue named by another version of the code, so
-                // handlers that hold a connection run one at a time there.
-                let is_unchecked = all().any(|((_, of), own)| {
-                    of == queue && own.holds_connection && own.subscription.policy.queue != *queue
-                });
-                let permits =
-                    process_limit.as_ref().map(|of| Permits::new(of, &supervision.signals));
-                let limit = if is_unchecked { 1 } else { limit };
-                Capacity::with_permits(limit, scheduler.queues().of(queue), permits)
+                let permits = process_limit.as_ref().map(|of| Permits::new(of, &self.signals));
+                let slots = if self.escaped_pool_check(session, queue) { 1 } else { limit };
+                Capacity::with_permits(slots, queues.of(queue), permits)
             });
-            let declared = &own.subscription;
-            let consumer = Arc::clone(&own.consumer);
-            let mut supervision = Supervision { process_limit, ..supervision.clone() };
+
+            let mut context = SupervisorContext { process_limit, ..context.clone() };
             if own.runs_application_code() {
-                supervision.isolation = Some(Arc::clone(&config.isolation));
-                supervision.failure_hooks = config.failure_hooks.clone();
+                context.isolation = Some(Arc::clone(&config.isolation));
+                context.failure_hooks = config.failure_hooks.clone();
             }
-            let taker = Concurrent::new(declared, consumer, Arc::clone(capacity), supervision);
-            takers.insert(*id, Arc::new(taker));
+
+            let consumer = Arc::clone(&own.consumer);
+            let capacity = Arc::clone(capacity);
+            let dispatcher =
+                ConcurrentDispatcher::new(&own.subscription, consumer, capacity, context);
+            dispatchers.insert(*id, Arc::new(dispatcher));
         }
-        let store = self.store.clone();
-        let types = config.sinks.clone();
-        let sinks =
-            Sinks::new(store, (session.id, supervision.clone()), types, config.function_slots);
-        let isolation = Arc::clone(&config.isolation);
-        Worker { scheduler, holdings, takers, sinks, supervision, isolation }
+        dispatchers
+    }
+
+    /// Whether newer code or an operator has moved a handler that holds a connection to `queue`.
+    /// The pool was not checked for that queue's limit, so its jobs must run one at a time.
+    fn escaped_pool_check(&self, session: &Session, queue: &str) -> bool {
+        session.registered.iter().zip(&self.config.declared).any(|((_, stored_queue), own)| {
+            stored_queue == queue && own.holds_connection && own.subscription.policy.queue != queue
+        })
     }
 }
 
-/// The tasks of a session. They and its attempts are aborted when this is dropped.
-struct Tasks<'a> {
+/// The tasks of a session. They and the session's attempts are aborted when this is dropped.
+struct SessionTasks<'a> {
     heartbeat: JoinHandle<()>,
     worker: JoinHandle<()>,
     status: &'a SessionStatus,
     handover: &'a Handover,
 }
 
-impl Drop for Tasks<'_> {
+impl Drop for SessionTasks<'_> {
     fn drop(&mut self) {
         self.status.enter(Phase::Lost);
         self.handover.close();

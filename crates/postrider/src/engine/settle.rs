@@ -13,9 +13,9 @@ mod unreached;
 mod write;
 
 pub(super) use decisions::Decisions;
-pub(super) use end::{End, Ending, Terms};
+pub(super) use end::{AttemptEnd, AttemptResult, ClaimTerms, JobResources, SlotAction};
 pub(super) use neighbours::neighbours_report;
 pub(super) use rule::{Outage, not_stored};
-pub(super) use settler::{Finished, Settler, Then};
+pub(super) use settler::Settler;
 pub(super) use unreached::Unreached;
 pub(super) use write::write;

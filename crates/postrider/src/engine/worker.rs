@@ -1,5 +1,23 @@
 //! The worker of one session: it joins the claims to the consumers, and drains them at the end.
 //!
+//! # The way of a job
+//!
+//! | Step | Where | Result |
+//! |---|---|---|
+//! | 1. Claim due jobs for the free slots | `Scheduler::round`, `claimer::claim` | `ClaimedJob` |
+//! | 2. Give each job a slot | `SessionLeases::hand_out` | `JobWithSlot` |
+//! | 3. Arrange jobs into calls | `Dispatcher::dispatch`, `Supervisor::accept` | `SupervisedJob` |
+//! | 4. Do the work of its `JobInput` | `Supervisor::run`, `Consumer::consume` | `CallResult` |
+//! | 5. Set each job's `AttemptEnd` | `Supervisor::conclude` | `AttemptResult` |
+//! | 6. Decide between done, retry and discard | `Settler::decide`, `rule::next` | `NextState` |
+//! | 7. Write that, and free the slot | `settle::write`, `Settler::release_slots` | |
+//!
+//! Steps 1 and 2 are in `claim/`, and run in the worker's task. Steps 3 to 5 are in `consume/`: the
+//! dispatcher starts a task for the supervisor, which starts one for the consumer. Steps 6 and 7
+//! are in `settle/`, and run in the settler's task, for many jobs at once.
+//!
+//! # The end of a session
+//!
 //! At shutdown, attempts may finish within the drain limit; the rest are stopped, and their jobs
 //! return to pending. After a lost session, the worker waits for its aborted attempts to exit,
 //! because the process's next session may claim the same jobs.
@@ -7,8 +25,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::claim::{Handover, Holdings, Isolation, Scheduler, Takers};
-use super::consume::{STOP_GRACE, Sinks, Supervision};
+use super::claim::{Dispatchers, Handover, Isolation, Scheduler, SessionLeases};
+use super::consume::{STOP_GRACE, Sinks, SupervisorContext};
 use super::lease::Phase;
 use super::signals::Part;
 use crate::Error;
@@ -20,18 +38,37 @@ const CLAIM_AGAIN: Duration = Duration::from_millis(500);
 /// The worker of one session.
 pub(super) struct Worker {
     pub(super) scheduler: Scheduler,
-    pub(super) holdings: Arc<Holdings>,
-    pub(super) takers: Takers,
+    pub(super) leases: Arc<SessionLeases>,
+    pub(super) dispatchers: Dispatchers,
     pub(super) sinks: Sinks,
-    pub(super) supervision: Supervision,
+    pub(super) context: SupervisorContext,
     pub(super) isolation: Arc<Isolation>,
 }
 
 impl Worker {
-    /// Claims, at least every `poll`, until the session drains or is lost.
+    /// Claims until the session drains or is lost, and then ends its attempts.
     pub(super) async fn run(mut self, handover: Arc<Handover>, poll: Duration, drain: Duration) {
-        let status = self.supervision.status.clone();
-        let signals = self.supervision.signals.clone();
+        self.claim_while_working(poll).await;
+        handover.close();
+
+        tokio::select! {
+            biased;
+            () = self.context.status.until(|status| status.phase == Phase::Lost) => {}
+            () = self.drain(drain) => return,
+        }
+
+        // The session is lost, so the supervisors are aborting their calls.
+        let exited = self.context.running.closed();
+        if tokio::time::timeout(STOP_GRACE + Duration::from_secs(1), exited).await.is_err() {
+            tracing::warn!("some handlers cannot be stopped; their jobs may run twice at once");
+        }
+    }
+
+    /// Claims whenever the worker is woken, and at least every `poll`.
+    async fn claim_while_working(&mut self, poll: Duration) {
+        let status = self.context.status.clone();
+        let signals = Arc::clone(&self.context.signals);
+
         while status.read(|status| status.phase == Phase::Working) {
             let wait = tokio::select! {
                 // The jobs of an interrupted claim are rescued with the session.
@@ -42,32 +79,24 @@ impl Worker {
                 tokio::task::yield_now().await;
                 continue;
             }
+
             tokio::select! {
                 () = signals.wakes.work.notified() => {}
                 () = tokio::time::sleep(wait) => {}
                 () = status.until(|status| status.phase != Phase::Working) => {}
             }
         }
-        handover.close();
-        tokio::select! {
-            biased;
-            () = status.until(|status| status.phase == Phase::Lost) => {}
-            () = self.drain(drain) => return,
-        }
-        let gone = self.supervision.running.closed();
-        if tokio::time::timeout(STOP_GRACE + Duration::from_secs(1), gone).await.is_err() {
-            tracing::warn!("some handlers cannot be stopped; their jobs may run twice at once");
-        }
     }
 
     /// Makes one round of claims. Returns how long to wait for the next.
     async fn turn(&mut self, poll: Duration) -> Duration {
-        if self.supervision.status.read(|status| status.is_expired) {
+        if self.context.status.read(|status| status.is_expired) {
             // No job starts until the heartbeat renews the lease and wakes the worker.
             return poll;
         }
+
         let claimed = self.claim(poll).await;
-        self.supervision.signals.health.note(Part::Claims, &claimed);
+        self.context.signals.health.note(Part::Claims, &claimed);
         match claimed {
             Ok(again_in) => jittered(poll).min(again_in),
             Err(error) => {
@@ -77,25 +106,30 @@ impl Worker {
         }
     }
 
+    /// Brings the sinks up to date, and claims. Returns when more jobs may be due.
     async fn claim(&mut self, poll: Duration) -> Result<Duration, Error> {
-        let has_changed = self.supervision.signals.wakes.has_changed();
+        let has_changed = self.context.signals.wakes.has_changed();
         let every = if has_changed { Duration::ZERO } else { poll };
-        let followed = self.sinks.follow(&mut self.takers, self.scheduler.queues(), every).await;
+        let followed =
+            self.sinks.follow(&mut self.dispatchers, self.scheduler.queues(), every).await;
         if has_changed || !matches!(followed, Ok(false)) {
             self.scheduler.invalidate();
         }
 
-        // A job that reserves the process during this round waits for the jobs that it brings.
+        // The round counts as a job in the process, so that an isolated job also waits for the jobs
+        // that the round is about to bring.
         let _round = (!self.isolation.is_reserved()).then(|| self.isolation.enter());
-        // Sinks that cannot be brought up to date hold up no handler.
-        let again_in = self.scheduler.round(&self.takers).await?;
+        // An error about the sinks is returned only after the round, so that it delays no handler.
+        let again_in = self.scheduler.round(&self.dispatchers).await?;
         followed.map(|_| again_in)
     }
 
     /// Lets attempts finish within `limit`, and then asks the rest to stop.
     async fn drain(&self, limit: Duration) {
-        let Supervision { status, running, signals, .. } = &self.supervision;
+        let SupervisorContext { status, running, signals, .. } = &self.context;
         self.return_lost().await;
+
+        // A fleet's retired engine may finish its jobs without a limit, until the process stops.
         tokio::select! {
             () = signals.until_not_retiring() => {}
             () = running.closed() => {}
@@ -103,14 +137,15 @@ impl Worker {
         if tokio::time::timeout(limit, running.closed()).await.is_err() {
             tracing::info!(jobs = running.receiver_count(), "stopping unfinished handlers");
         }
+
         status.enter(Phase::Stopping);
-        // A fan-out may have been under way when the drain began.
-        self.holdings.until_quiet().await;
+        // A fan-out that was under way when the drain began may still start jobs, or lose them.
+        self.leases.until_fan_outs_end().await;
         self.return_lost().await;
     }
 
     async fn return_lost(&self) {
-        if let Err(error) = self.holdings.return_lost().await {
+        if let Err(error) = self.leases.return_lost().await {
             tracing::debug!(%error, "jobs of a lost claim stay until the session ends");
         }
     }

@@ -282,6 +282,7 @@ async fn an_invalid_first_line_names_its_problem() {
         (start(r#""kinds": [{"name": "k", "policy": {"backoff": "x"}}]"#), "`k`: policy.backoff"),
         (start(r#""periodic": [{"name": "p", "kind": "k", "cron": "x"}]"#), "periodic job `p`"),
         (start(r#""backfills": {"s": "2d"}"#), "`s` is not a subscription"),
+        (start(r#""completes_in_transaction": ["s"]"#), "`s` is not a subscription or job kind"),
     ] {
         let opened = Pipe::open(std::io::Cursor::new(line), tokio::io::sink()).await;
         let error = opened.err().expect(problem);

@@ -79,7 +79,7 @@ impl EngineBuilder {
 
         let deliveries = self.add_webhooks(&store).await?;
         let has_deliveries = deliveries.is_some();
-        let is_piped = self.subscriptions.iter().any(|own| matches!(own.1, Handler::Piped(_)));
+        let is_piped = self.subscriptions.iter().any(|own| own.1.is_piped());
         let own = Vec::from_iter(self.subscriptions.into_iter().map(declare).chain(deliveries));
         let subscriptions: Vec<_> = own.iter().map(|own| own.subscription.clone()).collect();
 
@@ -148,7 +148,7 @@ impl EngineBuilder {
     #[cfg(feature = "webhook")]
     async fn add_webhooks(&mut self, store: &Store) -> Result<Option<Declared>, Error> {
         use crate::engine::consume::alert;
-        use crate::engine::consume::webhook::Deliverer;
+        use crate::engine::consume::webhook::WebhookConsumer;
         use crate::webhook;
         let Some(webhooks) = self.webhooks.take() else { return Ok(None) };
 
@@ -162,7 +162,7 @@ impl EngineBuilder {
         }
         store.restore_endpoints().await?;
         let slots = *self.queues.entry(webhook::QUEUE.to_owned()).or_insert(webhook::SLOTS_DEFAULT);
-        let consumer = Arc::new(Deliverer::new(store.clone(), webhooks, slots));
+        let consumer = Arc::new(WebhookConsumer::new(store.clone(), webhooks, slots));
         let subscription = webhook::policy::kind().into_subscription();
         Ok(Some(Declared { subscription, consumer, holds_connection: false }))
     }
@@ -183,7 +183,7 @@ impl EngineBuilder {
                 return Err(Error::new(ErrorKind::Configuration, message).with_field("sink"));
             }
 
-            if handler.takes_batches() && subscription.batch_max().is_none() {
+            if handler.takes_batches && subscription.batch_max().is_none() {
                 let message =
                     format!("`{}` has a batch handler, but no batch size", subscription.name);
                 return Err(Error::new(ErrorKind::Configuration, message)

@@ -28,24 +28,24 @@ struct Slots {
 }
 
 /// Splits the state into the limit and the slots in use.
-fn parts(state: u64) -> (usize, usize) {
+fn unpack(state: u64) -> (usize, usize) {
     let half = |half: u64| usize::try_from(half & u64::from(u32::MAX)).unwrap_or(UNLIMITED);
     (half(state >> 32), half(state))
 }
 
-fn joined(limit: usize, taken: usize) -> u64 {
+fn pack(limit: usize, taken: usize) -> u64 {
     let half = |half: usize| u64::from(u32::try_from(half).unwrap_or(u32::MAX));
     half(limit) << 32 | half(taken)
 }
 
 impl Slots {
     fn new(limit: usize) -> Self {
-        Self { state: AtomicU64::new(joined(limit, 0)) }
+        Self { state: AtomicU64::new(pack(limit, 0)) }
     }
 
     /// The limit and the slots in use.
     fn load(&self) -> (usize, usize) {
-        parts(self.state.load(Ordering::Acquire))
+        unpack(self.state.load(Ordering::Acquire))
     }
 
     fn free(&self) -> usize {
@@ -58,27 +58,28 @@ impl Slots {
         let mut got = 0;
         // The closure may rerun; `got` comes from the run whose result is stored.
         let taking = |state: u64| {
-            let (limit, taken) = parts(state);
+            let (limit, taken) = unpack(state);
             got = share(limit.saturating_sub(taken));
-            Some(joined(limit, taken + got))
+            Some(pack(limit, taken + got))
         };
+
         let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, taking);
         got
     }
 
     fn release(&self, slots: usize) {
         let giving = |state: u64| {
-            let (limit, taken) = parts(state);
-            Some(joined(limit, taken.saturating_sub(slots)))
+            let (limit, taken) = unpack(state);
+            Some(pack(limit, taken.saturating_sub(slots)))
         };
         let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, giving);
     }
 
     /// Sets the limit. Returns the slots in use, which may exceed the new limit.
     fn set_limit(&self, limit: usize) -> usize {
-        let change = |state| Some(joined(limit, parts(state).1));
+        let change = |state| Some(pack(limit, unpack(state).1));
         let before = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, change);
-        parts(before.unwrap_or_else(|state| state)).1
+        unpack(before.unwrap_or_else(|state| state)).1
     }
 }
 
@@ -165,7 +166,7 @@ pub(crate) struct Capacity {
 
 /// Slots in use, which are released when this is dropped.
 #[derive(Debug)]
-pub(crate) struct Reserved {
+pub(crate) struct ReservedSlots {
     capacity: Arc<Capacity>,
     count: usize,
     /// Whether the gathered permits are for these slots.
@@ -173,7 +174,7 @@ pub(crate) struct Reserved {
     permit: Option<OwnedSemaphorePermit>,
 }
 
-impl Reserved {
+impl ReservedSlots {
     pub(crate) fn count(&self) -> usize {
         self.count
     }
@@ -183,24 +184,26 @@ impl Reserved {
         self.permit.take().or_else(|| self.gathered()?.take())
     }
 
-    /// Splits off the duty to return unused permits, so that further claims can use them.
+    /// Moves the unused permits to a reservation without slots, which returns them when it is
+    /// dropped. Further claims can use them until then.
     pub(super) fn spare_permits(&mut self) -> Option<Self> {
         self.gathered()?;
         let capacity = Arc::clone(&self.capacity);
         Some(Self { capacity, count: 0, has_gathered: true, permit: None })
     }
 
+    /// Returns the gathered permits if they are for these slots, and gives up that right.
     fn gathered(&mut self) -> Option<&Permits> {
         self.capacity.permits.as_deref().filter(|_| std::mem::take(&mut self.has_gathered))
     }
 
     /// Whether the queue has a global limit.
-    pub(crate) fn is_shared(&self) -> bool {
+    pub(crate) fn has_global_limit(&self) -> bool {
         self.capacity.queue.has_limit.load(Ordering::Acquire)
     }
 }
 
-impl Drop for Reserved {
+impl Drop for ReservedSlots {
     fn drop(&mut self) {
         self.gathered().inspect(|permits| permits.give_back());
         self.capacity.own.release(self.count);
@@ -228,21 +231,23 @@ impl Capacity {
     }
 
     /// Takes up to `most` of the free slots.
-    pub(crate) fn reserve(self: &Arc<Self>, most: usize) -> Reserved {
+    pub(crate) fn reserve(self: &Arc<Self>, most: usize) -> ReservedSlots {
         let wanted = most.min(self.free());
         let most = self.permits.as_ref().map_or(wanted, |permits| permits.gather(wanted));
+
         let got = self.own.take_of(|free| free.min(most));
         let count = self.queue.slots.take_of(|free| free.min(got));
         self.own.release(got - count);
-        Reserved { capacity: Arc::clone(self), count, has_gathered: most > 0, permit: None }
+
+        ReservedSlots { capacity: Arc::clone(self), count, has_gathered: most > 0, permit: None }
     }
 
     /// Takes the slot of a claimed job, in exchange for a reservation that is about to be dropped.
-    pub(super) fn occupy(self: &Arc<Self>) -> Reserved {
+    pub(super) fn occupy(self: &Arc<Self>) -> ReservedSlots {
         self.own.take_of(|_| 1);
         self.queue.slots.take_of(|_| 1);
         let permit = self.permits.as_deref().and_then(Permits::take);
-        Reserved { capacity: Arc::clone(self), count: 1, has_gathered: false, permit }
+        ReservedSlots { capacity: Arc::clone(self), count: 1, has_gathered: false, permit }
     }
 
     /// How deep the claims for these slots prefetch.
@@ -300,7 +305,7 @@ mod tests {
     fn capacity_is_reserved_up_to_the_limit_and_given_back() {
         let capacity = Capacity::new(5, Arc::default());
         let reserved = [3, 3, 3].map(|most| capacity.reserve(most));
-        assert_eq!(reserved.each_ref().map(Reserved::count), [3, 2, 0]);
+        assert_eq!(reserved.each_ref().map(ReservedSlots::count), [3, 2, 0]);
         let job = capacity.occupy();
         assert!(capacity.free() == 0 && !capacity.is_half_free());
         drop(reserved);

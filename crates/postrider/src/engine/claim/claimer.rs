@@ -1,16 +1,17 @@
 //! One claim: the statement, its scan bounds, and the reading of its jobs.
 //!
-//! After an error the claim may have committed anyway, so the caller must return whatever its
-//! session holds under an unknown token.
+//! After an error the claim may have committed anyway, so the caller must return the jobs that are
+//! leased to its session under an unknown token.
 
 use std::time::Duration;
 
+use time::OffsetDateTime;
 use tokio::time::Instant;
 use tokio_postgres::Row;
 
 use crate::Error;
 use crate::model::scan_bounds::{CALL, SLACK, ScanBounds, TURN};
-use crate::store::{ClaimRequest, Claimed, Store};
+use crate::store::{ClaimRequest, ClaimedJob, Store};
 
 /// The retry delay for lane calls that could not be drained yet.
 const CALL_AGAIN: Duration = Duration::from_millis(5);
@@ -20,7 +21,7 @@ const TURN_WAIT_MIN: Duration = Duration::from_millis(1);
 /// The result of a claim.
 pub(crate) struct Claim {
     /// The jobs, all of one subscription, in execution order.
-    pub(crate) jobs: Vec<Claimed>,
+    pub(crate) jobs: Vec<ClaimedJob>,
     /// When more jobs may be due without a notification: zero, later, or `Duration::MAX`.
     pub(crate) again_in: Duration,
     /// How many of the ordered lanes had further due jobs.
@@ -30,21 +31,24 @@ pub(crate) struct Claim {
     pub(crate) first: Vec<Row>,
 }
 
-/// Claims and reads jobs, and advances `known`.
+/// Claims and reads jobs, and advances `scan_bounds`, where the next claim's scan starts.
 pub(crate) async fn claim(
     store: &Store,
-    known: &ScanBounds,
+    scan_bounds: &ScanBounds,
     request: &ClaimRequest<'_>,
 ) -> Result<Claim, Error> {
-    let mut bounds = known.of(request.scope);
+    let mut bounds = scan_bounds.of(request.scope);
     let from = bounds.next();
+
     let sent_at = Instant::now();
-    let answer = store.claim(request, &from).await.inspect_err(|_| known.forget())?;
-    let first_due_at = answer.taken.as_ref().and_then(|taken| taken.first_due_at);
-    let jobs = store.read_taken(answer.taken, request).await?;
+    let answer = store.claim(request, &from).await.inspect_err(|_| scan_bounds.forget())?;
+    let first_due_at = answer.lease.as_ref().and_then(|lease| lease.first_due_at);
+    let jobs = store.read_claimed(answer.lease, request).await?;
     let lanes = answer.lanes;
     let took = sent_at.elapsed();
-    // Under a backlog, jobs that commit out of order can wait for a full scan.
+
+    // The next scan starts a little earlier, to find jobs that commit out of order. Under a
+    // backlog it does not, because those jobs can wait for a full scan.
     let has_backlog = request.is_repeated && jobs.len() >= request.most;
     let slack = if has_backlog { Duration::ZERO } else { SLACK };
     let head = jobs.first().zip(first_due_at).map(|(job, at)| (job.priority, at - slack));
@@ -52,13 +56,19 @@ pub(crate) async fn claim(
     for (bound, reached) in [(TURN, lanes.turn_at), (CALL, lanes.first_call_at)] {
         bounds.record_scan(from, took, reached.map(|at| (bound, at - SLACK)));
     }
-    known.keep(request.scope, bounds);
-    let turn = |us: i64| Duration::from_micros(us.max(0).unsigned_abs()).max(TURN_WAIT_MIN);
+    // A pull is not repeated, and so could not make up for a job that these bounds hide.
+    if first_due_at.is_none() && request.is_repeated && !request.scope.in_lanes {
+        bounds.record_no_job(from, took, OffsetDateTime::now_utc());
+    }
+    scan_bounds.keep(request.scope, bounds);
+
+    let until_turn = |us: i64| Duration::from_micros(us.max(0).unsigned_abs()).max(TURN_WAIT_MIN);
     let waits = [
         (!jobs.is_empty() || lanes.lanes > 0).then_some(Duration::ZERO),
         (lanes.left_alone > 0).then_some(CALL_AGAIN),
-        lanes.next_turn_us.map(turn),
+        lanes.next_turn_us.map(until_turn),
     ];
     let again_in = waits.into_iter().flatten().fold(bounds.rest_after(&from), Duration::min);
+
     Ok(Claim { jobs, again_in, lanes_with_more: lanes.more, first: answer.first })
 }

@@ -12,10 +12,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::OwnedRwLockReadGuard;
 use uuid::Uuid;
 
-use super::capacity::{Capacity, Reserved};
-use super::holdings::Holdings;
-use super::taker::{Room, Takers};
-use crate::store::Claimed;
+use super::capacity::{Capacity, ReservedSlots};
+use super::dispatcher::{Dispatchers, Room};
+use super::leases::SessionLeases;
+use crate::store::ClaimedJob;
 
 /// The maximum number of jobs that one fan-out starts. Larger numbers are claimed just as
 /// efficiently.
@@ -23,49 +23,50 @@ const START_MAX: usize = 64;
 
 /// Where the fan-outs of a process find its worker.
 #[derive(Default)]
-pub(crate) struct Handover(Mutex<Option<Arc<Recipient>>>);
+pub(crate) struct Handover(Mutex<Option<Arc<LocalWorker>>>);
 
 /// The worker that currently accepts jobs.
-struct Recipient {
-    holdings: Arc<Holdings>,
-    takers: Takers,
-    /// The capacities of the takers, each with the subscriptions that share it.
+struct LocalWorker {
+    leases: Arc<SessionLeases>,
+    dispatchers: Dispatchers,
+    /// The capacities of the dispatchers, each with the subscriptions that share it.
     queues: Vec<(Arc<Capacity>, Vec<i32>)>,
 }
 
 impl Handover {
-    /// Lets fan-outs start the jobs of `takers`.
-    pub(crate) fn open(&self, holdings: Arc<Holdings>, takers: Takers) {
+    /// Lets fan-outs start the jobs of `dispatchers`.
+    pub(crate) fn open(&self, leases: Arc<SessionLeases>, dispatchers: Dispatchers) {
         let mut queues: Vec<(Arc<Capacity>, Vec<i32>)> = Vec::new();
-        for (id, taker) in &takers {
-            match queues.iter_mut().find(|(known, _)| Arc::ptr_eq(known, taker.capacity())) {
+        for (id, dispatcher) in &dispatchers {
+            match queues.iter_mut().find(|(known, _)| Arc::ptr_eq(known, dispatcher.capacity())) {
                 Some((_, subscriptions)) => subscriptions.push(*id),
-                None => queues.push((Arc::clone(taker.capacity()), vec![*id])),
+                None => queues.push((Arc::clone(dispatcher.capacity()), vec![*id])),
             }
         }
-        *self.recipient() = Some(Arc::new(Recipient { holdings, takers, queues }));
+
+        *self.worker() = Some(Arc::new(LocalWorker { leases, dispatchers, queues }));
     }
 
     /// Makes no more offers until it is opened again.
     pub(crate) fn close(&self) {
-        *self.recipient() = None;
+        *self.worker() = None;
     }
 
     /// The session of the worker that accepts jobs.
     pub(crate) fn session(&self) -> Option<Uuid> {
-        self.recipient().as_ref().map(|recipient| recipient.holdings.session)
+        self.worker().as_ref().map(|worker| worker.leases.session)
     }
 
     /// Reserves slots for the jobs of one event, in the queues that are waiting for jobs. `None`
     /// unless each queue has room for an event that matches every subscription.
-    pub(crate) fn offer(&self) -> Option<Offer> {
+    pub(crate) fn offer(&self) -> Option<SlotOffer> {
         self.offer_of(|capacity, _| capacity.is_drained())
     }
 
     /// Reserves slots for a claim from `subscription` if a quarter of its queue's slots are free.
-    /// An idle worker reserves half of them whenever it looks for jobs.
+    /// Half would be too much to ask, because an idle worker reserves that many for each claim.
     #[cfg(feature = "webhook")]
-    pub(crate) fn offer_to_claim(&self, subscription: i32) -> Option<Offer> {
+    pub(crate) fn offer_to_claim(&self, subscription: i32) -> Option<SlotOffer> {
         let mut offer = self.offer_of(|capacity, served| {
             served.contains(&subscription) && capacity.free() * 4 >= capacity.limit()
         })?;
@@ -73,13 +74,15 @@ impl Handover {
         Some(offer)
     }
 
-    fn offer_of(&self, takes_part: impl Fn(&Capacity, &[i32]) -> bool) -> Option<Offer> {
-        let recipient = self.recipient().clone()?;
-        let admitted = recipient.holdings.admit()?;
+    /// Reserves slots in each queue that `takes_part`, given its capacity and subscriptions.
+    fn offer_of(&self, takes_part: impl Fn(&Capacity, &[i32]) -> bool) -> Option<SlotOffer> {
+        let worker = self.worker().clone()?;
+        let admitted = worker.leases.admit_fan_out()?;
+
         let mut reserved = Vec::new();
         let mut subscriptions = Vec::new();
-        let is_full = |id: &i32| matches!(recipient.takers[id].room(), Room::NoneFor(_));
-        for (capacity, served) in &recipient.queues {
+        let is_full = |id: &i32| matches!(worker.dispatchers[id].room(), Room::NoneFor(_));
+        for (capacity, served) in &worker.queues {
             let takes_part = takes_part(capacity, served) && !served.iter().any(is_full);
             // The other half stays available, so that a hung fan-out cannot block claims.
             let most = if takes_part { capacity.free() / 2 } else { 0 };
@@ -89,30 +92,37 @@ impl Handover {
                 subscriptions.extend(served);
             }
         }
-        let has_room = reserved.iter().map(Reserved::count).min()? >= subscriptions.len();
-        has_room.then(|| Offer { recipient, subscriptions, reserved, is_answered: false, admitted })
+
+        let has_room = reserved.iter().map(ReservedSlots::count).min()? >= subscriptions.len();
+        has_room.then(|| SlotOffer {
+            worker,
+            subscriptions,
+            reserved,
+            is_answered: false,
+            admitted,
+        })
     }
 
-    fn recipient(&self) -> MutexGuard<'_, Option<Arc<Recipient>>> {
+    fn worker(&self) -> MutexGuard<'_, Option<Arc<LocalWorker>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Slots for the jobs that a fan-out may start. An offer that is dropped without
-/// [`Offer::hand_over`] counts as a lost response.
-pub(crate) struct Offer {
-    recipient: Arc<Recipient>,
+/// [`SlotOffer::hand_over`] counts as a lost response.
+pub(crate) struct SlotOffer {
+    worker: Arc<LocalWorker>,
     subscriptions: Vec<i32>,
-    reserved: Vec<Reserved>,
+    reserved: Vec<ReservedSlots>,
     is_answered: bool,
-    #[expect(dead_code, reason = "held until the offer is dropped")]
+    #[expect(dead_code, reason = "keeps a recovery from starting until the offer is dropped")]
     admitted: OwnedRwLockReadGuard<()>,
 }
 
-impl Offer {
+impl SlotOffer {
     /// The session under which to start jobs.
     pub(crate) fn session(&self) -> Uuid {
-        self.recipient.holdings.session
+        self.worker.leases.session
     }
 
     /// The subscriptions whose jobs may start.
@@ -121,9 +131,9 @@ impl Offer {
     }
 
     /// Passes the started jobs, if any, to their consumers and releases the unused slots.
-    pub(crate) fn hand_over(mut self, started: Vec<Claimed>) {
-        let Recipient { holdings, takers, .. } = &*self.recipient;
-        holdings.hand_out(started, takers, std::mem::take(&mut self.reserved));
+    pub(crate) fn hand_over(mut self, started: Vec<ClaimedJob>) {
+        let LocalWorker { leases, dispatchers, .. } = &*self.worker;
+        leases.hand_out(started, dispatchers, std::mem::take(&mut self.reserved));
         self.is_answered = true;
     }
 
@@ -136,33 +146,35 @@ impl Offer {
     ) -> Result<(Vec<tokio_postgres::Row>, bool), crate::Error> {
         use crate::model::scan_bounds::Scope;
         use crate::store::ClaimRequest;
-        let Holdings { store, session, bounds, .. } = &*self.recipient.holdings;
+
+        let SessionLeases { store, session, bounds, .. } = &*self.worker.leases;
         let scope = Scope { subscriptions: &self.subscriptions, in_lanes: true };
         let request = ClaimRequest::new(*session, scope, self.reserved[0].count());
         let request = ClaimRequest { first: Some(first), ..request };
         let claim = super::claimer::claim(store, bounds, &request).await?;
         drop(request);
+
         self.hand_over(claim.jobs);
         Ok((claim.first, claim.again_in.is_zero()))
     }
 }
 
-impl Drop for Offer {
+impl Drop for SlotOffer {
     fn drop(&mut self) {
         if !self.is_answered {
-            self.recipient.holdings.doubt();
+            self.worker.leases.suspect_lost_claim();
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::taker::{Held, Taker};
+    use super::super::dispatcher::{Dispatcher, JobWithSlot};
     use super::*;
     use crate::store::Store;
     use crate::{Database, Schema};
 
-    impl Taker for Arc<Capacity> {
+    impl Dispatcher for Arc<Capacity> {
         fn capacity(&self) -> &Arc<Capacity> {
             self
         }
@@ -171,7 +183,7 @@ mod tests {
             Room::FreeSlots
         }
 
-        fn take(&self, _: Vec<Held>) {}
+        fn dispatch(&self, _: Vec<JobWithSlot>) {}
     }
 
     fn queue(limit: usize, is_drained: bool) -> Arc<Capacity> {
@@ -181,14 +193,15 @@ mod tests {
     }
 
     /// Opens a handover whose subscriptions, numbered from 1, have these capacities.
-    fn open(capacities: &[&Arc<Capacity>]) -> (Handover, Arc<Holdings>) {
+    fn open(capacities: &[&Arc<Capacity>]) -> (Handover, Arc<SessionLeases>) {
         let database = Database::new("postgres://nobody@127.0.0.1:1/none").expect("a URL");
         let store = Store::new(&database, &Schema::default()).expect("nothing is connected yet");
         let handover = Handover::default();
-        let holdings = Holdings::new(store, Uuid::nil());
-        let taker = |capacity: &&Arc<Capacity>| Arc::new(Arc::clone(capacity)) as Arc<dyn Taker>;
-        handover.open(Arc::clone(&holdings), (1..).zip(capacities.iter().map(taker)).collect());
-        (handover, holdings)
+        let leases = SessionLeases::new(store, Uuid::nil());
+        let dispatcher =
+            |capacity: &&Arc<Capacity>| Arc::new(Arc::clone(capacity)) as Arc<dyn Dispatcher>;
+        handover.open(Arc::clone(&leases), (1..).zip(capacities.iter().map(dispatcher)).collect());
+        (handover, leases)
     }
 
     #[test]
@@ -196,27 +209,27 @@ mod tests {
         let wide = queue(100, true);
         let narrow = queue(7, true);
         let busy = queue(9, false);
-        let (handover, holdings) = open(&[&wide, &wide, &narrow, &busy]);
+        let (handover, leases) = open(&[&wide, &wide, &narrow, &busy]);
         let offer = handover.offer().expect("two queues wait");
         assert_eq!(offer.subscriptions(), [1, 2, 3]);
         assert_eq!((wide.free(), narrow.free(), busy.free()), (50, 4, 9));
         assert!(handover.offer().is_none(), "two slots are too few for three subscriptions");
         offer.hand_over(Vec::new());
-        assert_eq!((wide.free(), narrow.free(), holdings.is_in_doubt()), (100, 7, false));
+        assert_eq!((wide.free(), narrow.free(), leases.may_have_lost_claim()), (100, 7, false));
         drop(handover.offer());
-        assert_eq!((wide.free(), narrow.free(), holdings.is_in_doubt()), (100, 7, true));
+        assert_eq!((wide.free(), narrow.free(), leases.may_have_lost_claim()), (100, 7, true));
         handover.close();
         assert!(handover.offer().is_none());
     }
 
     #[tokio::test]
     async fn a_recovery_waits_for_an_outstanding_offer_and_goes_before_the_next() {
-        let (handover, holdings) = open(&[&queue(100, true)]);
+        let (handover, leases) = open(&[&queue(100, true)]);
         let offer = handover.offer().expect("the queue waits");
-        holdings.doubt();
-        holdings.return_lost().await.expect("the database is not asked");
+        leases.suspect_lost_claim();
+        leases.return_lost().await.expect("the database is not asked");
         offer.hand_over(Vec::new());
-        assert!(holdings.is_in_doubt() && handover.offer().is_none());
+        assert!(leases.may_have_lost_claim() && handover.offer().is_none());
     }
 
     #[test]

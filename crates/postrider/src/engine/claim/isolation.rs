@@ -3,8 +3,8 @@
 //!
 //! A crash uses an attempt only of a job that was alone. One crash says little about a job, because
 //! processes are also killed from outside. After two, the job reserves the next process that claims
-//! it: that takes no other jobs for its handlers, and starts this one when the rest are settled.
-//! They must be settled, not merely finished, because a rescue goes by what the database says.
+//! it. That process takes no further jobs for its handlers, and starts the isolated job when the
+//! others are settled. Finished is not enough, because a rescue goes by what the database says.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,12 +20,12 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// The jobs that the application's handlers have in one process.
 #[derive(Debug, Default)]
-pub(crate) struct Isolation(watch::Sender<State>);
+pub(crate) struct Isolation(watch::Sender<IsolationState>);
 
 #[derive(Debug, Default)]
-struct State {
+struct IsolationState {
     occupants: usize,
-    /// Whether one of them runs alone, or waits for that.
+    /// Whether one of the occupants runs alone, or waits for that.
     is_reserved: bool,
 }
 

@@ -1,8 +1,9 @@
 //! An engine's use of a limit that its queue shares with the other databases of a fleet.
 //!
 //! A claim takes only as many jobs as it has permits, and engines that find none wait in line.
-//! Slots could not be shared instead: they stay taken while their database does not respond. A
-//! permit returns when its handler ends, or when a claim has kept it for too long.
+//! The engines share permits and not slots, because a slot stays taken until its job is settled,
+//! also while its database does not respond. A permit returns when its handler ends, or when a
+//! claim has kept it for too long.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -33,25 +34,28 @@ impl ProcessLimits {
     }
 }
 
+/// One engine's access to the limit of one queue.
 #[derive(Debug)]
 pub(crate) struct Permits {
     limit: Arc<Semaphore>,
     signals: Arc<Signals>,
-    stock: Mutex<Stock>,
+    gathered: Mutex<GatheredPermits>,
 }
 
 /// The permits for the next or the current claim.
 #[derive(Debug, Default)]
-struct Stock {
+struct GatheredPermits {
     permits: Vec<OwnedSemaphorePermit>,
-    waiting: Option<Task>,
-    expiry: Option<Task>,
+    /// The task that waits in line for a permit.
+    waiting: Option<AbortOnDrop>,
+    /// The task that returns the permits after [`PERMIT_WAIT`].
+    expiry: Option<AbortOnDrop>,
 }
 
 #[derive(Debug)]
-struct Task(AbortHandle);
+struct AbortOnDrop(AbortHandle);
 
-impl Drop for Task {
+impl Drop for AbortOnDrop {
     fn drop(&mut self) {
         self.0.abort();
     }
@@ -61,49 +65,63 @@ impl Permits {
     pub(crate) fn new(limit: &Arc<Semaphore>, signals: &Arc<Signals>) -> Arc<Self> {
         let limit = Arc::clone(limit);
         let signals = Arc::clone(signals);
-        Arc::new(Self { limit, signals, stock: Mutex::default() })
+        Arc::new(Self { limit, signals, gathered: Mutex::default() })
     }
 
     /// Gathers up to `most` permits, and returns their number. If there is none, the worker is
     /// woken when this engine's turn has come.
     pub(super) fn gather(self: &Arc<Self>, most: usize) -> usize {
-        let mut stock = self.stock();
-        let this = Arc::downgrade(self);
+        let mut gathered = self.gathered();
         let free = std::iter::from_fn(|| Arc::clone(&self.limit).try_acquire_owned().ok());
-        let lacking = most.saturating_sub(stock.permits.len());
-        stock.permits.extend(free.take(lacking));
-        if !stock.permits.is_empty() {
-            let expiry = tokio::spawn(async move {
-                tokio::time::sleep(PERMIT_WAIT).await;
-                this.upgrade().inspect(|this| this.give_back());
-            });
-            stock.expiry = Some(Task(expiry.abort_handle()));
-        } else if most > 0 && stock.waiting.is_none() {
-            let turn = Arc::clone(&self.limit).acquire_owned();
-            let waiting = tokio::spawn(async move {
-                let (permit, Some(this)) = (turn.await, this.upgrade()) else { return };
-                this.stock().permits.extend(permit);
-                this.stock().waiting = None;
-                this.gather(1);
-                this.signals.wakes.work.notify_one();
-            });
-            stock.waiting = Some(Task(waiting.abort_handle()));
+        let lacking = most.saturating_sub(gathered.permits.len());
+        gathered.permits.extend(free.take(lacking));
+
+        if !gathered.permits.is_empty() {
+            gathered.expiry = Some(self.give_back_later());
+        } else if most > 0 && gathered.waiting.is_none() {
+            gathered.waiting = Some(self.wait_in_line());
         }
-        stock.permits.len().min(most)
+        gathered.permits.len().min(most)
+    }
+
+    fn give_back_later(self: &Arc<Self>) -> AbortOnDrop {
+        let this = Arc::downgrade(self);
+        let task = tokio::spawn(async move {
+            tokio::time::sleep(PERMIT_WAIT).await;
+            this.upgrade().inspect(|this| this.give_back());
+        });
+        AbortOnDrop(task.abort_handle())
+    }
+
+    /// Starts a task that gathers the next permit that this engine can get, and wakes its worker.
+    fn wait_in_line(self: &Arc<Self>) -> AbortOnDrop {
+        let this = Arc::downgrade(self);
+        let turn = Arc::clone(&self.limit).acquire_owned();
+        let task = tokio::spawn(async move {
+            let permit = turn.await;
+            let Some(this) = this.upgrade() else { return };
+
+            this.gathered().permits.extend(permit);
+            this.gathered().waiting = None;
+            // Starts the expiry of the permit, in case the worker does not use it.
+            this.gather(1);
+            this.signals.wakes.work.notify_one();
+        });
+        AbortOnDrop(task.abort_handle())
     }
 
     /// Takes one of the gathered permits for a job.
     pub(super) fn take(&self) -> Option<OwnedSemaphorePermit> {
-        self.stock().permits.pop()
+        self.gathered().permits.pop()
     }
 
     /// Returns the gathered permits that no job has taken.
     pub(super) fn give_back(&self) {
-        self.stock().permits.clear();
+        self.gathered().permits.clear();
     }
 
-    fn stock(&self) -> MutexGuard<'_, Stock> {
-        self.stock.lock().unwrap_or_else(PoisonError::into_inner)
+    fn gathered(&self) -> MutexGuard<'_, GatheredPermits> {
+        self.gathered.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -21,7 +21,7 @@ const PAYLOAD_BYTES: usize = 4096;
 /// A handler that takes longer than this ends the prefetch.
 const QUICK: Duration = Duration::from_millis(20);
 /// How long a slow handler disables prefetching in its queue.
-const SINGLY_FOR: Duration = Duration::from_secs(60);
+const DISABLED_FOR: Duration = Duration::from_secs(60);
 
 /// How deep a queue's claims prefetch. The depth stays high only while handlers are fast and keys
 /// have a backlog, because a deeper claim covers fewer keys.
@@ -29,14 +29,15 @@ const SINGLY_FOR: Duration = Duration::from_secs(60);
 pub(crate) struct Prefetch {
     /// When prefetching is allowed; `None` before the first attempt.
     allowed_from: Option<Instant>,
-    longest: usize,
+    /// The most jobs per key in the next claim.
+    depth_max: usize,
     /// The average number of jobs per key in the last claim, rounded up.
-    usual: usize,
+    depth_seen: usize,
 }
 
 impl Default for Prefetch {
     fn default() -> Self {
-        Self { allowed_from: None, longest: 1, usual: 1 }
+        Self { allowed_from: None, depth_max: 1, depth_seen: 1 }
     }
 }
 
@@ -52,12 +53,12 @@ pub(crate) struct ClaimStats {
 }
 
 impl Prefetch {
-    /// Records how long an attempt took. Returns whether prefetched jobs may follow it, which they
-    /// never may if the handler settled its job: its transaction may not have committed.
+    /// Records how long an attempt took. Returns whether prefetched jobs may follow it. They may
+    /// not if the handler settled its own job, because its transaction may not have committed.
     pub(crate) fn note(&mut self, took: Duration, is_settled: bool) -> bool {
         let is_quick = took <= QUICK && !is_settled;
         if !is_quick {
-            self.allowed_from = Some(Instant::now() + SINGLY_FOR);
+            self.allowed_from = Some(Instant::now() + DISABLED_FOR);
         }
         self.allowed_from.get_or_insert_with(Instant::now);
         is_quick
@@ -65,8 +66,8 @@ impl Prefetch {
 
     /// Starts again with single jobs.
     pub(super) fn forget(&mut self) {
-        self.longest = 1;
-        self.usual = 1;
+        self.depth_max = 1;
+        self.depth_seen = 1;
     }
 
     /// The limits of the next claim: jobs per key, and keys.
@@ -74,24 +75,26 @@ impl Prefetch {
         if self.allowed_from.is_none_or(|from| from > Instant::now()) {
             self.forget();
         }
-        let keys = if self.longest == 1 { slots } else { slots.min(JOBS_MAX / self.usual) };
-        (self.longest, keys)
+
+        let keys = if self.depth_max == 1 { slots } else { slots.min(JOBS_MAX / self.depth_seen) };
+        (self.depth_max, keys)
     }
 
     /// Adapts the depth to the last claim.
     pub(super) fn claimed(&mut self, brought: ClaimStats) {
         let ClaimStats { jobs, keys, more, bytes } = brought;
-        self.usual = jobs.div_ceil(keys.max(1)).max(1);
+        self.depth_seen = jobs.div_ceil(keys.max(1)).max(1);
+
         if bytes > jobs * PAYLOAD_BYTES {
-            self.longest = 1;
+            self.depth_max = 1;
         } else if more > 0 && more * 2 >= keys {
-            if self.longest == 1 {
+            if self.depth_max == 1 {
                 // Assume the maximum until the next claim shows the real number.
-                self.usual = PREFETCH_MAX;
+                self.depth_seen = PREFETCH_MAX;
             }
-            self.longest = PREFETCH_MAX;
-        } else if jobs * 2 <= keys * self.longest {
-            self.longest = (self.longest / 2).max(1);
+            self.depth_max = PREFETCH_MAX;
+        } else if jobs * 2 <= keys * self.depth_max {
+            self.depth_max = (self.depth_max / 2).max(1);
         }
     }
 }

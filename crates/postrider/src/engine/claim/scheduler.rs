@@ -1,9 +1,9 @@
 //! Decides which claims a session makes, in which order and of which size.
 //!
-//! Subscriptions that want the same kind of claim share one, so idle subscriptions need no claims
-//! of their own. The group that got jobs longest ago goes first, so handlers, sinks and lanes that
-//! compete for a queue's slots take turns. Jobs are claimed only for free slots, so a slow consumer
-//! starves no other.
+//! Subscriptions that want a claim of the same shape share one, so idle subscriptions need no
+//! claims of their own. The shared claim that got jobs longest ago goes first, so handlers, sinks
+//! and lanes that compete for a queue's slots take turns. Jobs are claimed only for free slots, so
+//! a slow consumer starves no other.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -12,15 +12,15 @@ use std::time::Duration;
 use postrider_core::BATCH_MAX;
 use tokio::time::Instant;
 
-use super::capacity::{Capacity, Queues, Reserved};
+use super::capacity::{Capacity, Queues, ReservedSlots};
 use super::claimer::{Claim, claim};
-use super::holdings::Holdings;
+use super::dispatcher::{Dispatchers, Room};
+use super::leases::SessionLeases;
 use super::prefetch::ClaimStats;
-use super::rules::Rules;
-use super::taker::{Room, Takers};
+use super::settings::LiveSettings;
 use crate::Error;
 use crate::model::scan_bounds::Scope;
-use crate::store::{ClaimRequest, Claimed, RecentEvents};
+use crate::store::{ClaimRequest, ClaimedJob, RecentEvents};
 
 /// The maximum number of jobs per claim, which keeps the lease row and the transaction small.
 const CLAIM_MAX: usize = 500;
@@ -29,177 +29,243 @@ const CLAIM_MAX: usize = 500;
 const GATHER: Duration = Duration::from_millis(5);
 /// A claim in lanes is limited to half of the slots, so that one half runs and settles while the
 /// other is claimed. The limit is never lower than this, because small claims are expensive.
-const SPLIT_MIN: usize = 64;
+const HALF_CLAIM_MIN: usize = 64;
 /// The number of polls between checks for lost claims that no error prompted. A claim on a broken
 /// connection may commit late, and a restore or failover may bring back a lease that was settled.
 const POLLS_PER_CHECK: u32 = 60;
-/// The longest poll interval that counts towards this, so that checks are at most a minute apart.
+/// Longer poll intervals count as this one, so that checks for lost claims are at most a minute
+/// apart.
 const POLL_MAX: Duration = Duration::from_secs(1);
 
 /// Schedules the claims of one session.
 pub(crate) struct Scheduler {
-    holdings: Arc<Holdings>,
-    rules: Rules,
+    leases: Arc<SessionLeases>,
+    settings: LiveSettings,
     recent: RecentEvents,
-    /// When each group last got jobs or failed, and whether jobs filled its slots.
-    turns: BTreeMap<Kind, (Instant, bool)>,
+    last_turns: BTreeMap<ClaimShape, LastTurn>,
+    /// The interval between checks for lost claims.
     check_every: Duration,
     checked_at: Instant,
 }
 
-/// What the subscriptions of a group have in common.
+/// What subscriptions must have in common to share a claim.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Kind {
-    /// Identifies the slots for which they compete; zero if there are none.
-    slots: usize,
+struct ClaimShape {
+    /// Identifies the slots for which the subscriptions compete; zero if they do not compete.
+    slots_id: usize,
     room: Room,
     in_lanes: bool,
 }
 
 /// Subscriptions that share a claim, which takes jobs from one of them.
-struct Group {
-    /// Any subscription has as many free slots as this capacity can reserve for a claim.
+struct SharedClaim {
+    /// The capacity of the first subscription. Slots that it can reserve are free for any of them.
     capacity: Arc<Capacity>,
     subscriptions: Vec<i32>,
 }
 
+/// The last time that a shared claim got jobs or failed.
+#[derive(Clone, Copy)]
+struct LastTurn {
+    at: Instant,
+    /// Whether the most recent claim used all the slots that it had reserved.
+    filled_slots: bool,
+}
+
 impl Scheduler {
-    pub(crate) fn new(holdings: Arc<Holdings>, poll: Duration) -> Self {
-        let check_every = poll.min(POLL_MAX) * POLLS_PER_CHECK;
+    pub(crate) fn new(leases: Arc<SessionLeases>, poll: Duration) -> Self {
         Self {
-            holdings,
-            rules: Default::default(),
-            recent: Default::default(),
-            turns: Default::default(),
-            check_every,
+            leases,
+            settings: LiveSettings::default(),
+            recent: RecentEvents::default(),
+            last_turns: BTreeMap::new(),
+            check_every: poll.min(POLL_MAX) * POLLS_PER_CHECK,
             checked_at: Instant::now(),
         }
     }
 
-    /// The queues from which takers draw their slots.
+    /// The queues from which dispatchers draw their slots.
     pub(crate) fn queues(&mut self) -> &mut Queues {
-        &mut self.rules.queues
+        &mut self.settings.queues
     }
 
     /// Makes the next round reload the settings of subscriptions and queues.
     pub(crate) fn invalidate(&mut self) {
-        self.rules.refresh_at = None;
-        self.holdings.bounds.forget();
+        self.settings.refresh_at = None;
+        self.leases.bounds.forget();
     }
 
-    /// Claims once for each group that has room. Returns when more jobs may be due.
-    pub(crate) async fn round(&mut self, takers: &Takers) -> Result<Duration, Error> {
+    /// Makes each shared claim once, if it has room. Returns when more jobs may be due.
+    pub(crate) async fn round(&mut self, dispatchers: &Dispatchers) -> Result<Duration, Error> {
         if self.checked_at.elapsed() >= self.check_every {
             self.checked_at = Instant::now();
-            self.holdings.doubt();
+            self.leases.suspect_lost_claim();
         }
         self.recent.trim();
-        self.holdings.return_lost().await?;
-        self.rules.refresh(&self.holdings, takers).await?;
-        let (groups, mut again_in) = groups(takers, &self.rules.with_lanes);
-        self.turns.retain(|kind, _| groups.contains_key(kind));
-        let mut groups = Vec::from_iter(groups);
-        groups.sort_by_key(|(kind, _)| self.turns.get(kind).map(|(at, _)| *at));
-        // If each claim passed its permits on, an engine's turn would end before its second group.
-        let mut spare = Vec::new();
-        for (kind, group) in &groups {
-            again_in = again_in.min(self.claim(*kind, group, takers, &mut spare).await?);
+        self.leases.return_lost().await?;
+        self.settings.refresh(&self.leases, dispatchers).await?;
+
+        let (claims, mut again_in) = shared_claims(dispatchers, &self.settings.with_lanes);
+        self.last_turns.retain(|shape, _| claims.contains_key(shape));
+        let mut claims = Vec::from_iter(claims);
+        claims.sort_by_key(|(shape, _)| self.last_turns.get(shape).map(|turn| turn.at));
+
+        // In a fleet, unused permits are kept until the round ends. If each claim gave them back,
+        // another database's engine would get them before this one's second claim.
+        let mut spare_permits = Vec::new();
+        for (shape, shared) in &claims {
+            let wait = self.take_turn(*shape, shared, dispatchers, &mut spare_permits).await?;
+            again_in = again_in.min(wait);
         }
         Ok(again_in)
     }
 
-    /// Claims for one group. Returns when it may have more jobs.
-    async fn claim(
+    /// Reserves slots, claims jobs for them and hands those out. Returns when more may be due.
+    async fn take_turn(
         &mut self,
-        kind: Kind,
-        group: &Group,
-        takers: &Takers,
-        spare: &mut Vec<Reserved>,
+        shape: ClaimShape,
+        shared: &SharedClaim,
+        dispatchers: &Dispatchers,
+        spare_permits: &mut Vec<ReservedSlots>,
     ) -> Result<Duration, Error> {
-        let capacity = &group.capacity;
-        let mut most = match kind.room {
-            Room::OwnSlots(jobs) => jobs.min(CLAIM_MAX),
-            Room::OneSlot(_) => 1,
-            _ => CLAIM_MAX,
-        };
-        if kind.in_lanes && kind.room == Room::FreeSlots {
-            let filled_at = self.turns.get(&kind).filter(|(_, is_filled)| *is_filled);
-            let gathering =
-                filled_at.map_or(Duration::ZERO, |(at, _)| GATHER.saturating_sub(at.elapsed()));
-            if !gathering.is_zero() && !capacity.is_half_free() {
-                return Ok(gathering);
-            }
-            most = (capacity.limit() / 2).clamp(SPLIT_MIN, CLAIM_MAX);
+        let capacity = &shared.capacity;
+        if let Some(wait) = self.wait_for_more_slots(shape, capacity) {
+            return Ok(wait);
         }
-        let mut reserved = capacity.reserve(most);
-        spare.extend(reserved.spare_permits());
+
+        let mut reserved = capacity.reserve(shape.slots_wanted(capacity));
+        spare_permits.extend(reserved.spare_permits());
         let slots = reserved.count();
         if slots == 0 {
             // Older jobs may be waiting, and a handover must not overtake them.
             capacity.set_drained(false);
             return Ok(Duration::MAX);
         }
-        let scope = Scope { subscriptions: &group.subscriptions, in_lanes: kind.in_lanes };
-        let mut request = ClaimRequest::new(self.holdings.session, scope, slots);
-        if kind.in_lanes {
-            (request.depth, request.most) = capacity.prefetch().limits(slots);
+
+        let request = self.request(shape, shared, slots, dispatchers);
+        let claim = match self.claim_and_split(&request, dispatchers).await {
+            Ok(claim) => claim,
+            Err(error) => {
+                self.leases.suspect_lost_claim();
+                capacity.prefetch().forget();
+                // The other claims go first in the next round, in case this one keeps failing.
+                self.last_turns.insert(shape, LastTurn { at: Instant::now(), filled_slots: false });
+                return Err(error);
+            }
+        };
+
+        self.note_claim(shape, capacity, &claim, slots);
+        self.leases.hand_out(claim.jobs, dispatchers, vec![reserved]);
+        Ok(claim.again_in)
+    }
+
+    /// Returns how long a claim in lanes should still wait for more free slots; see [`GATHER`].
+    fn wait_for_more_slots(&self, shape: ClaimShape, capacity: &Capacity) -> Option<Duration> {
+        if !shape.in_lanes || shape.room != Room::FreeSlots {
+            return None;
         }
-        match kind.room {
+
+        let last_turn = self.last_turns.get(&shape).filter(|turn| turn.filled_slots)?;
+        let wait = GATHER.saturating_sub(last_turn.at.elapsed());
+        (!wait.is_zero() && !capacity.is_half_free()).then_some(wait)
+    }
+
+    /// Describes the claim that fills `slots`.
+    fn request<'a>(
+        &'a self,
+        shape: ClaimShape,
+        shared: &'a SharedClaim,
+        slots: usize,
+        dispatchers: &Dispatchers,
+    ) -> ClaimRequest<'a> {
+        let scope = Scope { subscriptions: &shared.subscriptions, in_lanes: shape.in_lanes };
+        let mut request = ClaimRequest::new(self.leases.session, scope, slots);
+        // Only another subscription could use the same events again.
+        request.recent = (dispatchers.len() > 1).then_some(&self.recent);
+
+        if shape.in_lanes {
+            let (jobs_per_lane, lanes) = shared.capacity.prefetch().limits(slots);
+            request.depth = jobs_per_lane;
+            request.most = lanes;
+        }
+
+        match shape.room {
             Room::OneSlot(jobs) => {
                 request.depth = 1;
                 request.most = jobs;
             }
+            // The rest of a batch comes along and waits for slots, so that its row stays whole.
             Room::FreeSlots => request.surplus = BATCH_MAX.unsigned_abs() as usize,
-            _ => {}
+            Room::OwnSlots(_) | Room::NoneFor(_) => {}
         }
-        request.recent = (takers.len() > 1).then_some(&self.recent);
-        let claim = claim_for(takers, &self.holdings, &request).await.inspect_err(|_| {
-            self.holdings.doubt();
-            capacity.prefetch().forget();
-            // The others go first from now on, in case this claim keeps failing.
-            self.turns.insert(kind, (Instant::now(), false));
-        })?;
-        let stats = stats(&claim.jobs, claim.lanes_with_more);
+        request
+    }
+
+    /// Claims jobs, and splits their batches if their consumer needs a row for each job.
+    async fn claim_and_split(
+        &self,
+        request: &ClaimRequest<'_>,
+        dispatchers: &Dispatchers,
+    ) -> Result<Claim, Error> {
+        let SessionLeases { store, bounds, .. } = &*self.leases;
+        let claim = claim(store, bounds, request).await?;
+
+        if let [first, _, ..] = &claim.jobs[..]
+            && first.is_batched
+            && dispatchers[&first.subscription_id].needs_row_per_job()
+        {
+            store.split_claimed(&claim.jobs).await?;
+        }
+        Ok(claim)
+    }
+
+    /// Notes what a claim for `slots` brought, for the prefetch, the handover and the next turns.
+    fn note_claim(&mut self, shape: ClaimShape, capacity: &Capacity, claim: &Claim, slots: usize) {
+        let stats = prefetch_stats(&claim.jobs, claim.lanes_with_more);
         if let Some(stats) = stats {
             capacity.prefetch().claimed(stats);
         }
-        if !kind.in_lanes {
+        if !shape.in_lanes {
             capacity.set_drained(claim.jobs.is_empty());
         }
+
         if claim.jobs.is_empty() {
-            self.turns.entry(kind).and_modify(|(_, is_filled)| *is_filled = false);
+            self.last_turns.entry(shape).and_modify(|turn| turn.filled_slots = false);
         } else {
-            let used = stats.map_or(claim.jobs.len(), |stats| stats.keys);
-            self.turns.insert(kind, (Instant::now(), used >= slots));
+            let slots_used = stats.map_or(claim.jobs.len(), |stats| stats.keys);
+            let turn = LastTurn { at: Instant::now(), filled_slots: slots_used >= slots };
+            self.last_turns.insert(shape, turn);
         }
-        self.holdings.hand_out(claim.jobs, takers, vec![reserved]);
-        Ok(claim.again_in)
     }
 }
 
-/// Claims, and splits the batches of a taker that needs a row for each job.
-async fn claim_for(
-    takers: &Takers,
-    of: &Holdings,
-    request: &ClaimRequest<'_>,
-) -> Result<Claim, Error> {
-    let claim = claim(&of.store, &of.bounds, request).await?;
-    if let [job @ Claimed { is_batched: true, .. }, _, ..] = &claim.jobs[..]
-        && takers[&job.subscription_id].completes_singly()
-    {
-        of.store.split_claimed(&claim.jobs).await?;
+impl ClaimShape {
+    /// The most slots that one claim fills.
+    fn slots_wanted(self, capacity: &Capacity) -> usize {
+        match self.room {
+            Room::OwnSlots(jobs) => jobs.min(CLAIM_MAX),
+            Room::OneSlot(_) => 1,
+            Room::FreeSlots if self.in_lanes => {
+                (capacity.limit() / 2).clamp(HALF_CLAIM_MIN, CLAIM_MAX)
+            }
+            Room::FreeSlots | Room::NoneFor(_) => CLAIM_MAX,
+        }
     }
-    Ok(claim)
 }
 
-/// Groups the takers that have room. Also returns when the first of the others may have some.
-fn groups(takers: &Takers, with_lanes: &HashSet<i32>) -> (BTreeMap<Kind, Group>, Duration) {
-    let mut groups = BTreeMap::new();
+/// Sorts the subscriptions that have room into shared claims. Also returns when the first of the
+/// other subscriptions may have room.
+fn shared_claims(
+    dispatchers: &Dispatchers,
+    with_lanes: &HashSet<i32>,
+) -> (BTreeMap<ClaimShape, SharedClaim>, Duration) {
+    let mut claims = BTreeMap::new();
     let mut again_in = Duration::MAX;
-    for (id, taker) in takers {
-        let capacity = taker.capacity();
-        let room = taker.room();
-        let slots = match room {
+
+    for (id, dispatcher) in dispatchers {
+        let capacity = dispatcher.capacity();
+        let room = dispatcher.room();
+        let slots_id = match room {
             Room::FreeSlots | Room::OneSlot(_) => Arc::as_ptr(capacity).addr(),
             Room::OwnSlots(_) => capacity.bounded_queue().unwrap_or(0),
             Room::NoneFor(wait) => {
@@ -207,17 +273,23 @@ fn groups(takers: &Takers, with_lanes: &HashSet<i32>) -> (BTreeMap<Kind, Group>,
                 continue;
             }
         };
-        let new = || Group { capacity: Arc::clone(capacity), subscriptions: Vec::new() };
-        let kind = Kind { slots, room, in_lanes: with_lanes.contains(id) };
-        groups.entry(kind).or_insert_with(new).subscriptions.push(*id);
+
+        let shape = ClaimShape { slots_id, room, in_lanes: with_lanes.contains(id) };
+        let new = || SharedClaim { capacity: Arc::clone(capacity), subscriptions: Vec::new() };
+        claims.entry(shape).or_insert_with(new).subscriptions.push(*id);
     }
-    (groups, again_in)
+    (claims, again_in)
 }
 
-/// Measures a claim that may prefetch; `None` for any other.
-fn stats(jobs: &[Claimed], more: usize) -> Option<ClaimStats> {
-    jobs.first().filter(|job| !job.is_batched)?.lane?.on_failure?;
+/// Measures a claim in ordered lanes without batches, the only one that prefetches.
+fn prefetch_stats(jobs: &[ClaimedJob], lanes_with_more: usize) -> Option<ClaimStats> {
+    let first = jobs.first()?;
+    let is_ordered = first.lane.is_some_and(|lane| lane.on_failure.is_some());
+    if first.is_batched || !is_ordered {
+        return None;
+    }
+
     let lanes: HashSet<i64> = jobs.iter().filter_map(|job| Some(job.lane?.id)).collect();
-    let bytes = jobs.iter().map(Claimed::payload_bytes).sum();
-    Some(ClaimStats { jobs: jobs.len(), keys: lanes.len(), more, bytes })
+    let bytes = jobs.iter().map(ClaimedJob::payload_bytes).sum();
+    Some(ClaimStats { jobs: jobs.len(), keys: lanes.len(), more: lanes_with_more, bytes })
 }

@@ -96,6 +96,7 @@ async fn send(webhooks: &Webhooks, listener: &Listener, job: &Job<Transition>) -
         // A newer program may know the cause.
         return Outcome::Retry(format!("unknown alert cause `{}`", transition.cause));
     };
+
     let concern = ConcernKind::of_alert(cause, &transition.details);
     let payload = Payload {
         alert_id: transition.alert_id,
@@ -113,6 +114,7 @@ async fn send(webhooks: &Webhooks, listener: &Listener, job: &Job<Transition>) -
         Ok(data) => data,
         Err(error) => return Outcome::Discard(error.to_string()),
     };
+
     let name = format!("postrider.alert.{}", transition.change);
     let at = transition.cleared_at.unwrap_or(transition.raised_at);
     let content = Content::plain(transition.id(), &name, at, &data);
@@ -121,6 +123,7 @@ async fn send(webhooks: &Webhooks, listener: &Listener, job: &Job<Transition>) -
     let body = content.body;
     let deadline = webhooks.deadline;
     let called = webhooks.client.send(&listener.target, method, headers, body, deadline).await;
+
     match judge(&called, &[], Duration::ZERO, SystemTime::now()) {
         Verdict::Delivered => Outcome::Done(None),
         // A requested delay also uses an attempt, so an alert cannot be postponed forever.

@@ -5,20 +5,20 @@ use std::time::Duration;
 
 use postrider_core::{HandlerError, IntoOutcome as _, Outcome};
 
-use super::consumer::Attempt;
+use super::call::CallContext;
 use super::delivery::Delivery;
-use crate::engine::settle::End;
+use crate::engine::settle::AttemptEnd;
 use crate::{Error, JobLease, Recorder, Transaction};
 
 /// The deliveries of one call of a batch handler.
 ///
-/// What the handler returns holds for all that it has not failed or snoozed. If that is an error
+/// What the handler returns applies to all that it has not failed or snoozed. If that is an error
 /// and the call had several deliveries, no attempt is counted, and each gets a call of its own.
 #[derive(Debug, Clone)]
 pub struct Batch {
     pub(super) deliveries: Vec<Delivery>,
     pub(super) recorder: Arc<Recorder>,
-    pub(super) running: Arc<Attempt>,
+    pub(super) context: Arc<CallContext>,
 }
 
 impl Batch {
@@ -33,7 +33,7 @@ impl Batch {
     /// # Panics
     /// If there is no such delivery.
     pub fn fail(&self, index: usize, error: HandlerError) {
-        self.except(index, Err::<(), _>(error).into_outcome());
+        self.end_one(index, Err::<(), _>(error).into_outcome());
     }
 
     /// Postpones the delivery at `index`, without using an attempt.
@@ -41,16 +41,17 @@ impl Batch {
     /// # Panics
     /// If there is no such delivery.
     pub fn snooze(&self, index: usize, delay: Duration) {
-        self.except(index, Outcome::Snooze(delay));
+        self.end_one(index, Outcome::Snooze(delay));
     }
 
-    fn except(&self, index: usize, outcome: Outcome) {
-        self.running.set(self.deliveries[index].index, End::Outcome(outcome));
+    fn end_one(&self, index: usize, outcome: Outcome) {
+        let index = self.deliveries[index].index;
+        self.context.save(|saved| saved.set_own_end(index, AttemptEnd::Outcome(outcome)));
     }
 
     /// Resolves when the call should end early; see [`Delivery::stop_requested`].
     pub async fn stop_requested(&self) {
-        self.running.stop_requested().await;
+        self.context.stop_requested().await;
     }
 
     /// Completes the deliveries that were not failed or snoozed inside the handler's `transaction`,
@@ -60,21 +61,23 @@ impl Batch {
     /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted.
     pub async fn complete<T: Transaction>(&self, transaction: &mut T) -> Result<(), Error> {
         let leases: Vec<JobLease> = self.deliveries.iter().map(|delivery| delivery.lease).collect();
-        complete_rest(&self.recorder, transaction, &leases, &self.running).await
+        complete_rest(&self.recorder, transaction, &leases, &self.context).await
     }
 }
 
-/// Completes the jobs of an attempt that have not ended otherwise. They share one token.
+/// Completes those jobs of a call that have no result yet. All `leases` have the same token.
 pub(super) async fn complete_rest<T: Transaction>(
     recorder: &Recorder,
     transaction: &mut T,
     leases: &[JobLease],
-    attempt: &Attempt,
+    context: &CallContext,
 ) -> Result<(), Error> {
     let over = || Error::new(crate::ErrorKind::Stale, "the batch's attempt is over");
-    let rest = attempt.rest().ok_or_else(over)?;
+    let rest = context.open_jobs(leases.len()).ok_or_else(over)?;
     let ids: Vec<i64> = rest.iter().map(|index| leases[*index].job_id).collect();
+
     recorder.complete_many(transaction, &ids, leases[0].token).await?;
-    rest.into_iter().for_each(|index| attempt.note_settled(index));
+    // From the last index down, so that the list of completed jobs grows only once.
+    context.save(|saved| rest.into_iter().rev().for_each(|index| saved.set_completed(index)));
     Ok(())
 }

@@ -24,7 +24,7 @@ const NAME_BYTES_MAX: usize = 255;
 const STEPS_MAX: usize = 1_000;
 
 /// Why a handler cannot go on.
-pub(super) enum Halt {
+pub(super) enum StepHalt {
     /// The job sleeps or waits.
     Suspended,
     Failed {
@@ -33,7 +33,7 @@ pub(super) enum Halt {
     },
 }
 
-impl Halt {
+impl StepHalt {
     pub(super) fn retry(name: &str, problem: impl std::fmt::Display) -> Self {
         Self::Failed {
             error: format!("step `{name:.NAME_BYTES_MAX$}`: {problem}"),
@@ -45,7 +45,8 @@ impl Halt {
         Self::retry(name, "has already finished; give each step its own name")
     }
 
-    /// What the database cannot store, it will refuse after the next attempt too.
+    /// Converts an error of the database. A value that it cannot store fails the job for good,
+    /// because the next attempt would produce the same value.
     pub(super) fn of(name: &str, error: &Error) -> Self {
         let is_permanent = error.kind() == ErrorKind::TooLarge
             || error.sqlstate().is_some_and(|code| code.starts_with("22") || code == "54001");
@@ -55,16 +56,16 @@ impl Halt {
 }
 
 /// A step that an earlier run has finished.
-pub(super) struct Stored {
+pub(super) struct StoredStep {
     pub(super) result: Box<RawValue>,
     /// How many of the job's steps finished before it.
     pub(super) order: usize,
 }
 
-enum Step {
-    Stored(Stored),
+enum StepState {
+    Stored(StoredStep),
     Begun(Instant),
-    /// Its result was returned in this run.
+    /// The step's result was returned in this run.
     Used,
 }
 
@@ -85,7 +86,7 @@ pub(super) struct Checkpoints {
     /// Whether the handler runs in the engine's transaction, which a suspension would roll back.
     pub(super) is_in_transaction: bool,
     /// Locked during each statement, so that a job takes one connection however many steps it runs.
-    steps: Mutex<Option<HashMap<String, Step>>>,
+    steps: Mutex<Option<HashMap<String, StepState>>>,
     suspended_until: OnceLock<Instant>,
     has_open_wait: AtomicBool,
     /// The name of a sleep or wait that began while another was open.
@@ -110,9 +111,9 @@ impl Checkpoints {
         }
     }
 
-    pub(super) fn lease(&self) -> Result<JobLease, Halt> {
+    pub(super) fn lease(&self) -> Result<JobLease, StepHalt> {
         let error = "a batch handler has no steps; use a handler for single events";
-        self.lease.ok_or_else(|| Halt::Failed { error: error.to_owned(), is_permanent: false })
+        self.lease.ok_or_else(|| StepHalt::Failed { error: error.to_owned(), is_permanent: false })
     }
 
     /// The delay for which to snooze the job if it is suspended, whatever its handler returns.
@@ -121,26 +122,32 @@ impl Checkpoints {
     }
 
     /// Returns a step's stored result, or `None` if it must run.
-    pub(super) async fn begin(&self, name: &str) -> Result<Option<Stored>, Halt> {
+    pub(super) async fn begin(&self, name: &str) -> Result<Option<StoredStep>, StepHalt> {
         let mut steps = self.steps.lock().await;
         if self.suspension().is_some() {
-            return Err(Halt::Suspended);
+            return Err(StepHalt::Suspended);
         }
         if !(1..=NAME_BYTES_MAX).contains(&name.len()) || name.contains(char::is_control) {
-            return Err(Halt::retry(name, "a name has 1 to 255 bytes, and no control character"));
+            return Err(StepHalt::retry(
+                name,
+                "a name has 1 to 255 bytes, and no control character",
+            ));
         }
+
         if steps.is_none() {
             let stored = self.store.load_steps(self.lease()?).await;
-            let stored = stored.map_err(|error| Halt::of(name, &error))?;
-            let named = |(order, (name, result))| (name, Step::Stored(Stored { result, order }));
+            let stored = stored.map_err(|error| StepHalt::of(name, &error))?;
+            let named =
+                |(order, (name, result))| (name, StepState::Stored(StoredStep { result, order }));
             *steps = Some(stored.into_iter().enumerate().map(named).collect());
         }
+
         let steps = steps.get_or_insert_default();
-        match steps.insert(name.to_owned(), Step::Used) {
-            Some(Step::Stored(stored)) => Ok(Some(stored)),
-            Some(Step::Used) => Err(Halt::reused(name)),
-            Some(Step::Begun(_)) | None => {
-                steps.insert(name.to_owned(), Step::Begun(Instant::now()));
+        match steps.insert(name.to_owned(), StepState::Used) {
+            Some(StepState::Stored(stored)) => Ok(Some(stored)),
+            Some(StepState::Used) => Err(StepHalt::reused(name)),
+            Some(StepState::Begun(_)) | None => {
+                steps.insert(name.to_owned(), StepState::Begun(Instant::now()));
                 if steps.len() > STEPS_MAX {
                     self.check_room(name).await?;
                 }
@@ -151,29 +158,30 @@ impl Checkpoints {
 
     /// Refuses a step that could not be stored, before its work is done. Only the database knows
     /// which of the begun steps have failed, and which were stored in a handler's transaction.
-    async fn check_room(&self, name: &str) -> Result<(), Halt> {
+    async fn check_room(&self, name: &str) -> Result<(), StepHalt> {
         let stored = self.store.load_steps(self.lease()?).await;
-        if stored.map_err(|error| Halt::of(name, &error))?.len() < STEPS_MAX {
+        if stored.map_err(|error| StepHalt::of(name, &error))?.len() < STEPS_MAX {
             return Ok(());
         }
 
         let error = Error::new(ErrorKind::TooLarge, format!("a job may have {STEPS_MAX} steps"));
-        Err(Halt::of(name, &error.with_hint("Divide the work among the jobs of a group.")))
+        Err(StepHalt::of(name, &error.with_hint("Divide the work among the jobs of a group.")))
     }
 
     /// Stores the result of a step, even if another has suspended the job meanwhile.
-    pub(super) async fn save(&self, name: &str, result: &RawValue) -> Result<(), Halt> {
+    pub(super) async fn save(&self, name: &str, result: &RawValue) -> Result<(), StepHalt> {
         let mut steps = self.steps.lock().await;
         let step = steps.as_mut().and_then(|steps| steps.get_mut(name));
-        let Some(step @ &mut Step::Begun(at)) = step else {
-            return Err(Halt::retry(name, "is not running; give each step its own name"));
+        let Some(step @ &mut StepState::Begun(at)) = step else {
+            return Err(StepHalt::retry(name, "is not running; give each step its own name"));
         };
+
         let saved = self.store.save_step(self.lease()?, name, result, at.elapsed()).await;
-        saved.map(|()| *step = Step::Used).map_err(|error| Halt::of(name, &error))
+        saved.map(|()| *step = StepState::Used).map_err(|error| StepHalt::of(name, &error))
     }
 
     /// Returns the result of a sleep or wait if it is over, and otherwise suspends the job.
-    pub(super) async fn wait(&self, name: &str, wait: Wait) -> Result<Box<RawValue>, Halt> {
+    pub(super) async fn wait(&self, name: &str, wait: Wait) -> Result<Box<RawValue>, StepHalt> {
         let _open = self.open_wait(name)?;
         match self.begin(name).await? {
             Some(stored) => Ok(stored.result),
@@ -182,37 +190,38 @@ impl Checkpoints {
     }
 
     /// Begins or continues a sleep or wait that has no stored result.
-    async fn begin_wait(&self, name: &str, wait: Wait) -> Result<Waited, Halt> {
+    async fn begin_wait(&self, name: &str, wait: Wait) -> Result<Waited, StepHalt> {
         if self.is_in_transaction {
             let problem = "a handler in a transaction cannot sleep or wait; use a plain handler";
-            return Err(Halt::retry(name, problem));
+            return Err(StepHalt::retry(name, problem));
         }
 
         let mut steps = self.steps.lock().await;
         let waited = self.store.begin_wait(self.lease()?, name, wait).await;
-        let waited = waited.map_err(|error| Halt::of(name, &error))?;
+        let waited = waited.map_err(|error| StepHalt::of(name, &error))?;
         if matches!(waited, Waited::Over(_)) {
-            steps.get_or_insert_default().insert(name.to_owned(), Step::Used);
+            steps.get_or_insert_default().insert(name.to_owned(), StepState::Used);
         }
         Ok(waited)
     }
 
     /// Returns the result of a sleep or wait, or suspends the job if it has none yet.
-    fn result_of(&self, waited: Waited) -> Result<Box<RawValue>, Halt> {
+    fn result_of(&self, waited: Waited) -> Result<Box<RawValue>, StepHalt> {
         match waited {
             Waited::Over(result) => Ok(result),
             Waited::Lasts(delay) => {
-                // A suspension would hide the error of the second wait.
+                // Checked first, because a suspended job is snoozed whatever its handler returns,
+                // which would hide the error about a second wait.
                 self.refuse_second_wait()?;
                 self.suspended_until.get_or_init(|| Instant::now() + delay);
-                Err(Halt::Suspended)
+                Err(StepHalt::Suspended)
             }
         }
     }
 
-    /// Admits one sleep or wait at a time. The first would suspend the job, which would then miss
-    /// the end of the second.
-    fn open_wait(&self, name: &str) -> Result<OpenWait<'_>, Halt> {
+    /// Admits one sleep or wait at a time. With two, the first would suspend the job, which would
+    /// then miss the end of the second.
+    fn open_wait(&self, name: &str) -> Result<OpenWait<'_>, StepHalt> {
         if self.has_open_wait.swap(true, Ordering::AcqRel) {
             self.second_wait.get_or_init(|| name.to_owned());
         }
@@ -220,14 +229,14 @@ impl Checkpoints {
         self.refuse_second_wait().map(|()| open)
     }
 
-    fn refuse_second_wait(&self) -> Result<(), Halt> {
+    fn refuse_second_wait(&self) -> Result<(), StepHalt> {
         let problem = "another sleep or wait is still open; await one before the next begins";
-        self.second_wait.get().map_or(Ok(()), |name| Err(Halt::retry(name, problem)))
+        self.second_wait.get().map_or(Ok(()), |name| Err(StepHalt::retry(name, problem)))
     }
 
-    pub(super) async fn report_progress(&self, progress: &RawValue) -> Result<(), Halt> {
+    pub(super) async fn report_progress(&self, progress: &RawValue) -> Result<(), StepHalt> {
         let _one_statement = self.steps.lock().await;
         let reported = self.store.report_progress(self.lease()?, progress).await;
-        reported.map_err(|error| Halt::Failed { error: error.chain(), is_permanent: false })
+        reported.map_err(|error| StepHalt::Failed { error: error.chain(), is_permanent: false })
     }
 }

@@ -1,5 +1,5 @@
-//! Gives each job an attempt of its own, as soon as it is claimed. The jobs of a batched
-//! subscription run [`together`] instead.
+//! The dispatcher for handlers, which gives each job a call of its own as soon as it is claimed.
+//! The jobs of a batched subscription run [`together`] instead.
 //!
 //! The prefetched jobs of an ordered lane follow their head one by one, each after its
 //! predecessor's completion has committed. Anything but a fast success returns them unstarted.
@@ -12,139 +12,171 @@ use postrider_core::{Outcome, Subscription};
 use tokio::sync::oneshot;
 
 use super::consumer::Consumer;
-use super::supervisor::{Charge, Supervision, Supervisor};
+use super::supervisor::{CallMode, SupervisedJob, Supervisor, SupervisorContext};
 use super::together;
-use crate::engine::claim::{Capacity, Held, Room, Taker};
+use crate::engine::claim::{Capacity, Dispatcher, JobWithSlot, Room};
 use crate::engine::lease::{Phase, Status};
-use crate::engine::settle::{End, Then};
+use crate::engine::settle::{AttemptEnd, SlotAction};
 
-/// How often to look whether a job that runs alone has ended. It wakes only its own session, and a
+/// How often to look whether an isolated job has ended. Its end wakes only its own session, and a
 /// process in a fleet has several.
 const RESERVATION_POLL: Duration = Duration::from_millis(250);
 
 /// Takes a subscription's jobs while its queue has free slots.
-pub(crate) struct Concurrent {
+pub(crate) struct ConcurrentDispatcher {
     supervisor: Arc<Supervisor>,
     capacity: Arc<Capacity>,
-    /// The most jobs in one attempt.
+    /// The most jobs in one call: 1, except for a batch handler.
     call_max: usize,
 }
 
-impl Concurrent {
+impl ConcurrentDispatcher {
     pub(crate) fn new(
         declared: &Subscription,
         consumer: Arc<dyn Consumer>,
         capacity: Arc<Capacity>,
-        session: Supervision,
+        session: SupervisorContext,
     ) -> Self {
         let batch_max = declared.batch_max().filter(|_| consumer.takes_batches());
         let call_max = batch_max.and_then(|jobs| usize::try_from(jobs).ok()).unwrap_or(1);
-        let supervisor = Supervisor::new(&declared.name, consumer, session, false);
+
+        let supervisor = Supervisor::new(&declared.name, consumer, session, CallMode::Concurrent);
         Self { supervisor: Arc::new(supervisor), capacity, call_max }
     }
 
-    /// Divides the jobs of a claim into attempts, and starts them.
-    fn take_together(&self, jobs: Vec<Held>) {
-        let mut attempts = VecDeque::with_capacity(jobs.len());
+    /// Divides the jobs of a claim into calls, and starts one task for all of them.
+    fn dispatch_together(&self, jobs: Vec<JobWithSlot>) {
+        let mut calls = VecDeque::with_capacity(jobs.len());
         let mut slots = Vec::new();
-        let mut call = Vec::new();
-        for Held { job, slot, unsettled, .. } in jobs {
+        let mut batch = Vec::new();
+
+        for JobWithSlot { job, slot, unsettled, .. } in jobs {
             slots.extend(slot);
             let is_alone = job.runs_alone || self.call_max == 1;
-            let job = self.supervisor.charge(job, &unsettled, None);
-            if is_alone { attempts.push_back(vec![job]) } else { call.push(job) }
+            let job = self.supervisor.accept(job, &unsettled, None);
+            if is_alone { calls.push_back(vec![job]) } else { batch.push(job) }
         }
-        if !call.is_empty() {
-            attempts.push_front(call);
+        if !batch.is_empty() {
+            calls.push_front(batch);
         }
+
         let supervisor = Arc::clone(&self.supervisor);
         let capacity = Arc::clone(&self.capacity);
-        tokio::spawn(together::run(supervisor, capacity, attempts, slots));
+        tokio::spawn(together::run(supervisor, capacity, calls, slots));
     }
 }
 
-impl Taker for Concurrent {
+impl Dispatcher for ConcurrentDispatcher {
     fn capacity(&self) -> &Arc<Capacity> {
         &self.capacity
     }
 
     fn room(&self) -> Room {
         if !self.supervisor.takes_jobs() {
-            return Room::NoneFor(RESERVATION_POLL);
+            Room::NoneFor(RESERVATION_POLL)
+        } else if self.call_max > 1 {
+            Room::OneSlot(self.call_max)
+        } else {
+            Room::FreeSlots
         }
-        if self.call_max > 1 { Room::OneSlot(self.call_max) } else { Room::FreeSlots }
     }
 
-    fn completes_singly(&self) -> bool {
-        self.supervisor.completes_singly()
+    fn needs_row_per_job(&self) -> bool {
+        self.supervisor.needs_row_per_job()
     }
 
-    fn take(&self, jobs: Vec<Held>) {
-        if self.call_max > 1 || jobs.iter().any(|held| held.job.is_batched) {
-            return self.take_together(jobs);
+    fn dispatch(&self, jobs: Vec<JobWithSlot>) {
+        if self.call_max > 1 || jobs.iter().any(|claimed| claimed.job.is_batched) {
+            return self.dispatch_together(jobs);
         }
-        for Held { job, prefetched, slot, unsettled } in jobs {
-            let charge = |job, slot| self.supervisor.charge(job, &unsettled, slot);
-            let rest = prefetched.into_iter().map(|job| charge(job, None)).collect();
+
+        for JobWithSlot { job, prefetched, slot, unsettled } in jobs {
+            let accept = |job, slot| self.supervisor.accept(job, &unsettled, slot);
+            let prefetched = prefetched.into_iter().map(|job| accept(job, None)).collect();
+
             let supervisor = Arc::clone(&self.supervisor);
             let capacity = Arc::clone(&self.capacity);
-            tokio::spawn(run(supervisor, capacity, charge(job, slot), rest));
+            tokio::spawn(run(supervisor, capacity, accept(job, slot), prefetched));
         }
     }
 }
 
-/// Runs a job, and then the prefetched `rest` in its slot.
+/// Runs a job, and then its lane's `prefetched` jobs in the same slot.
 async fn run(
     supervisor: Arc<Supervisor>,
     capacity: Arc<Capacity>,
-    mut job: Charge,
-    mut rest: Vec<Charge>,
+    mut job: SupervisedJob,
+    mut prefetched: Vec<SupervisedJob>,
 ) {
-    let status = &supervisor.session.status;
     loop {
+        // An isolated job waits until all other jobs have left the process, including these.
         if job.is_isolated() {
-            supervisor.settle(rest.drain(..));
+            supervisor.send_to_settler(prefetched.drain(..));
         }
+
         let took = tokio::select! {
             biased;
             took = supervisor.run(std::slice::from_mut(&mut job)) => took,
-            never = return_unwanted(&supervisor, &mut rest) => match never {},
+            never = return_unwanted(&supervisor, &mut prefetched) => match never {},
         };
-        let is_quick = capacity.prefetch().note(took, job.ending.may_be_settled);
-        let is_done = matches!(job.ending.end, End::Outcome(Outcome::Done(_)));
-        if rest.is_empty() || !is_quick || !is_done {
-            return supervisor.settle(std::iter::once(job).chain(rest));
+
+        let is_quick = capacity.prefetch().note(took, job.result.may_be_settled);
+        let is_done = matches!(job.result.end, AttemptEnd::Outcome(Outcome::Done(_)));
+        if prefetched.is_empty() || !is_quick || !is_done {
+            return supervisor.send_to_settler(std::iter::once(job).chain(prefetched));
         }
-        let (pass_on, passed) = oneshot::channel();
-        rest[0].then = std::mem::replace(&mut job.then, Then::PassOn(pass_on));
-        supervisor.settle([job]);
-        let may_start = |status: &Status| {
-            status.phase == Phase::Working && !Supervisor::holds_back(&rest[0], status)
-        };
-        // A stop does not wait for the database.
-        let is_passed = tokio::select! {
-            passed = passed => passed.is_ok(),
-            () = status.until(|status| status.phase != Phase::Working) => false,
-        };
-        if !is_passed || !status.read(may_start) {
-            return supervisor.settle(rest);
+
+        let committed = pass_slot_on(&mut job, &mut prefetched[0]);
+        supervisor.send_to_settler([job]);
+        if !may_follow(&supervisor, &prefetched[0], committed).await {
+            return supervisor.send_to_settler(prefetched);
         }
-        job = rest.remove(0);
+        job = prefetched.remove(0);
     }
+}
+
+/// Moves the slot of a completed job to the `next` of its lane. The result resolves when the
+/// settler has written the completion, or with an error if the lease was lost.
+fn pass_slot_on(completed: &mut SupervisedJob, next: &mut SupervisedJob) -> oneshot::Receiver<()> {
+    let (sender, committed) = oneshot::channel();
+    next.result.resources.slot =
+        std::mem::replace(&mut completed.result.resources.slot, SlotAction::PassOn(sender));
+    committed
+}
+
+/// Waits until the predecessor of `next` is `committed`, and returns whether `next` may start.
+async fn may_follow(
+    supervisor: &Supervisor,
+    next: &SupervisedJob,
+    committed: oneshot::Receiver<()>,
+) -> bool {
+    let status = &supervisor.session.status;
+
+    // A shutdown ends the wait, because the database may be down.
+    let is_committed = tokio::select! {
+        committed = committed => committed.is_ok(),
+        () = status.until(|status| status.phase != Phase::Working) => false,
+    };
+
+    is_committed
+        && status.read(|status| status.phase == Phase::Working && !next.must_not_start(status))
 }
 
 /// Returns prefetched jobs as soon as they are cancelled or the session drains. Never resolves.
 async fn return_unwanted(
     supervisor: &Supervisor,
-    rest: &mut Vec<Charge>,
+    prefetched: &mut Vec<SupervisedJob>,
 ) -> std::convert::Infallible {
     let status = &supervisor.session.status;
-    let is_unwanted =
-        |job: &Charge, status: &Status| status.phase != Phase::Working || job.is_cancelled(status);
-    while !rest.is_empty() {
-        status.until(|status| rest.iter().any(|job| is_unwanted(job, status))).await;
-        supervisor
-            .settle(rest.extract_if(.., |job| status.read(|status| is_unwanted(job, status))));
+    let is_unwanted = |job: &SupervisedJob, status: &Status| {
+        status.phase != Phase::Working || job.is_cancelled(status)
+    };
+
+    while !prefetched.is_empty() {
+        status.until(|status| prefetched.iter().any(|job| is_unwanted(job, status))).await;
+        let unwanted =
+            prefetched.extract_if(.., |job| status.read(|status| is_unwanted(job, status)));
+        supervisor.send_to_settler(unwanted);
     }
     std::future::pending().await
 }

@@ -9,7 +9,7 @@ use postrider_core::Event;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::consumer::Attempt;
+use super::call::CallContext;
 use super::steps::Steps;
 use crate::{Error, FleetDatabase, JobLease, Transaction};
 
@@ -24,13 +24,13 @@ pub struct Delivery {
     pub attempt: i32,
     /// Whether this is a replay or a manual redelivery.
     pub is_replay: bool,
-    /// The job and the token under which it is held.
+    /// The job and the token under which it is leased.
     pub lease: JobLease,
     pub(super) replay_id: Option<i64>,
     pub(super) is_last_attempt: bool,
     pub(super) steps: Steps,
-    pub(super) running: Arc<Attempt>,
-    /// Its position in that attempt.
+    pub(super) context: Arc<CallContext>,
+    /// The delivery's index in its call.
     pub(super) index: usize,
 }
 
@@ -49,7 +49,7 @@ impl Delivery {
         self.steps.job_key
     }
 
-    /// The database of the fleet that holds this delivery; `None` for the engine's own database.
+    /// The database of the fleet that stores this delivery; `None` for the engine's own database.
     #[must_use]
     pub fn database(&self) -> Option<FleetDatabase> {
         self.steps.checkpoints.store.listed()
@@ -82,12 +82,13 @@ impl Delivery {
     /// }
     /// ```
     pub async fn stop_requested(&self) {
-        self.running.stop_requested().await;
+        self.context.stop_requested().await;
     }
 
     /// Settles this delivery inside the handler's `transaction`, so that the work and the
     /// completion commit atomically. Call this last, then commit and return; the returned outcome
-    /// no longer matters.
+    /// no longer matters. Declare the handler with
+    /// [`completes_in_transaction`](crate::EngineBuilder::completes_in_transaction).
     ///
     /// # Errors
     /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted and
@@ -119,7 +120,7 @@ impl Delivery {
     ) -> Result<(), Error> {
         self.steps.check_awake()?;
         self.steps.recorder.complete(transaction, self.lease, output).await?;
-        self.running.note_settled(self.index);
+        self.context.save(|saved| saved.set_completed(self.index));
         Ok(())
     }
 }

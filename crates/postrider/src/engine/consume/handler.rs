@@ -1,8 +1,8 @@
-//! The consumer that calls a function of the program. Only a batch handler's attempt has several
-//! jobs.
+//! The consumer that calls a function of the program, and the ways to register such a function.
 
 use std::future::Future;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use postrider_core::{BoxFuture, HandlerError, IntoOutcome, Outcome};
@@ -11,19 +11,20 @@ use serde_json::value::RawValue;
 use tokio_postgres::Transaction as PgTransaction;
 
 use super::batch::{Batch, complete_rest};
+use super::call::{CallContext, CallResult};
 use super::checkpoints::Checkpoints;
-use super::consumer::{Attempt, Consumer, Input};
+use super::consumer::{Consumer, JobInput};
 use super::delivery::Delivery;
 use super::job::Job;
-use super::pipe::Piped;
+use super::pipe::PipedHandler;
 use super::steps::Steps;
 use super::transaction::in_transaction;
-use crate::Recorder;
-use crate::engine::settle::End;
-use crate::store::{Found, Store};
+use crate::engine::settle::AttemptEnd;
+use crate::store::{JobPayload, Store};
+use crate::{JobLease, Recorder};
 
 /// The input of a handler.
-pub(crate) enum Work {
+enum HandlerInput {
     /// An event for a subscription.
     Delivery(Delivery),
     /// A job that an application enqueued.
@@ -32,50 +33,42 @@ pub(crate) enum Work {
     Batch(Batch),
 }
 
-/// A handler, with what it needs of the engine.
-struct Handling {
+/// A handler's function, with what it needs of the engine.
+struct FunctionConsumer {
     function: Function,
     takes_batches: bool,
+    completes_in_transaction: bool,
     store: Arc<Store>,
     recorder: Arc<Recorder>,
 }
 
-impl Consumer for Handling {
-    fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
+impl Consumer for FunctionConsumer {
+    fn consume(
+        self: Arc<Self>,
+        jobs: Vec<JobInput>,
+        context: Arc<CallContext>,
+    ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
+            let Some(first) = jobs.first() else { return CallResult::default() };
+            let timeout = first.policy.timeout;
             let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
-            let timeout = jobs.first().map(|job| job.policy.timeout);
-            let alone = leases.first().copied().filter(|_| !self.takes_batches);
-            let mut checkpoints = Checkpoints::new(&self.store, alone);
-            checkpoints.is_in_transaction = matches!(self.function, Function::InTransaction(_));
-            let checkpoints = Arc::new(checkpoints);
-            let work = self.work_of(jobs, &attempt, &checkpoints);
-            let Some((work, timeout)) = work.zip(timeout) else { return };
+            let checkpoints = self.checkpoints(first.lease);
+            let Some(input) = self.input_of_call(jobs, &context, &checkpoints) else {
+                return CallResult::default();
+            };
+
             let outcome = match &self.function {
-                Function::Plain(function) => function(work).await,
+                Function::Plain(function) => function(input).await,
                 Function::InTransaction(function) => {
-                    let done = in_transaction(&self.store, timeout, async |transaction| {
-                        let output = function(work, transaction).await?;
-                        let transaction = &mut &*transaction;
-                        if self.takes_batches {
-                            complete_rest(&self.recorder, transaction, &leases, &attempt).await?;
-                        } else {
-                            self.recorder
-                                .complete(transaction, leases[0], output.as_deref())
-                                .await?;
-                            attempt.note_settled(0);
-                        }
-                        Ok(())
-                    });
+                    let call = self.in_transaction(&**function, input, &leases, timeout, &context);
                     // Boxed, so that other handlers do not allocate room for a transaction.
-                    Box::pin(done).await.into_outcome()
+                    Box::pin(call).await.into_outcome()
                 }
             };
+
+            // A job that sleeps or waits is snoozed, whatever its handler returned.
             let outcome = checkpoints.suspension().map_or(outcome, Outcome::Snooze);
-            match self.takes_batches {
-                true => attempt.set_rest(End::Outcome(outcome)),
-                false => attempt.set(0, End::Outcome(outcome)),
-            }
+            context.finish(AttemptEnd::Outcome(outcome))
         })
     }
 
@@ -83,91 +76,133 @@ impl Consumer for Handling {
         self.takes_batches
     }
 
-    fn is_transactional(&self) -> bool {
-        matches!(self.function, Function::InTransaction(_))
+    fn completes_in_transaction(&self) -> bool {
+        self.completes_in_transaction
     }
 }
 
-impl Handling {
-    fn work_of(
+impl FunctionConsumer {
+    /// Prepares the steps of a call's job. A batch handler has none.
+    fn checkpoints(&self, lease: JobLease) -> Arc<Checkpoints> {
+        let mut checkpoints = Checkpoints::new(&self.store, (!self.takes_batches).then_some(lease));
+        checkpoints.is_in_transaction = matches!(self.function, Function::InTransaction(_));
+        Arc::new(checkpoints)
+    }
+
+    /// Calls `function` in a transaction of the engine, which then completes the jobs and commits.
+    async fn in_transaction(
         &self,
-        jobs: Vec<Input>,
-        attempt: &Arc<Attempt>,
+        function: &TransactionHandler,
+        input: HandlerInput,
+        leases: &[JobLease],
+        timeout: Duration,
+        context: &CallContext,
+    ) -> Result<(), HandlerError> {
+        in_transaction(&self.store, timeout, async |transaction| {
+            let output = function(input, transaction).await?;
+
+            let transaction = &mut &*transaction;
+            if self.takes_batches {
+                complete_rest(&self.recorder, transaction, leases, context).await?;
+            } else {
+                self.recorder.complete(transaction, leases[0], output.as_deref()).await?;
+                context.save(|saved| saved.set_completed(0));
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    /// Returns the argument of the handler's function. `None` if a batch has an enqueued job.
+    fn input_of_call(
+        &self,
+        jobs: Vec<JobInput>,
+        context: &Arc<CallContext>,
         checkpoints: &Arc<Checkpoints>,
-    ) -> Option<Work> {
-        let mut each = (0..).zip(jobs).map(|(at, job)| {
+    ) -> Option<HandlerInput> {
+        let mut inputs = jobs.into_iter().enumerate().map(|(index, job)| {
             let steps = Steps {
                 checkpoints: Arc::clone(checkpoints),
                 recorder: Arc::clone(&self.recorder),
                 job_key: job.idempotency_key(),
             };
-            Self::work(job, at, Arc::clone(attempt), steps)
+            input_of_job(job, index, Arc::clone(context), steps)
         });
         if !self.takes_batches {
-            return each.next();
+            return inputs.next();
         }
-        let deliveries = each.map(|work| match work {
-            Work::Delivery(delivery) => Some(delivery),
+
+        let deliveries = inputs.map(|input| match input {
+            HandlerInput::Delivery(delivery) => Some(delivery),
             _ => None,
         });
-        let recorder = Arc::clone(&self.recorder);
-        let running = Arc::clone(attempt);
-        Some(Work::Batch(Batch {
+        Some(HandlerInput::Batch(Batch {
             deliveries: deliveries.collect::<Option<_>>()?,
-            recorder,
-            running,
+            recorder: Arc::clone(&self.recorder),
+            context: Arc::clone(context),
         }))
     }
+}
 
-    fn work(job: Input, index: usize, running: Arc<Attempt>, steps: Steps) -> Work {
-        let Input { found, subscription, attempt, is_replay, replay_id, lease, .. } = job;
-        let is_last_attempt = job.is_last_attempt;
-        match found {
-            Found::Event(event) => Work::Delivery(Delivery {
-                event,
-                subscription,
-                attempt,
-                is_replay,
-                lease,
-                replay_id,
-                is_last_attempt,
-                steps,
-                running,
-                index,
-            }),
-            Found::Enqueued(job) => Work::Job(Job {
-                arguments: job.arguments,
-                kind: subscription,
-                tenant: job.tenant,
-                key: job.key,
-                tick_at: job.tick_at,
-                headers: job.headers,
-                attempt,
-                lease,
-                is_last_attempt,
-                steps,
-                running,
-            }),
-        }
+/// Converts the job at `index` of a call to its public type.
+fn input_of_job(
+    job: JobInput,
+    index: usize,
+    context: Arc<CallContext>,
+    steps: Steps,
+) -> HandlerInput {
+    match job.payload {
+        JobPayload::Event(event) => HandlerInput::Delivery(Delivery {
+            event,
+            subscription: job.subscription,
+            attempt: job.attempt,
+            is_replay: job.is_replay,
+            lease: job.lease,
+            replay_id: job.replay_id,
+            is_last_attempt: job.is_last_attempt,
+            steps,
+            context,
+            index,
+        }),
+        JobPayload::Enqueued(enqueued) => HandlerInput::Job(Job {
+            arguments: enqueued.arguments,
+            kind: job.subscription,
+            tenant: enqueued.tenant,
+            key: enqueued.key,
+            tick_at: enqueued.tick_at,
+            headers: enqueued.headers,
+            attempt: job.attempt,
+            lease: job.lease,
+            is_last_attempt: job.is_last_attempt,
+            steps,
+            context,
+        }),
     }
 }
 
 /// What handles the jobs of a subscription that the program declares.
 #[derive(Clone)]
-pub(crate) enum Handler {
+pub(crate) struct Handler {
+    code: HandlerCode,
+    /// Whether it is a batch handler.
+    pub(crate) takes_batches: bool,
+    /// Whether it completes its jobs in the transaction of their work: its own, or the engine's.
+    pub(crate) completes_in_transaction: bool,
+}
+
+#[derive(Clone)]
+enum HandlerCode {
     /// A function of this program.
     Function(Function),
-    /// One that takes a [`Batch`].
-    OfBatches(Function),
     /// A handler in another process.
-    Piped(Piped),
+    Piped(PipedHandler),
 }
 
 /// A type-erased function.
 #[derive(Clone)]
-pub(crate) enum Function {
-    /// Takes the work and returns an outcome.
-    Plain(Arc<dyn Fn(Work) -> BoxFuture<'static, Outcome> + Send + Sync>),
+enum Function {
+    /// Returns an outcome.
+    Plain(Arc<dyn Fn(HandlerInput) -> BoxFuture<'static, Outcome> + Send + Sync>),
     /// Works in a transaction of the engine, which settles the job and commits.
     InTransaction(Arc<TransactionHandler>),
 }
@@ -176,8 +211,9 @@ pub(crate) enum Function {
 pub(crate) type InTransactionEnd = Result<Option<Box<RawValue>>, HandlerError>;
 
 /// The function of a handler that works in a transaction of the engine.
-pub(crate) type TransactionHandler =
-    dyn for<'a> Fn(Work, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd> + Send + Sync;
+type TransactionHandler = dyn Send
+    + Sync
+    + for<'a> Fn(HandlerInput, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd>;
 
 /// The permanent error for a delivery passed to a job handler, or the reverse.
 fn misplaced(what: &str) -> HandlerError {
@@ -185,14 +221,36 @@ fn misplaced(what: &str) -> HandlerError {
 }
 
 impl Handler {
+    fn of_function(function: Function) -> Self {
+        let completes_in_transaction = matches!(function, Function::InTransaction(_));
+        Self {
+            code: HandlerCode::Function(function),
+            takes_batches: false,
+            completes_in_transaction,
+        }
+    }
+
+    fn of_batch_function(function: Function) -> Self {
+        Self { takes_batches: true, ..Self::of_function(function) }
+    }
+
+    /// Wraps a handler of a worker in another process.
+    pub(crate) fn piped(handler: PipedHandler) -> Self {
+        Self {
+            takes_batches: handler.takes_batches,
+            completes_in_transaction: false,
+            code: HandlerCode::Piped(handler),
+        }
+    }
+
     /// Wraps an async function.
     pub(crate) fn plain<F, Fut>(function: F) -> Self
     where
         F: Fn(Delivery) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::Function(Function::Plain(Arc::new(move |work| match work {
-            Work::Delivery(delivery) => boxed(function(delivery)),
+        Self::of_function(Function::Plain(Arc::new(move |input| match input {
+            HandlerInput::Delivery(delivery) => boxed(function(delivery)),
             _ => Box::pin(async { Err::<(), _>(misplaced("delivery")).into_outcome() }),
         })))
     }
@@ -205,10 +263,12 @@ impl Handler {
             + Sync
             + 'static,
     {
-        Self::Function(Function::InTransaction(Arc::new(move |work, transaction| match work {
-            Work::Delivery(delivery) => function(delivery, transaction),
-            _ => Box::pin(async { Err(misplaced("delivery")) }),
-        })))
+        Self::of_function(Function::InTransaction(Arc::new(
+            move |input, transaction| match input {
+                HandlerInput::Delivery(delivery) => function(delivery, transaction),
+                _ => Box::pin(async { Err(misplaced("delivery")) }),
+            },
+        )))
     }
 
     /// Wraps an async function over batches.
@@ -217,8 +277,8 @@ impl Handler {
         F: Fn(Batch) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::OfBatches(Function::Plain(Arc::new(move |work| match work {
-            Work::Batch(batch) => boxed(function(batch)),
+        Self::of_batch_function(Function::Plain(Arc::new(move |input| match input {
+            HandlerInput::Batch(batch) => boxed(function(batch)),
             _ => Box::pin(async { Err::<(), _>(misplaced("batch")).into_outcome() }),
         })))
     }
@@ -231,11 +291,13 @@ impl Handler {
             + Sync
             + 'static,
     {
-        Self::OfBatches(Function::InTransaction(Arc::new(move |work, transaction| match work {
-            Work::Batch(batch) => {
-                Box::pin(function(batch, transaction).map(|end| end.map(|()| None)))
+        Self::of_batch_function(Function::InTransaction(Arc::new(move |input, transaction| {
+            match input {
+                HandlerInput::Batch(batch) => {
+                    Box::pin(function(batch, transaction).map(|end| end.map(|()| None)))
+                }
+                _ => Box::pin(async { Err(misplaced("batch")) }),
             }
-            _ => Box::pin(async { Err(misplaced("batch")) }),
         })))
     }
 
@@ -246,7 +308,7 @@ impl Handler {
         F: Fn(Job<A>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::Function(Function::Plain(Arc::new(move |work| match typed(work) {
+        Self::of_function(Function::Plain(Arc::new(move |input| match typed(input) {
             Ok(job) => boxed(function(job)),
             Err(error) => Box::pin(async { Err::<(), _>(error).into_outcome() }),
         })))
@@ -261,43 +323,37 @@ impl Handler {
             + Sync
             + 'static,
     {
-        Self::Function(Function::InTransaction(Arc::new(move |work, transaction| {
-            match typed(work) {
-                Ok(job) => function(job, transaction),
-                Err(error) => Box::pin(async { Err(error) }),
-            }
+        Self::of_function(Function::InTransaction(Arc::new(move |input, transaction| match typed(
+            input,
+        ) {
+            Ok(job) => function(job, transaction),
+            Err(error) => Box::pin(async { Err(error) }),
         })))
     }
 
     /// Whether the handler holds a pooled connection while it runs.
     pub(crate) fn holds_connection(&self) -> bool {
-        matches!(
-            self,
-            Self::Function(Function::InTransaction(_))
-                | Self::OfBatches(Function::InTransaction(_))
-        )
+        matches!(self.code, HandlerCode::Function(Function::InTransaction(_)))
     }
 
-    /// Whether it is a batch handler.
-    pub(crate) fn takes_batches(&self) -> bool {
-        match self {
-            Self::Piped(piped) => piped.takes_batches,
-            function => matches!(function, Self::OfBatches(_)),
-        }
+    pub(crate) fn is_piped(&self) -> bool {
+        matches!(self.code, HandlerCode::Piped(_))
     }
 
     /// Makes the handler a consumer of the engine that has this store and recorder.
     pub(crate) fn consumer(self, store: &Store, recorder: &Arc<Recorder>) -> Arc<dyn Consumer> {
-        let takes_batches = self.takes_batches();
+        let Self { code, takes_batches, completes_in_transaction } = self;
         let store = Arc::new(store.clone());
-        match self {
-            Self::Function(function) | Self::OfBatches(function) => Arc::new(Handling {
+
+        match code {
+            HandlerCode::Function(function) => Arc::new(FunctionConsumer {
                 function,
                 takes_batches,
+                completes_in_transaction,
                 store,
                 recorder: Arc::clone(recorder),
             }),
-            Self::Piped(piped) => piped.consumer(store),
+            HandlerCode::Piped(handler) => handler.consumer(store, completes_in_transaction),
         }
     }
 }
@@ -309,8 +365,8 @@ fn boxed(future: impl Future<Output: IntoOutcome> + Send + 'static) -> BoxFuture
 
 /// Deserializes the job's arguments. A mismatch is retryable, because during a deployment another
 /// process may understand them.
-fn typed<A: DeserializeOwned>(work: Work) -> Result<Job<A>, HandlerError> {
-    let Work::Job(job) = work else { return Err(misplaced("enqueued job")) };
+fn typed<A: DeserializeOwned>(input: HandlerInput) -> Result<Job<A>, HandlerError> {
+    let HandlerInput::Job(job) = input else { return Err(misplaced("enqueued job")) };
     let arguments = serde_json::from_str(job.arguments.get()).map_err(|error| {
         HandlerError::retry(format!("invalid arguments for `{}`: {error}", job.kind))
     })?;

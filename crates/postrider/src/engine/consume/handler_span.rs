@@ -10,15 +10,15 @@ use opentelemetry::trace::{
 use opentelemetry::{Context, KeyValue, global};
 use postrider_core::TraceContext;
 
-use super::consumer::Input;
-use crate::store::Found;
+use super::consumer::JobInput;
+use crate::store::JobPayload;
 
 /// The open span of one attempt.
 pub(super) struct HandlerSpan(Context);
 
 impl HandlerSpan {
-    /// Starts the span of an attempt. That of several jobs is linked to their traces.
-    pub(super) fn start(jobs: &[Input]) -> Self {
+    /// Starts the span of a call. With several jobs it has no parent, and links to their traces.
+    pub(super) fn start(jobs: &[JobInput]) -> Self {
         let Some(first) = jobs.first() else { return Self(Context::new()) };
         let mut attributes = vec![
             KeyValue::new("messaging.system", "postrider"),
@@ -30,9 +30,9 @@ impl HandlerSpan {
         let mut parent = Context::new();
         let mut links = Vec::new();
         if let [job] = jobs {
-            let id = match &job.found {
-                Found::Event(event) => event.id.to_string(),
-                Found::Enqueued(_) => job.lease.job_id.to_string(),
+            let id = match &job.payload {
+                JobPayload::Event(event) => event.id.to_string(),
+                JobPayload::Enqueued(_) => job.lease.job_id.to_string(),
             };
             attributes.push(KeyValue::new("messaging.message.id", id));
             attributes.push(KeyValue::new("postrider.attempt", i64::from(job.attempt)));
@@ -71,8 +71,8 @@ impl HandlerSpan {
 }
 
 /// Returns the span that recorded the job's event or enqueued the job.
-fn producer_of(job: &Input) -> Option<SpanContext> {
-    let headers = job.found.headers();
+fn producer_of(job: &JobInput) -> Option<SpanContext> {
+    let headers = job.payload.headers();
     let parent = TraceContext::parse(headers.get(TraceContext::HEADER)?)?;
     let state = headers.get(TraceContext::STATE_HEADER).and_then(|state| state.parse().ok());
     Some(SpanContext::new(

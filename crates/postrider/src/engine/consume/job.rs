@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::consumer::Attempt;
+use super::call::CallContext;
 use super::steps::Steps;
 use crate::{Error, FleetDatabase, Headers, JobLease, Transaction};
 
@@ -28,12 +28,12 @@ pub struct Job<A> {
     pub tick_at: Option<OffsetDateTime>,
     /// The number of this attempt, 1 for the first.
     pub attempt: i32,
-    /// The job and the token under which it is held.
+    /// The job and the token under which it is leased.
     pub lease: JobLease,
     pub(super) headers: Headers,
     pub(super) is_last_attempt: bool,
     pub(super) steps: Steps,
-    pub(super) running: Arc<Attempt>,
+    pub(super) context: Arc<CallContext>,
 }
 
 impl<A> Job<A> {
@@ -56,7 +56,7 @@ impl<A> Job<A> {
         self.steps.job_key
     }
 
-    /// The database of the fleet that holds this job; `None` for the engine's own database.
+    /// The database of the fleet that stores this job; `None` for the engine's own database.
     #[must_use]
     pub fn database(&self) -> Option<FleetDatabase> {
         self.steps.checkpoints.store.listed()
@@ -79,7 +79,7 @@ impl<A> Job<A> {
     where
         A: Sync,
     {
-        self.running.stop_requested().await;
+        self.context.stop_requested().await;
     }
 
     /// Settles this job inside the handler's `transaction`, so that the work and the completion
@@ -121,7 +121,7 @@ impl<A> Job<A> {
     {
         self.steps.check_awake()?;
         self.steps.recorder.complete(transaction, self.lease, output).await?;
-        self.running.note_settled(0);
+        self.context.save(|saved| saved.set_completed(0));
         Ok(())
     }
 
@@ -138,7 +138,7 @@ impl<A> Job<A> {
             headers: self.headers,
             is_last_attempt: self.is_last_attempt,
             steps: self.steps,
-            running: self.running,
+            context: self.context,
         }
     }
 }

@@ -1,8 +1,8 @@
 //! The consumer that passes each job to a worker in another process.
 //!
-//! The engine cannot end a handler there. It asks for a stop, and holds the job until the worker
-//! answers, so that the job starts nowhere else meanwhile. A handler that never answers ends the
-//! worker. When a worker ends with several jobs, any may be the cause, so none uses an attempt.
+//! The engine cannot end a handler there. It asks for a stop, and keeps the job leased until the
+//! worker answers, so that the job starts nowhere else meanwhile. A handler that never answers ends
+//! the worker. When a worker ends with several jobs, any may be the cause, so none uses an attempt.
 
 mod link;
 mod message;
@@ -14,15 +14,16 @@ use std::time::Duration;
 
 use postrider_core::{BoxFuture, DATA_BYTES_MAX, Outcome};
 
-pub(crate) use self::link::{Closed, Link, read_line};
-use self::link::{Refused, Sent};
+pub(crate) use self::link::{CloseReason, Link, read_line};
+use self::link::{SendRefusal, WorkerLines};
 pub(crate) use self::message::ToWorker;
-use self::message::{Answer, Said};
-use self::origin::{Id, Origin};
+use self::message::{FromWorker, MessageType};
+use self::origin::{Origin, PipeJobId};
+use super::call::{CallContext, CallExit, CallResult, StopReason};
 use super::checkpoints::Checkpoints;
-use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
-use super::supervisor::STOP_GRACE;
-use crate::engine::settle::{End, not_stored};
+use super::consumer::{Consumer, JobInput};
+use super::task::STOP_GRACE;
+use crate::engine::settle::{AttemptEnd, not_stored};
 use crate::store::Store;
 
 /// The time that a stuck worker needs to end, besides the drain.
@@ -30,7 +31,7 @@ const EXIT_WITHIN: Duration = STOP_GRACE.saturating_mul(6);
 
 /// A worker's handler.
 #[derive(Clone)]
-pub(crate) struct Piped {
+pub(crate) struct PipedHandler {
     pub(crate) link: Arc<Link>,
     /// How long a handler may go on after it was asked to stop.
     pub(crate) stuck_after: Duration,
@@ -41,22 +42,30 @@ pub(crate) struct Piped {
 }
 
 /// A worker's handler, with the store for its steps.
-struct Piping {
-    handler: Piped,
+struct PipeConsumer {
+    handler: PipedHandler,
+    completes_in_transaction: bool,
     store: Arc<Store>,
     /// `None` without a fleet.
     origin: Option<Origin>,
 }
 
-impl Consumer for Piping {
-    fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
+impl Consumer for PipeConsumer {
+    fn consume(
+        self: Arc<Self>,
+        jobs: Vec<JobInput>,
+        context: Arc<CallContext>,
+    ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
-            let end = match self.send(&jobs, &attempt).await {
-                Some(sent) => self.await_answer(&jobs, sent, &attempt).await,
-                None => End::Stopped(None),
-            };
-            if self.takes_batches() { attempt.set_rest(end) } else { attempt.set(0, end) }
+            match self.send(&jobs, &context).await {
+                Some(lines) => self.await_answer(&jobs, lines, &context).await,
+                None => CallResult::of(AttemptEnd::Stopped(None)),
+            }
         })
+    }
+
+    fn completes_in_transaction(&self) -> bool {
+        self.completes_in_transaction
     }
 
     fn takes_batches(&self) -> bool {
@@ -72,91 +81,149 @@ impl Consumer for Piping {
     }
 }
 
-impl Piped {
-    pub(super) fn consumer(self, store: Arc<Store>) -> Arc<dyn Consumer> {
+impl PipedHandler {
+    pub(super) fn consumer(
+        self,
+        store: Arc<Store>,
+        completes_in_transaction: bool,
+    ) -> Arc<dyn Consumer> {
         let origin = self.is_in_fleet.then(|| Origin::of(store.listed().as_ref()));
-        Arc::new(Piping { handler: self, store, origin })
+        Arc::new(PipeConsumer { handler: self, completes_in_transaction, store, origin })
     }
 }
 
-impl Piping {
-    /// Sends jobs, once the worker has ended any attempt at them from a session that was lost.
-    async fn send(&self, jobs: &[Input], attempt: &Attempt) -> Option<Sent> {
+impl PipeConsumer {
+    /// Sends jobs to the worker. If it still runs one of them for a session that was lost, this
+    /// waits for that call to end. Returns `None` if the worker is gone, or the call is stopped.
+    async fn send(&self, jobs: &[JobInput], context: &CallContext) -> Option<WorkerLines> {
         let first = jobs.first()?;
         let origin = self.origin.as_ref();
-        let line = match self.takes_batches() {
-            true => ToWorker::batch(first, jobs, origin),
-            false => ToWorker::single(first, origin),
+        let line = if self.takes_batches() {
+            ToWorker::batch(first, jobs, origin)
+        } else {
+            ToWorker::single(first, origin)
         };
+
         loop {
             match self.handler.link.send_jobs(jobs, origin, &line) {
-                Ok(sent) => return Some(sent),
-                Err(Refused::Gone) => return None,
-                Err(Refused::StillRunning(ended)) => tokio::select! {
+                Ok(lines) => return Some(lines),
+                Err(SendRefusal::Gone) => return None,
+                Err(SendRefusal::StillRunning(ended)) => tokio::select! {
                     _ = ended => {}
-                    _ = attempt.stop_requested() => return None,
+                    _ = context.stop_requested() => return None,
                 },
             }
         }
     }
 
-    async fn await_answer(&self, jobs: &[Input], sent: Sent, attempt: &Attempt) -> End {
-        let Piped { link, stuck_after, takes_batches, .. } = &self.handler;
-        let job = &jobs[0];
-        let id = Id::of(job, self.origin.as_ref());
-        let name = &*job.subscription;
-        let steps = Checkpoints::new(&self.store, (!takes_batches).then_some(job.lease));
-        let mut sent = std::pin::pin!(requests::serve(sent, link, &steps));
-        let ended = |answer, timeout: Option<String>| match (steps.suspension(), answer) {
-            (Some(delay), _) => End::Outcome(Outcome::Snooze(delay)),
-            (None, Some(answer)) => end(answer, timeout.as_deref(), jobs, attempt),
-            (None, None) => self.unanswered(jobs, timeout.as_deref()),
-        };
+    /// Serves the worker's requests for steps until it answers, and passes on a request to stop.
+    async fn await_answer(
+        &self,
+        jobs: &[JobInput],
+        lines: WorkerLines,
+        context: &CallContext,
+    ) -> CallResult {
+        let PipedHandler { link, stuck_after, takes_batches, .. } = &self.handler;
+        let first = &jobs[0];
+        let steps = Checkpoints::new(&self.store, (!takes_batches).then_some(first.lease));
+        let mut answer = std::pin::pin!(requests::serve(lines, link, &steps));
+
         let reason = tokio::select! {
             biased;
-            answer = &mut sent => return ended(answer, None),
-            reason = attempt.stop_requested() => reason,
+            answer = &mut answer => return self.result_of(answer, jobs, &steps, None),
+            reason = context.stop_requested() => reason,
         };
 
         let lines_read = link.lines_read();
-        link.send(&ToWorker::Interrupt { id: id.clone(), reason });
-        let timeout =
-            (reason == Stop::Timeout).then(|| self.explain(&Silence::Timeout(job.policy.timeout)));
-        if let Ok(answer) = tokio::time::timeout(*stuck_after, sent).await {
-            return ended(answer, timeout);
+        link.send(&ToWorker::Interrupt { id: PipeJobId::of(first, self.origin.as_ref()), reason });
+        let timeout = (reason == StopReason::Timeout)
+            .then(|| self.explain(&CallExit::TimedOut(first.policy.timeout)));
+        if let Ok(answer) = tokio::time::timeout(*stuck_after, answer).await {
+            return self.result_of(answer, jobs, &steps, timeout.as_deref());
         }
 
+        let is_silent = link.lines_read() == lines_read;
+        match self.end_stuck_worker(jobs, timeout.as_deref(), is_silent) {
+            Some(end) => CallResult::of(end),
+            // Only a timeout is a failure. After any other interruption, the jobs return to pending
+            // with all others when the engine shuts down.
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Converts the worker's answer, which is `None` if the worker has gone. `timeout` describes
+    /// the call's timeout, if that came before the answer.
+    fn result_of(
+        &self,
+        answer: Option<FromWorker>,
+        jobs: &[JobInput],
+        steps: &Checkpoints,
+        timeout: Option<&str>,
+    ) -> CallResult {
+        if let Some(delay) = steps.suspension() {
+            return CallResult::of(AttemptEnd::Outcome(Outcome::Snooze(delay)));
+        }
+        let Some(mut answer) = answer else {
+            return CallResult::of(self.unanswered(jobs, timeout));
+        };
+
+        let mut result = CallResult::default();
+        if answer.in_transaction {
+            // From the last index down, so that the list of completed jobs grows only once.
+            (0..jobs.len()).rev().for_each(|index| result.set_completed(index));
+        }
+        for exception in std::mem::take(&mut answer.except) {
+            let number = exception.id.as_ref().map(|id| id.number);
+            if let Some(index) = jobs.iter().position(|job| Some(job.lease.job_id) == number) {
+                result.set_own_end(index, end_of(exception, None));
+            }
+        }
+
+        result.end = Some(end_of(answer, timeout));
+        result
+    }
+
+    /// Ends the worker because the handler of `jobs` ignores its interruption. `is_silent` says
+    /// that the worker has sent nothing since. Returns the end of the jobs if they had timed out.
+    fn end_stuck_worker(
+        &self,
+        jobs: &[JobInput],
+        timeout: Option<&str>,
+        is_silent: bool,
+    ) -> Option<AttemptEnd> {
+        let PipedHandler { link, stuck_after, .. } = &self.handler;
+        let name = &*jobs[0].subscription;
+        let id = PipeJobId::of(&jobs[0], self.origin.as_ref());
         let stuck = format!("did not stop within {} ms", stuck_after.as_millis());
-        let reason = Closed::Stuck(format!(
+        let reason = CloseReason::Stuck(format!(
             "the handler of `{name}` was interrupted in job {id}, and {stuck}"
         ));
-        // A worker that has said nothing since may be blocked by any of its jobs, so all end here.
-        let is_blocked = link.lines_read() == lines_read && link.is_crowded();
+
+        // A silent worker may be blocked by any of its calls, so all of them end at once. Otherwise
+        // the other calls may finish during the drain.
+        let is_blocked = is_silent && link.has_several_calls();
         if is_blocked {
             link.hang_up(reason);
         } else {
             link.close(reason);
         }
 
-        // Other interruptions are no failures, so the job returns with the rest of the shutdown.
-        let Some(timeout) = timeout else { return std::future::pending().await };
-        let error = format!("{timeout}, and {stuck}; its worker was ended");
-        let end = crashed(jobs, &error, Some(self.until_worker_is_gone()), is_blocked);
-        (0..jobs.len()).for_each(|index| attempt.set(index, end.clone()));
-        end
+        let error = format!("{}, and {stuck}; its worker was ended", timeout?);
+        Some(crashed(jobs, &error, Some(self.until_worker_is_gone()), is_blocked))
     }
 
     /// Returns the end of jobs whose worker will answer no more.
-    fn unanswered(&self, jobs: &[Input], timeout: Option<&str>) -> End {
+    fn unanswered(&self, jobs: &[JobInput], timeout: Option<&str>) -> AttemptEnd {
         let link = &self.handler.link;
-        let is_alive = matches!(link.closed(), Some(Closed::Stuck(_)));
+        let is_alive = matches!(link.closed(), Some(CloseReason::Stuck(_)));
         let error = if is_alive {
             "the worker was stuck, and was ended during this attempt"
         } else {
             "the worker exited during this attempt"
         };
+
         let delay = is_alive.then(|| self.until_worker_is_gone());
-        crashed(jobs, &explained(timeout, error), delay, link.is_crowded())
+        crashed(jobs, &explained(timeout, error), delay, link.has_several_calls())
     }
 
     /// How long the jobs of a stuck worker must not start elsewhere.
@@ -166,7 +233,12 @@ impl Piping {
 }
 
 /// Returns the end of one call's jobs whose worker exited or hung, with what is known of the cause.
-fn crashed(jobs: &[Input], error: &str, delay: Option<Duration>, had_other_calls: bool) -> End {
+fn crashed(
+    jobs: &[JobInput],
+    error: &str,
+    delay: Option<Duration>,
+    had_other_calls: bool,
+) -> AttemptEnd {
     let had_neighbours = had_other_calls || jobs.len() > 1;
     let cause = if had_neighbours {
         "; other jobs were running too, so the attempt does not count"
@@ -175,7 +247,7 @@ fn crashed(jobs: &[Input], error: &str, delay: Option<Duration>, had_other_calls
     } else {
         ""
     };
-    End::Crashed { error: format!("{error}{cause}"), delay, had_neighbours }
+    AttemptEnd::Crashed { error: format!("{error}{cause}"), delay, had_neighbours }
 }
 
 /// Puts the description of a timeout, if there was one, before an error.
@@ -186,29 +258,20 @@ fn explained(timeout: Option<&str>, error: &str) -> String {
     }
 }
 
-/// Converts a worker's answer. `timeout` describes the timeout, if the answer came after it.
-fn end(answer: Answer, timeout: Option<&str>, jobs: &[Input], attempt: &Attempt) -> End {
-    if answer.in_transaction {
-        (0..jobs.len()).for_each(|index| attempt.note_settled(index));
-    }
-    for own in answer.except {
-        let number = own.id.as_ref().map(|id| id.number);
-        if let Some(index) = jobs.iter().position(|job| Some(job.lease.job_id) == number) {
-            attempt.set(index, end(own, None, &[], attempt));
-        }
-    }
+/// Returns the end that an answer states. The description of a `timeout` goes before its error.
+fn end_of(answer: FromWorker, timeout: Option<&str>) -> AttemptEnd {
     let delay = answer.delay_ms.map(Duration::from_millis);
-    End::Outcome(match (answer.said, delay) {
-        (Said::Done, _) => Outcome::Done(match answer.output {
+    AttemptEnd::Outcome(match (answer.r#type, delay) {
+        (MessageType::Done, _) => Outcome::Done(match answer.output {
             Some(output) if output.get().len() > DATA_BYTES_MAX => {
                 not_stored(&format!("it is longer than {DATA_BYTES_MAX} bytes"))
             }
             output => output,
         }),
-        (Said::Snoozed, delay) => Outcome::Snooze(delay.unwrap_or_default()),
+        (MessageType::Snoozed, delay) => Outcome::Snooze(delay.unwrap_or_default()),
         (_, Some(delay)) => {
             let error = explained(timeout, &answer.error);
-            return End::Failed { error, delay, is_permanent: answer.permanent };
+            return AttemptEnd::Failed { error, delay, is_permanent: answer.permanent };
         }
         _ if answer.permanent => Outcome::Discard(explained(timeout, &answer.error)),
         _ => Outcome::Retry(explained(timeout, &answer.error)),

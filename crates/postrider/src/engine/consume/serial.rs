@@ -1,4 +1,4 @@
-//! Gives a subscription's jobs to their consumer in order, one attempt at a time.
+//! The dispatcher for sinks and SQL functions, which makes one call at a time, in the jobs' order.
 //!
 //! The subscription has slots of its own, so a slow receiver starves no other: enough for the jobs
 //! under way, and for the next claim. While the receiver accepts nothing, claims pause.
@@ -12,10 +12,10 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::time::Instant;
 
 use super::consumer::Consumer;
-use super::supervisor::{Charge, Supervision, Supervisor};
-use crate::engine::claim::{Capacity, Held, QueueSlots, Room, Taker};
+use super::supervisor::{CallMode, SupervisedJob, Supervisor, SupervisorContext};
+use crate::engine::claim::{Capacity, Dispatcher, JobWithSlot, QueueSlots, Room};
 use crate::engine::lease::Status;
-use crate::engine::settle::End;
+use crate::engine::settle::{AttemptEnd, Unreached};
 
 /// The first and the longest cooldown after a batch of which the sink accepted nothing.
 const COOLDOWN_MIN: Duration = Duration::from_millis(100);
@@ -26,63 +26,66 @@ const OUTAGES_BEFORE_PROBING: u32 = 60;
 
 /// How many jobs a serial consumer takes.
 #[derive(Clone)]
-pub(super) struct Intake {
-    /// In one claim.
-    pub(super) claim: usize,
-    /// In one attempt.
-    pub(super) attempt: usize,
-    /// Permits that it shares with other consumers. An attempt, and its timeout, starts with one.
+pub(super) struct SerialLimits {
+    pub(super) per_claim: usize,
+    pub(super) per_call: usize,
+    /// Permits that are shared with other consumers. A call and its timeout start only with one.
     pub(super) permits: Option<Arc<Semaphore>>,
 }
 
 /// Takes a subscription's jobs in batches. Jobs that it has taken still run after it is dropped.
 #[derive(Clone)]
-pub(super) struct Serial {
-    line: Arc<Line>,
-    waiting: mpsc::UnboundedSender<Charge>,
+pub(super) struct SerialDispatcher {
+    runner: Arc<SerialRunner>,
+    waiting: mpsc::UnboundedSender<SupervisedJob>,
     capacity: Arc<Capacity>,
 }
 
-/// What a [`Serial`] shares with its task.
-struct Line {
+/// What a [`SerialDispatcher`] shares with its task.
+struct SerialRunner {
     supervisor: Supervisor,
-    intake: Intake,
+    limits: SerialLimits,
     cooldown: Cooldown,
 }
 
-impl Serial {
+impl SerialDispatcher {
     /// Starts the task that feeds `consumer`.
     pub(super) fn start(
         name: &str,
-        (consumer, intake): (Arc<dyn Consumer>, Intake),
+        consumer: Arc<dyn Consumer>,
+        limits: SerialLimits,
         queue: Arc<QueueSlots>,
-        session: Supervision,
+        session: SupervisorContext,
     ) -> Self {
-        let supervisor = Supervisor::new(name, consumer, session, true);
+        let supervisor = Supervisor::new(name, consumer, session, CallMode::Serial);
         let (waiting, jobs) = mpsc::unbounded_channel();
-        let capacity = Capacity::new(intake.claim * 2, queue);
-        let line = Arc::new(Line { supervisor, intake, cooldown: Cooldown::default() });
-        tokio::spawn(Arc::clone(&line).run(jobs));
-        Self { line, waiting, capacity }
+        let capacity = Capacity::new(limits.per_claim * 2, queue);
+
+        let runner = Arc::new(SerialRunner { supervisor, limits, cooldown: Cooldown::default() });
+        tokio::spawn(Arc::clone(&runner).run(jobs));
+        Self { runner, waiting, capacity }
     }
 
     /// Makes future jobs take their slots from `queue`.
     pub(super) fn move_to(&mut self, queue: Arc<QueueSlots>) {
         if !self.capacity.is_in(&queue) {
-            self.capacity = Capacity::new(self.line.intake.claim * 2, queue);
+            self.capacity = Capacity::new(self.runner.limits.per_claim * 2, queue);
         }
     }
 }
 
-impl Taker for Serial {
+impl Dispatcher for SerialDispatcher {
     fn capacity(&self) -> &Arc<Capacity> {
         &self.capacity
     }
 
     fn room(&self) -> Room {
-        let Line { intake, cooldown, .. } = &*self.line;
+        let SerialRunner { limits, cooldown, .. } = &*self.runner;
         let is_probing = cooldown.outages.load(Ordering::Relaxed) >= OUTAGES_BEFORE_PROBING;
-        let (jobs, in_use_max) = if is_probing { (1, 0) } else { (intake.claim, intake.claim) };
+        let jobs = if is_probing { 1 } else { limits.per_claim };
+        // A probe waits for the previous one. Otherwise, one claim may be ahead of the sink.
+        let in_use_max = if is_probing { 0 } else { limits.per_claim };
+
         match cooldown.left() {
             Duration::ZERO if self.capacity.in_use() <= in_use_max => Room::OwnSlots(jobs),
             Duration::ZERO => Room::NoneFor(Duration::MAX),
@@ -90,60 +93,64 @@ impl Taker for Serial {
         }
     }
 
-    fn completes_singly(&self) -> bool {
-        self.line.supervisor.completes_singly()
+    fn needs_row_per_job(&self) -> bool {
+        self.runner.supervisor.needs_row_per_job()
     }
 
-    fn take(&self, jobs: Vec<Held>) {
-        // Nothing is prefetched, because no attempt here counts as fast.
-        for Held { job, slot, unsettled, .. } in jobs {
+    fn dispatch(&self, jobs: Vec<JobWithSlot>) {
+        // Nothing is prefetched, because this dispatcher reports no call as fast.
+        for JobWithSlot { job, slot, unsettled, .. } in jobs {
             // The task lives as long as this sender.
-            let _ = self.waiting.send(self.line.supervisor.charge(job, &unsettled, slot));
+            let _ = self.waiting.send(self.runner.supervisor.accept(job, &unsettled, slot));
         }
     }
 }
 
-impl Line {
-    async fn run(self: Arc<Self>, mut waiting: mpsc::UnboundedReceiver<Charge>) {
-        let supervisor = &self.supervisor;
+impl SerialRunner {
+    async fn run(self: Arc<Self>, mut waiting: mpsc::UnboundedReceiver<SupervisedJob>) {
         let mut jobs = Vec::new();
-        while waiting.recv_many(&mut jobs, self.intake.attempt).await > 0 {
-            let is_over =
-                |status: &Status| jobs.iter().all(|job| Supervisor::holds_back(job, status));
-            let permit = match &self.intake.permits {
-                None => None,
-                Some(permits) => tokio::select! {
-                    permit = permits.acquire() => permit.ok(),
-                    () = supervisor.session.status.until(is_over) => None,
-                },
-            };
-            // Without a permit, the jobs go back unstarted.
-            if permit.is_some() || self.intake.permits.is_none() {
-                supervisor.run(&mut jobs).await;
-                self.note(&jobs);
-            }
-            supervisor.settle(jobs.drain(..));
+        while waiting.recv_many(&mut jobs, self.limits.per_call).await > 0 {
+            self.call(&mut jobs).await;
+            self.supervisor.send_to_settler(jobs.drain(..));
         }
     }
 
+    /// Makes one call, once it has a permit. Jobs that become unwanted before that stay unstarted.
+    async fn call(&self, jobs: &mut [SupervisedJob]) {
+        let are_unwanted = |status: &Status| jobs.iter().all(|job| job.must_not_start(status));
+        let _permit = match &self.limits.permits {
+            None => None,
+            Some(permits) => tokio::select! {
+                permit = permits.acquire() => permit.ok(),
+                () = self.supervisor.session.status.until(are_unwanted) => return,
+            },
+        };
+
+        self.supervisor.run(jobs).await;
+        self.note_ends(jobs);
+    }
+
     /// Records whether the receiver accepted anything, and logs the start and end of an outage.
-    fn note(&self, jobs: &[Charge]) {
-        let ends =
-            || jobs.iter().map(|job| &job.ending.end).filter(|end| !matches!(end, End::Stopped(_)));
-        let Some(first) = ends().next() else { return };
-        let is_unreached = |end: &End| matches!(end, End::Unreached(_));
-        let has_failed =
-            |end: &End| is_unreached(end) || matches!(end, End::Outcome(Outcome::Retry(_)));
-        self.cooldown.note(!ends().all(has_failed));
+    fn note_ends(&self, jobs: &[SupervisedJob]) {
+        let ends = jobs.iter().map(|job| &job.result.end);
+        let ends = ends.filter(|end| !matches!(end, AttemptEnd::Stopped(_)));
+        let Some(first) = ends.clone().next() else { return };
+
+        let is_unreached = |end: &AttemptEnd| matches!(end, AttemptEnd::Unreached(_));
+        let has_failed = |end: &AttemptEnd| {
+            is_unreached(end) || matches!(end, AttemptEnd::Outcome(Outcome::Retry(_)))
+        };
+        self.cooldown.note(!ends.clone().all(has_failed));
+
+        let is_outage = ends.clone().all(is_unreached);
+        if !self.cooldown.note_outage(is_outage) {
+            return;
+        }
         let subscription = &*self.supervisor.name;
-        let is_outage = ends().all(is_unreached);
-        match (self.cooldown.note_outage(is_outage), first) {
-            (true, End::Unreached(reason)) if is_outage => {
-                let error = &reason.error;
-                tracing::warn!(subscription, error, "the sink is unreachable; events wait");
-            }
-            (true, _) => tracing::info!(subscription, "the sink is reachable again"),
-            (false, _) => {}
+        if is_outage && let AttemptEnd::Unreached(Unreached { error, .. }) = first {
+            tracing::warn!(subscription, error, "the sink is unreachable; events wait");
+        } else {
+            tracing::info!(subscription, "the sink is reachable again");
         }
     }
 }
@@ -151,6 +158,7 @@ impl Line {
 /// Backoff for a sink that accepts nothing, so that its backlog is not claimed in vain.
 #[derive(Debug, Default)]
 struct Cooldown {
+    /// The number of consecutive batches of which the sink accepted nothing.
     in_a_row: AtomicU32,
     /// The number of consecutive unreached batches.
     outages: AtomicU32,

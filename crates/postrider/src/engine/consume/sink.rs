@@ -1,82 +1,108 @@
 //! The consumer that gives batches of events to a broker's [`Sink`].
 //!
 //! Sinks answer per event, so a timeout or panic retries only the unanswered events. No database
-//! connection is held during a delivery, and no error leaves with a secret of the settings in it.
+//! connection is held during a delivery, and the secrets of the settings are removed from errors.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use postrider_core::{Answer, Answers, BoxFuture, Outcome, Settings, Sink};
 
-use super::consumer::{Attempt, Consumer, Input, Silence};
-use crate::engine::settle::{End, Unreached};
+use super::call::{CallContext, CallExit, CallResult};
+use super::consumer::{Consumer, JobInput};
+use crate::engine::settle::{AttemptEnd, Unreached};
 
 /// An open sink, with the settings that opened it.
-pub(super) struct Broker {
+pub(super) struct SinkConsumer {
     pub(super) sink: Arc<dyn Sink>,
     pub(super) settings: Settings,
 }
 
-impl Consumer for Broker {
-    fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
+impl Consumer for SinkConsumer {
+    fn consume(
+        self: Arc<Self>,
+        jobs: Vec<JobInput>,
+        context: Arc<CallContext>,
+    ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
-            let mut batch = Vec::new();
-            let mut indexes = Vec::new();
-            for (index, job) in jobs.into_iter().enumerate() {
+            let mut batch = Vec::with_capacity(jobs.len());
+            let mut ends = Vec::with_capacity(jobs.len());
+            for job in jobs {
                 match job.into_outgoing() {
                     Ok(outgoing) => {
                         batch.push(outgoing);
-                        indexes.push(index);
+                        ends.push(None);
                     }
-                    Err(error) => attempt.set(index, End::Outcome(Outcome::Discard(error))),
+                    Err(error) => ends.push(Some(AttemptEnd::Outcome(Outcome::Discard(error)))),
                 }
             }
+
             let answers = Answers::new(batch.len());
-            let forward = Forward { answers, indexes, attempt, settings: &self.settings };
+            let mut delivery = OpenDelivery { answers, ends, context, settings: &self.settings };
             if !batch.is_empty() {
-                self.sink.deliver(&batch, &forward.answers).await;
+                self.sink.deliver(&batch, &delivery.answers).await;
             }
+            delivery.take_result()
         })
     }
 
-    fn explain(&self, silence: &Silence) -> String {
-        match silence {
-            Silence::Timeout(limit) => format!("no response within {} ms", limit.as_millis()),
-            Silence::Panic(_) => "the sink panicked".to_owned(),
-            Silence::Return => "the sink returned no result".to_owned(),
+    fn explain(&self, exit: &CallExit) -> String {
+        match exit {
+            CallExit::TimedOut(limit) => format!("no response within {} ms", limit.as_millis()),
+            CallExit::Panicked(_) => "the sink panicked".to_owned(),
+            _ => "the sink returned no result".to_owned(),
         }
     }
 }
 
-/// Reports a sink's answers when its delivery ends, in whatever way.
-struct Forward<'a> {
+/// A batch that the sink is delivering. If the call is aborted or panics, dropping this saves the
+/// answers that the sink has given so far.
+struct OpenDelivery<'a> {
     answers: Answers,
-    /// The position in the attempt of each event of the batch.
-    indexes: Vec<usize>,
-    attempt: Arc<Attempt>,
+    /// An entry for each job of the call: `None` for those whose events the sink got, in order.
+    /// Empty once the result was taken.
+    ends: Vec<Option<AttemptEnd>>,
+    context: Arc<CallContext>,
     settings: &'a Settings,
 }
 
-impl Drop for Forward<'_> {
-    fn drop(&mut self) {
+impl OpenDelivery<'_> {
+    fn take_result(&mut self) -> CallResult {
+        let mut ends = std::mem::take(&mut self.ends);
+        let of_batch = ends.iter_mut().filter(|end| end.is_none());
+        for (end, answer) in of_batch.zip(self.answers.take_answers()) {
+            *end = answer.and_then(|answer| self.end_of(answer));
+        }
+        CallResult::of_each(ends)
+    }
+
+    fn end_of(&self, answer: Answer) -> Option<AttemptEnd> {
         let scrub = |error: String| self.settings.scrub(&error);
-        for (index, answer) in self.indexes.iter().zip(self.answers.take_answers()) {
-            let end = match answer {
-                Some(Answer::Outcome(outcome)) => End::Outcome(match outcome {
-                    Outcome::Retry(error) => Outcome::Retry(scrub(error)),
-                    Outcome::Discard(error) => Outcome::Discard(scrub(error)),
-                    outcome => outcome,
-                }),
-                Some(Answer::Unreachable { error, is_outage, .. }) => {
-                    End::Unreached(match is_outage {
-                        true => Unreached::outage(scrub(error)),
-                        false => Unreached::by_policy(scrub(error), std::time::Duration::ZERO),
-                    })
-                }
-                Some(Answer::Duplicate) => End::Duplicate,
-                // An answer variant from a later version counts as no answer.
-                _ => continue,
-            };
-            self.attempt.set(*index, end);
+
+        Some(match answer {
+            Answer::Outcome(outcome) => AttemptEnd::Outcome(match outcome {
+                Outcome::Retry(error) => Outcome::Retry(scrub(error)),
+                Outcome::Discard(error) => Outcome::Discard(scrub(error)),
+                outcome => outcome,
+            }),
+            Answer::Unreachable { error, is_outage: true, .. } => {
+                AttemptEnd::Unreached(Unreached::outage(scrub(error)))
+            }
+            Answer::Unreachable { error, .. } => {
+                AttemptEnd::Unreached(Unreached::by_policy(scrub(error), Duration::ZERO))
+            }
+            Answer::Duplicate => AttemptEnd::Duplicate,
+            // An answer variant from a later version counts as no answer.
+            _ => return None,
+        })
+    }
+}
+
+impl Drop for OpenDelivery<'_> {
+    fn drop(&mut self) {
+        if !self.ends.is_empty() {
+            let result = self.take_result();
+            self.context.save(|saved| *saved = result);
         }
     }
 }

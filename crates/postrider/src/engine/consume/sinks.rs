@@ -14,12 +14,12 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::consumer::Consumer;
-use super::serial::{Intake, Serial};
-use super::sink::Broker;
-use super::sql::Caller;
-use super::supervisor::Supervision;
+use super::serial::{SerialDispatcher, SerialLimits};
+use super::sink::SinkConsumer;
+use super::sql::SqlConsumer;
+use super::supervisor::SupervisorContext;
 use crate::Error;
-use crate::engine::claim::{Queues, Takers};
+use crate::engine::claim::{Dispatchers, QueueSlots, Queues};
 use crate::store::Store;
 
 /// The retry delay for a sink that failed to open. A missing file may have appeared by then.
@@ -28,120 +28,145 @@ const OPEN_AGAIN: Duration = Duration::from_secs(30);
 /// The sinks of one session.
 pub(crate) struct Sinks {
     store: Store,
-    session: (Uuid, Supervision),
+    session: Uuid,
+    context: SupervisorContext,
     types: Vec<SinkType>,
     /// The connections that SQL functions may hold at once: those that the pool check left spare.
     connections: Arc<Semaphore>,
-    /// By subscription, each with what opened it.
-    open: HashMap<i32, (SinkKind, Settings, Serial)>,
+    /// By subscription.
+    open: HashMap<i32, OpenSink>,
     /// The handlers of subscriptions that have since been given a sink, which may be undone.
-    displaced: Takers,
-    /// The routing version that `open` reflects, and when to retry the sinks that failed to open.
-    version: Option<(i64, Option<Instant>)>,
+    displaced: Dispatchers,
+    /// The routing version that `open` reflects.
+    version: Option<i64>,
+    /// When to retry the sinks that failed to open.
+    retry_at: Option<Instant>,
     checked_at: Option<Instant>,
+}
+
+/// A subscription's sink, with the kind and settings that opened it.
+struct OpenSink {
+    kind: SinkKind,
+    settings: Settings,
+    dispatcher: SerialDispatcher,
 }
 
 impl Sinks {
     pub(crate) fn new(
         store: Store,
-        session: (Uuid, Supervision),
+        session: Uuid,
+        context: SupervisorContext,
         types: Vec<SinkType>,
         connections: usize,
     ) -> Self {
-        let connections = Arc::new(Semaphore::new(connections));
-        let open = HashMap::new();
         Self {
             store,
             session,
+            context,
             types,
-            connections,
-            open,
-            displaced: Takers::new(),
+            connections: Arc::new(Semaphore::new(connections)),
+            open: HashMap::new(),
+            displaced: Dispatchers::new(),
             version: None,
+            retry_at: None,
             checked_at: None,
         }
     }
 
-    /// Brings `takers` up to date, unless that was done within `every`. Each sink takes its slots
-    /// from one of `queues`. Returns whether the subscriptions were read anew.
+    /// Brings `dispatchers` up to date, unless that was done within `every`. Each sink takes its
+    /// slots from one of `queues`. Returns whether the subscriptions were read anew.
     pub(crate) async fn follow(
         &mut self,
-        takers: &mut Takers,
+        dispatchers: &mut Dispatchers,
         queues: &mut Queues,
         every: Duration,
     ) -> Result<bool, Error> {
         if self.types.is_empty() || self.checked_at.is_some_and(|at| at.elapsed() < every) {
             return Ok(false);
         }
+
         // Read the version first, so that a concurrent change triggers another round.
         let version = self.store.routing_version().await?;
-        let is_current = self.version.is_some_and(|(known, again_at)| {
-            known == version && again_at.is_none_or(|at| at > Instant::now())
-        });
+        let is_current =
+            self.version == Some(version) && self.retry_at.is_none_or(|at| at > Instant::now());
         if !is_current {
-            let is_all_open = self.reload(takers, queues).await?;
-            self.version = Some((version, (!is_all_open).then(|| Instant::now() + OPEN_AGAIN)));
+            let is_all_open = self.reload(dispatchers, queues).await?;
+            self.version = Some(version);
+            self.retry_at = (!is_all_open).then(|| Instant::now() + OPEN_AGAIN);
         }
+
         self.checked_at = Some(Instant::now());
         Ok(!is_current)
     }
 
     /// Opens, closes and replaces sinks to match the subscriptions. Returns whether all opened.
-    async fn reload(&mut self, takers: &mut Takers, queues: &mut Queues) -> Result<bool, Error> {
+    async fn reload(
+        &mut self,
+        dispatchers: &mut Dispatchers,
+        queues: &mut Queues,
+    ) -> Result<bool, Error> {
         let stored = self.store.subscriptions().await?;
-        let mut before = std::mem::take(&mut self.open);
+
+        let mut open_before = std::mem::take(&mut self.open);
+        dispatchers.retain(|id, _| !open_before.contains_key(id));
+        dispatchers.append(&mut self.displaced);
+
         let mut is_all_open = true;
-        takers.retain(|id, _| !before.contains_key(id));
-        takers.append(&mut self.displaced);
         for (id, declared) in stored.into_iter().map(|stored| (stored.id, stored.declared)) {
-            let Some(of) = self.types.iter().find(|of| of.kind == declared.sink) else { continue };
+            let sink_type = self.types.iter().find(|sink_type| sink_type.kind == declared.sink);
+            let Some(sink_type) = sink_type else { continue };
+            let kind = sink_type.kind;
             let queue = queues.of(&declared.policy.queue);
-            let serial = match before.remove(&id) {
-                Some((kind, settings, mut serial))
-                    if kind == of.kind && settings == declared.settings =>
-                {
-                    serial.move_to(queue);
-                    serial
+
+            let opened = match open_before.remove(&id) {
+                Some(mut sink) if sink.kind == kind && sink.settings == declared.settings => {
+                    sink.dispatcher.move_to(queue);
+                    Ok(sink.dispatcher)
                 }
-                _ => match self.consumer(of, &declared) {
-                    Ok(consumer) => {
-                        Serial::start(&declared.name, consumer, queue, self.session.1.clone())
-                    }
-                    Err(error) => {
-                        let subscription = declared.name;
-                        tracing::warn!(subscription, %error, "cannot open the sink; jobs wait");
-                        is_all_open = false;
-                        continue;
-                    }
-                },
+                _ => self.open_sink(sink_type, &declared, queue),
             };
-            let handler = takers.insert(id, Arc::new(serial.clone()));
+            let dispatcher = match opened {
+                Ok(dispatcher) => dispatcher,
+                Err(error) => {
+                    let subscription = declared.name;
+                    tracing::warn!(subscription, %error, "cannot open the sink; jobs wait");
+                    is_all_open = false;
+                    continue;
+                }
+            };
+
+            let handler = dispatchers.insert(id, Arc::new(dispatcher.clone()));
             self.displaced.extend(handler.map(|handler| (id, handler)));
-            self.open.insert(id, (of.kind, declared.settings, serial));
+            self.open.insert(id, OpenSink { kind, settings: declared.settings, dispatcher });
         }
-        if self.types.iter().any(|of| matches!(of.kind, SinkKind::Custom(_))) {
+
+        if self.types.iter().any(|sink_type| matches!(sink_type.kind, SinkKind::Custom(_))) {
             let open: Vec<i32> = self.open.keys().copied().collect();
-            self.store.register_sinks(self.session.0, &open, &[]).await?;
+            self.store.register_sinks(self.session, &open, &[]).await?;
         }
         Ok(is_all_open)
     }
 
-    fn consumer(
+    /// Opens a subscription's sink, and starts the dispatcher that feeds it.
+    fn open_sink(
         &self,
-        of: &SinkType,
+        sink_type: &SinkType,
         declared: &Subscription,
-    ) -> Result<(Arc<dyn Consumer>, Intake), Invalid> {
-        let sink = of.open(&declared.settings)?;
-        let claim = of.batch_max;
-        Ok(match sink.function().cloned() {
+        queue: Arc<QueueSlots>,
+    ) -> Result<SerialDispatcher, Invalid> {
+        let sink = sink_type.open(&declared.settings)?;
+        let per_claim = sink_type.batch_max;
+
+        let mut limits = SerialLimits { per_claim, per_call: per_claim, permits: None };
+        let consumer: Arc<dyn Consumer> = match sink.function().cloned() {
             Some(function) => {
-                let intake = Intake { claim, attempt: 1, permits: Some(self.connections.clone()) };
-                (Arc::new(Caller::new(function, self.store.clone())), intake)
+                limits.per_call = 1;
+                limits.permits = Some(Arc::clone(&self.connections));
+                Arc::new(SqlConsumer::new(function, self.store.clone()))
             }
-            None => {
-                let intake = Intake { claim, attempt: claim, permits: None };
-                (Arc::new(Broker { sink, settings: declared.settings.clone() }), intake)
-            }
-        })
+            None => Arc::new(SinkConsumer { sink, settings: declared.settings.clone() }),
+        };
+
+        Ok(SerialDispatcher::start(&declared.name, consumer, limits, queue, self.context.clone()))
     }
 }

@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::checkpoints::{Checkpoints, Halt};
+use super::checkpoints::{Checkpoints, StepHalt};
 use crate::model::job_context::step_key;
 use crate::model::wait::{CopiedEvent, Wait};
 use crate::{Recorder, Transaction};
@@ -68,6 +68,7 @@ impl Steps {
         if let Some(stored) = call.begin().await.map_err(halted)? {
             return read(name, &stored.result);
         }
+
         let result = write(name, &call.work(pin!(work)).await?)?;
         call.save(&result).await.map_err(halted)?;
         read(name, &result)
@@ -101,11 +102,13 @@ impl Steps {
         if let Some(stored) = call.begin().await.map_err(halted)? {
             return read(name, &stored.result);
         }
+
         let began = Instant::now();
         let lease = self.checkpoints.lease().map_err(halted)?;
         let result = write(name, &call.work(pin!(work(transaction))).await?)?;
+
         let saved = self.recorder.save_step(transaction, lease, name, &result, began.elapsed());
-        call.work(pin!(saved)).await.map_err(|error| halted(Halt::of(name, &error)))?;
+        call.work(pin!(saved)).await.map_err(|error| halted(StepHalt::of(name, &error)))?;
         read(name, &result)
     }
 
@@ -149,10 +152,10 @@ impl Steps {
 
     /// Fails if the job is suspended, so that its transaction does not complete it.
     pub(super) fn check_awake(&self) -> Result<(), crate::Error> {
-        match self.is_suspended() {
-            true => Err(crate::Error::new(crate::ErrorKind::Conflict, SUSPENDED)),
-            false => Ok(()),
+        if self.is_suspended() {
+            return Err(crate::Error::new(crate::ErrorKind::Conflict, SUSPENDED));
         }
+        Ok(())
     }
 }
 
@@ -164,11 +167,11 @@ impl fmt::Debug for Steps {
 
 const SUSPENDED: &str = "the job is suspended until its sleep or wait is over";
 
-fn halted(halt: Halt) -> HandlerError {
+fn halted(halt: StepHalt) -> HandlerError {
     match halt {
-        Halt::Suspended => HandlerError::retry(SUSPENDED),
-        Halt::Failed { error, is_permanent: true } => HandlerError::permanent(error),
-        Halt::Failed { error, is_permanent: false } => HandlerError::retry(error),
+        StepHalt::Suspended => HandlerError::retry(SUSPENDED),
+        StepHalt::Failed { error, is_permanent: true } => HandlerError::permanent(error),
+        StepHalt::Failed { error, is_permanent: false } => HandlerError::retry(error),
     }
 }
 
@@ -180,6 +183,6 @@ fn write(name: &str, result: &impl Serialize) -> Result<Box<RawValue>, HandlerEr
 
 fn read<T: DeserializeOwned>(name: &str, stored: &RawValue) -> Result<T, HandlerError> {
     serde_json::from_str(stored.get()).map_err(|error| {
-        halted(Halt::retry(name, format_args!("cannot read its stored result: {error}")))
+        halted(StepHalt::retry(name, format_args!("cannot read its stored result: {error}")))
     })
 }

@@ -1,288 +1,340 @@
-//! Runs one attempt of any consumer, in a task of its own, and ends it in time.
+//! The supervisor, which calls a subscription's consumer and makes sure that each call ends.
 //!
-//! Every job gets exactly one end, even if its consumer panics, hangs or blocks its thread. An
-//! attempt is stopped at its timeout, when all of its jobs are cancelled, when the drain of a
-//! shutdown is over, and when the session is lost. An expired lease stops only jobs in lanes and in
-//! queues with a global limit, because only the lease enforces those. Other jobs keep running, so
-//! that a database outage does not waste their work.
+//! A *consumer* does the work of jobs: it is a handler, a worker in another process, a sink, a SQL
+//! function or the sender of webhooks. One *call* attempts one job, or several for a batch handler
+//! or a sink. A *dispatcher* decides which jobs share a call and when it starts. It uses the
+//! supervisor in three steps:
+//!
+//! 1. [`Supervisor::accept`] takes over a claimed job.
+//! 2. [`Supervisor::run`] makes one call, and notes in each job how its attempt ended.
+//! 3. [`Supervisor::send_to_settler`] passes the jobs on, to be written to the database.
+//!
+//! Every accepted job gets exactly one end, even if its consumer panics, hangs or blocks its
+//! thread. A job that skips step 2 ends as unstarted, and returns to pending.
+//!
+//! | The call | Its jobs |
+//! |---|---|
+//! | returns | End as the consumer says |
+//! | panics or times out | Fail, except those that the consumer had ended before |
+//! | is stopped | Return to pending without using an attempt; [`end_after_stop`] has exceptions |
+//!
+//! A call is stopped when all of its jobs are cancelled, when the drain of a shutdown is over, and
+//! when the session is lost. A lease that has only expired, and may yet be renewed, stops just the
+//! jobs in lanes and in queues with a global limit, because only the lease enforces those. Other
+//! jobs keep running, so that a database outage does not waste their work.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
 
 use postrider_core::{OnFailure, Outcome};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
-use tokio::task::{JoinError, JoinHandle};
 use tracing::{Instrument as _, Span};
 
-use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
+use super::call::{CallContext, CallExit, CallResult, StopReason};
+use super::consumer::{Consumer, JobInput};
 use super::failure::{FailedAttempt, FailureHooks};
 #[cfg(feature = "opentelemetry")]
 use super::handler_span::HandlerSpan;
+use super::task::CallTask;
 use super::timeout::Timeout;
 use super::trace;
-use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, Reserved};
+use super::undeclared::UndeclaredTransactions;
+use crate::Error;
+use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, ReservedSlots};
 use crate::engine::lease::{Phase, SessionStatus, Status};
-use crate::engine::settle::{End, Ending, Finished, Then, neighbours_report};
+use crate::engine::settle::{
+    AttemptEnd, AttemptResult, JobResources, SlotAction, neighbours_report,
+};
 use crate::engine::signals::Signals;
-use crate::store::Claimed;
+use crate::store::ClaimedJob;
 
-/// How long to wait for a stopped consumer to exit. The wait applies if it awaits the request to
-/// stop (so it can clean up), or if it must not overlap with the next attempt.
-pub(crate) const STOP_GRACE: Duration = Duration::from_secs(5);
-
-/// What the attempts of one session share.
+/// What a supervisor needs of its session.
 #[derive(Clone)]
-pub(crate) struct Supervision {
+pub(crate) struct SupervisorContext {
+    /// The session's phase, the state of its lease, and its cancelled jobs.
     pub(crate) status: SessionStatus,
     pub(crate) signals: Arc<Signals>,
-    /// The way to the settler.
-    pub(crate) finished: mpsc::UnboundedSender<Vec<Finished>>,
-    /// Has a receiver for each job that is not on that way yet.
+    /// The channel to the settler.
+    pub(crate) settler: mpsc::UnboundedSender<Vec<AttemptResult>>,
+    /// Counts the accepted jobs that were not sent to the settler yet: each keeps a receiver. A
+    /// shutdown waits until none is left.
     pub(crate) running: watch::Sender<()>,
-    /// The limit on attempts that a queue shares with the other databases of a fleet.
+    /// In a fleet, limits the queue's concurrent calls across all databases of the process.
     pub(crate) process_limit: Option<Arc<Semaphore>>,
-    /// `None` unless the attempts run the application's code.
+    /// Lets a job that keeps crashing its process run alone. `None` unless the consumer runs the
+    /// application's code.
     pub(crate) isolation: Option<Arc<Isolation>>,
-    /// Empty unless the attempts run the application's code.
+    /// The application's functions that hear of failures. Empty unless the consumer runs its code.
     pub(crate) failure_hooks: FailureHooks,
 }
 
-/// A claimed job in the supervisor's care, until [`Supervisor::settle`].
-pub(super) struct Charge {
-    /// Taken when the attempt starts.
-    input: Option<Input>,
-    /// The number of its attempt, 1 for the first.
+/// A job from [`Supervisor::accept`] to [`Supervisor::send_to_settler`].
+pub(super) struct SupervisedJob {
+    /// What the consumer gets. `None` once the call has begun, or if the payload was unreadable.
+    input: Option<JobInput>,
+    /// What the settler gets.
+    pub(super) result: AttemptResult,
+    /// The number of the attempt, 1 for the first.
     attempt: i32,
-    pub(super) ending: Ending,
-    started: Instant,
     span: Span,
-    /// The count of the session's renewals when the job was claimed.
-    claimed_at: u64,
-    unsettled: Arc<AtomicUsize>,
-    pub(super) then: Then,
-    occupant: Option<Occupant>,
+    /// How often the session had been renewed when the job was claimed. Renewals report cancelled
+    /// jobs, and those up to this one could mean an earlier attempt.
+    renewals_at_claim: u64,
     _running: watch::Receiver<()>,
 }
 
-impl Charge {
+impl SupervisedJob {
     pub(super) fn is_cancelled(&self, status: &Status) -> bool {
-        status.is_cancelled(self.ending.lease.job_id, self.claimed_at)
+        status.is_cancelled(self.result.lease.job_id, self.renewals_at_claim)
     }
 
-    /// Whether the job must run with no other in its process.
+    pub(super) fn must_not_start(&self, status: &Status) -> bool {
+        status.is_expired || status.phase >= Phase::Stopping || self.is_cancelled(status)
+    }
+
+    /// Whether the job must run with no other in its process, because it was in repeated crashes.
     pub(super) fn is_isolated(&self) -> bool {
         self.input.as_ref().is_some_and(|input| input.is_isolated)
     }
 
-    fn is_in_shared_queue(&self) -> bool {
-        matches!(&self.then, Then::Release(Some(slot)) if slot.is_shared())
+    fn is_in_limited_queue(&self) -> bool {
+        let slot = &self.result.resources.slot;
+        matches!(slot, SlotAction::Release(Some(slot)) if slot.has_global_limit())
     }
 }
 
-/// Why an attempt is over.
-enum Over {
-    Silence(Silence),
-    Stopped(Stop),
+/// Whether the calls of a consumer may overlap.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum CallMode {
+    Concurrent,
+    /// Each call must have exited before the next begins.
+    Serial,
 }
 
-/// Supervises the attempts of one subscription.
+/// A call that is over.
+struct EndedCall {
+    exit: CallExit,
+    /// What the consumer returned or, if it did not return, what it had saved until then.
+    result: CallResult,
+    /// Whether the consumer received a request to stop.
+    was_asked_to_stop: bool,
+}
+
+/// Supervises the calls of one subscription's consumer.
 pub(super) struct Supervisor {
+    /// The name of the subscription.
     pub(super) name: Arc<str>,
     consumer: Arc<dyn Consumer>,
-    pub(super) session: Supervision,
-    /// Whether an attempt must have exited before the next begins.
-    is_serial: bool,
-    /// Whether the consumer is known to complete jobs in its transactions.
-    is_transactional: AtomicBool,
+    pub(super) session: SupervisorContext,
+    mode: CallMode,
+    undeclared_transactions: UndeclaredTransactions,
 }
 
 impl Supervisor {
     pub(super) fn new(
         name: &str,
         consumer: Arc<dyn Consumer>,
-        session: Supervision,
-        is_serial: bool,
+        session: SupervisorContext,
+        mode: CallMode,
     ) -> Self {
-        let is_transactional = consumer.is_transactional().into();
-        Self { name: name.into(), consumer, session, is_serial, is_transactional }
+        let undeclared_transactions = UndeclaredTransactions::default();
+        Self { name: name.into(), consumer, session, mode, undeclared_transactions }
     }
 
-    /// Whether the consumer completes its jobs in a transaction each.
-    pub(super) fn completes_singly(&self) -> bool {
-        self.is_transactional.load(Ordering::Relaxed) && !self.consumer.takes_batches()
+    /// Whether claims must split the rows that batched jobs share. That is so if the consumer
+    /// completes each job in a transaction of its own, because those would compete for the row.
+    pub(super) fn needs_row_per_job(&self) -> bool {
+        let completes_in_transaction =
+            self.consumer.completes_in_transaction() || self.undeclared_transactions.were_seen();
+        completes_in_transaction && !self.consumer.takes_batches()
     }
 
-    /// Takes charge of a job. It counts as unstarted until [`Supervisor::run`].
-    pub(super) fn charge(
-        &self,
-        job: Claimed,
-        unsettled: &Arc<AtomicUsize>,
-        slot: Option<Reserved>,
-    ) -> Charge {
-        let mut ending = Ending::of(&job, End::Unstarted);
-        let is_replay = job.is_replay();
-        let subscription = Arc::clone(&self.name);
-        let Claimed { found, subscription_id, attempt, policy, replay_id, key, lease, .. } = job;
-        let blocks = job.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
-        let unreadable = |error: crate::Error| {
-            ending.end = End::Outcome(Outcome::Discard(error.chain()));
-        };
-        let input = found.map_err(unreadable).ok().map(|found| Input {
-            found,
-            subscription,
-            subscription_id,
-            attempt,
-            is_last_attempt: job.budget.left <= 0 && !blocks,
-            is_isolated: job.crashes >= CRASHES_TO_ISOLATE && self.session.isolation.is_some(),
-            step: job.budget.step,
-            policy,
-            is_replay,
-            replay_id,
-            key,
-            own_key: job.own_key,
-            lease,
-            made_at: (job.origin == "fanout").then_some(job.due_at),
-        });
-        Charge {
-            input,
-            attempt,
-            ending,
-            started: Instant::now(),
-            span: Span::none(),
-            claimed_at: self.session.status.read(|status| status.renewals),
-            unsettled: Arc::clone(unsettled),
-            then: Then::Release(slot),
-            occupant: self.session.isolation.as_ref().map(Isolation::enter),
-            _running: self.session.running.subscribe(),
-        }
-    }
-
-    /// Whether a job must not start.
-    pub(super) fn holds_back(job: &Charge, status: &Status) -> bool {
-        status.is_expired || status.phase >= Phase::Stopping || job.is_cancelled(status)
-    }
-
-    /// Whether further jobs may start. A job that must run alone may have reserved the process.
+    /// Whether further jobs may start. They may not if the consumer wants no more, or while an
+    /// isolated job has reserved the process.
     pub(super) fn takes_jobs(&self) -> bool {
         let isolation = self.session.isolation.as_deref();
         !self.consumer.is_quiet() && !isolation.is_some_and(Isolation::is_reserved)
     }
 
-    /// Reserves the process for a job, and waits until it is alone there. Returns false if another
-    /// job has the process, or this one must no longer start.
-    async fn isolate(&self, job: &mut Charge) -> bool {
-        if !job.occupant.as_mut().is_some_and(Occupant::reserve) {
+    /// Takes over a claimed job. `unsettled` counts the unsettled jobs of its claim.
+    pub(super) fn accept(
+        &self,
+        job: ClaimedJob,
+        unsettled: &Arc<AtomicUsize>,
+        slot: Option<ReservedSlots>,
+    ) -> SupervisedJob {
+        let mut result = AttemptResult::of(&job, AttemptEnd::Unstarted);
+        result.resources = JobResources {
+            slot: SlotAction::Release(slot),
+            unsettled: Some(Arc::clone(unsettled)),
+            occupant: self.session.isolation.as_ref().map(Isolation::enter),
+        };
+
+        let attempt = job.attempt;
+        let input = match self.input_of(job) {
+            Ok(input) => Some(input),
+            Err(unreadable) => {
+                result.end = AttemptEnd::Outcome(Outcome::Discard(unreadable.chain()));
+                None
+            }
+        };
+
+        SupervisedJob {
+            input,
+            result,
+            attempt,
+            span: Span::none(),
+            renewals_at_claim: self.session.status.read(|status| status.renewals),
+            _running: self.session.running.subscribe(),
+        }
+    }
+
+    /// Returns a job as its consumer sees it, or the error from reading its payload.
+    fn input_of(&self, job: ClaimedJob) -> Result<JobInput, Error> {
+        let blocks_lane = job.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
+        let is_replay = job.is_replay();
+
+        Ok(JobInput {
+            payload: job.payload?,
+            subscription: Arc::clone(&self.name),
+            subscription_id: job.subscription_id,
+            attempt: job.attempt,
+            // A job that blocks its lane is retried without end.
+            is_last_attempt: job.budget.left <= 0 && !blocks_lane,
+            is_isolated: job.crashes >= CRASHES_TO_ISOLATE && self.session.isolation.is_some(),
+            step: job.budget.step,
+            policy: job.policy,
+            is_replay,
+            replay_id: job.replay_id,
+            key: job.key,
+            own_key: job.own_key,
+            lease: job.lease,
+            made_at: (job.origin == "fanout").then_some(job.due_at),
+        })
+    }
+
+    /// Makes one call with those of `jobs` that may start, and sets the end of each. Returns how
+    /// long the call took. If the process has no room for the call, the jobs stay unstarted.
+    pub(super) async fn run(&self, jobs: &mut [SupervisedJob]) -> Duration {
+        if !self.takes_jobs() {
+            return Duration::ZERO;
+        }
+
+        // The two rare waits are boxed, so that the usual job's future has no room for them.
+        if let [job] = jobs
+            && job.is_isolated()
+            && !Box::pin(self.wait_until_alone(job)).await
+        {
+            return Duration::ZERO;
+        }
+        let _permit = match &self.session.process_limit {
+            Some(limit) => match Box::pin(wait_for_permit(jobs, limit)).await {
+                None => return Duration::ZERO,
+                permit => permit,
+            },
+            None => None,
+        };
+
+        let began = Instant::now();
+        let is_in_limited_queue = jobs.iter().any(SupervisedJob::is_in_limited_queue);
+        let (mut started, inputs) = self.start(jobs, began);
+        if !started.is_empty() {
+            self.call(&mut started, inputs, is_in_limited_queue).await;
+        }
+
+        let took = began.elapsed();
+        for job in jobs {
+            self.record_attempt(job, took);
+        }
+        took
+    }
+
+    /// Reserves the process for an isolated job, and waits a limited time for the other jobs to
+    /// leave it. Returns false if another job has the reservation, or this one must not start.
+    async fn wait_until_alone(&self, job: &mut SupervisedJob) -> bool {
+        if !job.result.resources.occupant.as_mut().is_some_and(Occupant::reserve) {
             return false;
         }
-        let id = job.ending.lease.job_id;
+        let id = job.result.lease.job_id;
         tracing::warn!(job = id, subscription = &*self.name, "running a job alone after crashes");
 
         let job = &*job;
-        let Some(occupant) = &job.occupant else { return false };
+        let Some(occupant) = &job.result.resources.occupant else { return false };
         let is_unwanted =
-            |status: &Status| status.phase != Phase::Working || Self::holds_back(job, status);
+            |status: &Status| status.phase != Phase::Working || job.must_not_start(status);
         tokio::select! {
             () = occupant.until_alone() => true,
             () = self.session.status.until(is_unwanted) => false,
         }
     }
 
-    /// Makes one attempt at those of `jobs` that may start, and sets the end of each. Returns how
-    /// long that took.
-    pub(super) async fn run(&self, jobs: &mut [Charge]) -> Duration {
-        if !self.takes_jobs() {
-            return Duration::ZERO;
-        }
-        if let [job] = jobs
-            && job.is_isolated()
-            && !Box::pin(self.isolate(job)).await
-        {
-            return Duration::ZERO;
-        }
-
-        let _permit = match &self.session.process_limit {
-            Some(limit) => match Box::pin(permit_for(jobs, limit)).await {
-                None => return Duration::ZERO,
-                permit => permit,
-            },
-            None => None,
-        };
+    /// Returns the jobs that take part in a call, and their inputs. Those that must not start end
+    /// as stopped.
+    fn start<'a>(
+        &self,
+        jobs: &'a mut [SupervisedJob],
+        now: Instant,
+    ) -> (Vec<&'a mut SupervisedJob>, Vec<JobInput>) {
         let mut started = Vec::new();
         let mut inputs = Vec::with_capacity(jobs.len());
-        let began = Instant::now();
-        let is_shared = jobs.iter().any(Charge::is_in_shared_queue);
-        for job in jobs.iter_mut() {
+
+        for job in jobs {
             let Some(input) = job.input.take() else { continue };
-            job.started = began;
-            if self.session.status.read(|status| Self::holds_back(job, status)) {
-                job.ending.end = End::Stopped(None);
+            if self.session.status.read(|status| job.must_not_start(status)) {
+                job.result.end = AttemptEnd::Stopped(None);
                 continue;
             }
+
+            job.result.started_at = Some(now);
             started.push(job);
             inputs.push(input);
         }
-        if !started.is_empty() {
-            self.attempt(&mut started, inputs, is_shared).await;
-        }
-        let took = began.elapsed();
-        for job in jobs {
-            job.ending.took = Some(took);
-            let end = &job.ending.end;
-            let span = std::mem::replace(&mut job.span, Span::none());
-            span.record("outcome", end.outcome().trace_name());
-            self.session.signals.counters.ended(end.outcome(), matches!(end, End::Duplicate), took);
-        }
-        took
+        (started, inputs)
     }
 
-    async fn attempt(&self, jobs: &mut [&mut Charge], mut inputs: Vec<Input>, is_shared: bool) {
-        // This span reads the producer's `traceparent`, which the engine's own may then replace.
+    /// Calls the consumer in a task of its own, waits until the call is over, sets the end of each
+    /// job, and tells the application of failures.
+    async fn call(
+        &self,
+        jobs: &mut [&mut SupervisedJob],
+        mut inputs: Vec<JobInput>,
+        is_in_limited_queue: bool,
+    ) {
+        // The handler's span comes first: it reads the producer's `traceparent` header, which
+        // `trace::enter` may replace.
         #[cfg(feature = "opentelemetry")]
         let handler_span = HandlerSpan::start(&inputs);
         for (job, input) in jobs.iter_mut().zip(&mut inputs) {
             job.span = trace::enter(input);
         }
+        let span = match self.mode {
+            CallMode::Concurrent => jobs[0].span.clone(),
+            CallMode::Serial => Span::none(),
+        };
 
-        let attempt = Attempt::new(jobs.len());
-        let terms = &jobs[0].ending.terms;
-        let lane = terms.lane;
-        let timeout = terms.policy.timeout;
-        let span = if self.is_serial { Span::none() } else { jobs[0].span.clone() };
-        let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&attempt));
+        let context = CallContext::new();
+        let timeout = Timeout::new(jobs[0].result.terms.policy.timeout);
+        let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&context));
         #[cfg(feature = "opentelemetry")]
         let work = handler_span.around(work);
-        let timer = Timeout::new(timeout);
-        let mut task = tokio::spawn(timer.measure(work).instrument(span));
+        let mut task = CallTask::spawn(timeout.measure(work).instrument(span));
 
-        let is_lost = |status: &Status| {
-            status.phase == Phase::Lost || status.is_expired && (lane.is_some() || is_shared)
-        };
-        let must_stop = |status: &Status| match status {
-            _ if is_lost(status) => Some(Stop::LeaseLost),
-            _ if status.phase == Phase::Stopping => Some(Stop::Shutdown),
-            _ => jobs.iter().all(|job| job.is_cancelled(status)).then_some(Stop::Cancelled),
-        };
-        let status = &self.session.status;
-        let over = tokio::select! {
+        let exit = tokio::select! {
             biased;
-            joined = &mut task => over(joined),
-            () = status.until(|status| must_stop(status).is_some()) => {
-                // The lease may have been renewed since.
-                Over::Stopped(status.read(must_stop).unwrap_or(Stop::LeaseLost))
-            }
-            () = timer.elapsed() => Over::Silence(Silence::Timeout(timeout)),
+            exit = task.exit() => exit,
+            reason = self.until_stop(jobs, is_in_limited_queue) => CallExit::Stopped(reason),
+            () = timeout.elapsed() => CallExit::TimedOut(timeout.limit()),
         };
-        let was_asked = self.stop(&over, &attempt, &mut task).await;
-        task.abort();
-        let is_ordered = lane.is_some_and(|lane| lane.on_failure.is_some());
-        if self.is_serial || is_ordered || matches!(over, Over::Stopped(Stop::LeaseLost)) {
-            exit_of(&mut task).await;
-        }
 
-        self.set_ends(jobs, &attempt, &over, was_asked);
-        note_neighbours(jobs);
-        let failures = failures(&self.name, jobs, &attempt, was_asked);
+        let was_asked_to_stop = self.ask_to_stop(&exit, &context, &mut task).await;
+        task.abort();
+        if self.must_await_exit(jobs[0], &exit) {
+            task.exit_within_grace().await;
+        }
+        let result = task.take_result(&context).await;
+
+        let failures = self.conclude(jobs, EndedCall { exit, result, was_asked_to_stop });
         #[cfg(feature = "opentelemetry")]
         handler_span.end(!failures.is_empty());
         for failure in &failures {
@@ -290,130 +342,208 @@ impl Supervisor {
         }
     }
 
-    /// Closes an attempt, and sets the end of each job. `was_asked` says whether the consumer got a
-    /// request to stop.
-    fn set_ends(&self, jobs: &mut [&mut Charge], attempt: &Attempt, over: &Over, was_asked: bool) {
-        if let (Over::Silence(silence @ (Silence::Timeout(_) | Silence::Panic(_))), true) =
-            (over, self.consumer.takes_batches())
-        {
-            attempt.set_rest(End::Outcome(Outcome::Retry(self.consumer.explain(silence))));
-        }
-        for (job, (reported, is_settled)) in jobs.iter_mut().zip(attempt.close()) {
-            job.ending.report = reported.report;
-            job.ending.may_be_settled = is_settled;
-            if is_settled {
-                self.is_transactional.store(true, Ordering::Relaxed);
+    /// Resolves when the session's status requires that the call with these jobs is stopped.
+    async fn until_stop(
+        &self,
+        jobs: &[&mut SupervisedJob],
+        is_in_limited_queue: bool,
+    ) -> StopReason {
+        let needs_valid_lease = jobs[0].result.terms.lane.is_some() || is_in_limited_queue;
+        let reason_to_stop = |status: &Status| {
+            if status.phase == Phase::Lost || status.is_expired && needs_valid_lease {
+                Some(StopReason::LeaseLost)
+            } else if status.phase == Phase::Stopping {
+                Some(StopReason::Shutdown)
+            } else {
+                jobs.iter().all(|job| job.is_cancelled(status)).then_some(StopReason::Cancelled)
             }
-            job.ending.end = match (reported.end, over) {
-                (None, Over::Silence(silence)) => {
-                    End::Outcome(Outcome::Retry(self.consumer.explain(silence)))
-                }
-                (Some(end), Over::Silence(_)) | (Some(end @ End::Outcome(Outcome::Done(_))), _) => {
-                    end
-                }
-                // What a consumer says of a job that it was made to give up is not about the job.
-                (Some(end), _) if !was_asked && !matches!(end, End::Unreached(_)) => end,
-                _ => End::Stopped(None),
-            };
-        }
+        };
+
+        let status = &self.session.status;
+        status.until(|status| reason_to_stop(status).is_some()).await;
+        // The reason is gone again if an expired lease has just been renewed.
+        status.read(reason_to_stop).unwrap_or(StopReason::LeaseLost)
     }
 
-    /// Gives a consumer the chance to stop by itself. Returns whether it got the request.
-    async fn stop(&self, over: &Over, attempt: &Attempt, task: &mut JoinHandle<()>) -> bool {
-        let reason = match over {
-            Over::Silence(Silence::Timeout(_)) => Stop::Timeout,
-            Over::Silence(_) => return false,
-            Over::Stopped(reason) => *reason,
+    /// Gives a call that timed out or was stopped the chance to return by itself. Returns whether
+    /// its consumer received the request.
+    async fn ask_to_stop(
+        &self,
+        exit: &CallExit,
+        context: &CallContext,
+        task: &mut CallTask,
+    ) -> bool {
+        let reason = match exit {
+            CallExit::Returned | CallExit::Panicked(_) => return false,
+            CallExit::TimedOut(_) => StopReason::Timeout,
+            CallExit::Stopped(reason) => *reason,
         };
-        let was_asked = if self.consumer.outlives_its_future() && !task.is_finished() {
-            attempt.ask_to_stop(reason);
+
+        let was_asked = if self.consumer.outlives_its_future() && !task.has_exited() {
+            // Aborting the task would not end a handler in another process. Its jobs stay here
+            // until it answers or the engine stops, so that they do not run twice at once.
+            context.ask_to_stop(reason);
             tokio::select! {
-                _ = &mut *task => {}
+                _ = task.exit() => {}
                 () = self.session.status.until(|status| status.phase == Phase::Stopping) => {}
             }
             true
         } else {
-            matches!(reason, Stop::Cancelled | Stop::Shutdown) && attempt.ask_to_stop(reason)
+            // A consumer in this process may clean up after a cancellation or at a shutdown, if it
+            // listens for the request. After a timeout or a lost lease, it is aborted at once.
+            matches!(reason, StopReason::Cancelled | StopReason::Shutdown)
+                && context.ask_to_stop(reason)
         };
+
         if was_asked {
-            exit_of(task).await;
+            task.exit_within_grace().await;
         }
         was_asked
     }
 
-    /// Passes jobs to the settler, which writes them in one transaction if they end alike.
-    pub(super) fn settle(&self, jobs: impl IntoIterator<Item = Charge>) {
-        let finished = |Charge { ending, started, unsettled, then, occupant, .. }: Charge| {
-            Finished { ending, started, unsettled, then, occupant }
+    /// Whether to wait for an aborted call's task, because a later call must not overlap with it:
+    /// the consumer's next, that of the lane's next job, or a new session's at the same job.
+    fn must_await_exit(&self, job: &SupervisedJob, exit: &CallExit) -> bool {
+        let is_ordered = job.result.terms.lane.is_some_and(|lane| lane.on_failure.is_some());
+        self.mode == CallMode::Serial
+            || is_ordered
+            || matches!(exit, CallExit::Stopped(StopReason::LeaseLost))
+    }
+
+    /// Sets the end of each job of a call that is over. Returns the failures for the application.
+    fn conclude(&self, jobs: &mut [&mut SupervisedJob], mut call: EndedCall) -> Vec<FailedAttempt> {
+        let job_count = jobs.len();
+        let mut failures = Vec::new();
+
+        if self.consumer.takes_batches() {
+            let batch_error = self.end_batch(&mut call, job_count);
+            // The error of a handler that was asked to stop is an effect of that request.
+            if let Some(error) = batch_error.filter(|_| !call.was_asked_to_stop) {
+                failures.push(self.failure(jobs[0], error));
+            }
+        }
+
+        for (index, job) in jobs.iter_mut().enumerate() {
+            let reported = call.result.take_end(index, job_count);
+            job.result.end = match &call.exit {
+                CallExit::Stopped(_) => end_after_stop(reported, call.was_asked_to_stop),
+                exit => reported.unwrap_or_else(|| self.end_without_result(exit)),
+            };
+            job.result.report = call.result.report.take();
+
+            job.result.may_be_settled = call.result.is_completed(index);
+            if job.result.may_be_settled {
+                self.undeclared_transactions.note();
+            }
+
+            if let Some(error) = job.result.end.failure() {
+                failures.push(self.failure(job, error.to_owned()));
+            }
+        }
+
+        note_neighbours(jobs);
+        failures
+    }
+
+    /// Sets the end of those jobs of a batch handler's call that have none of their own.
+    ///
+    /// If a call with several jobs failed as a whole, any of them may be the cause. So none uses an
+    /// attempt or keeps the error, and each runs again alone. That error is returned instead.
+    fn end_batch(&self, call: &mut EndedCall, job_count: usize) -> Option<String> {
+        if (0..job_count).all(|index| call.result.has_own_end(index)) {
+            return None;
+        }
+
+        let end = match (call.result.end.take(), &call.exit) {
+            (Some(end), _) => end,
+            (None, CallExit::TimedOut(_) | CallExit::Panicked(_)) => {
+                self.end_without_result(&call.exit)
+            }
+            (None, _) => return None,
         };
-        let jobs: Vec<Finished> = jobs.into_iter().map(finished).collect();
-        if !jobs.is_empty() {
-            // The settler outlives every attempt unless the process is exiting.
-            let _ = self.session.finished.send(jobs);
+
+        let batch_error = end.failure().filter(|_| job_count > 1).map(str::to_owned);
+        call.result.end = Some(end.shared_by(job_count));
+        batch_error
+    }
+
+    /// Returns the failure of a job about which its consumer said nothing.
+    fn end_without_result(&self, exit: &CallExit) -> AttemptEnd {
+        AttemptEnd::Outcome(Outcome::Retry(self.consumer.explain(exit)))
+    }
+
+    fn failure(&self, job: &SupervisedJob, error: String) -> FailedAttempt {
+        FailedAttempt {
+            subscription: Arc::clone(&self.name),
+            job_id: job.result.lease.job_id,
+            attempt: job.attempt,
+            error,
+        }
+    }
+
+    /// Notes how long a job's attempt took, closes its span, and counts it in the metrics.
+    fn record_attempt(&self, job: &mut SupervisedJob, took: Duration) {
+        job.result.took = Some(took);
+
+        let outcome = job.result.end.outcome();
+        let span = std::mem::replace(&mut job.span, Span::none());
+        span.record("outcome", outcome.trace_name());
+
+        let is_duplicate = matches!(job.result.end, AttemptEnd::Duplicate);
+        self.session.signals.counters.ended(outcome, is_duplicate, took);
+    }
+
+    /// Passes jobs to the settler, which writes those that end alike in one transaction.
+    pub(super) fn send_to_settler(&self, jobs: impl IntoIterator<Item = SupervisedJob>) {
+        let results: Vec<AttemptResult> = jobs.into_iter().map(|job| job.result).collect();
+        if !results.is_empty() {
+            // The settler outlives every call unless the process is exiting.
+            let _ = self.session.settler.send(results);
         }
     }
 }
 
-/// Lists the failures of a closed attempt. The error of a call that `was_asked` to stop is none.
-fn failures(
-    name: &Arc<str>,
-    jobs: &[&mut Charge],
-    attempt: &Attempt,
-    was_asked: bool,
-) -> Vec<FailedAttempt> {
-    let shared =
-        attempt.shared_error.get().filter(|_| !was_asked).map(|error| (&jobs[0], error.as_str()));
-    let own = jobs.iter().filter_map(|job| Some((job, job.ending.end.failure()?)));
-    let describe = |(job, error): (&&mut Charge, &str)| FailedAttempt {
-        subscription: Arc::clone(name),
-        job_id: job.ending.lease.job_id,
-        attempt: job.attempt,
-        error: error.to_owned(),
-    };
-    shared.into_iter().chain(own).map(describe).collect()
+/// Returns the end of a job whose call the engine stopped, given what its consumer `reported`.
+///
+/// A success always counts. Anything else counts only if the stop cannot have caused it, as it may
+/// have caused an error after the request to stop, or a sink's missing connection. All other jobs
+/// end as stopped, which uses no attempt.
+fn end_after_stop(reported: Option<AttemptEnd>, was_asked_to_stop: bool) -> AttemptEnd {
+    match reported {
+        Some(done @ AttemptEnd::Outcome(Outcome::Done(_))) => done,
+        Some(end) if !was_asked_to_stop && !matches!(end, AttemptEnd::Unreached(_)) => end,
+        _ => AttemptEnd::Stopped(None),
+    }
 }
 
-/// Returns the permit of an attempt. Jobs that follow others in their slot have to wait for one,
-/// and return unstarted if none comes.
-async fn permit_for(jobs: &mut [Charge], limit: &Arc<Semaphore>) -> Option<OwnedSemaphorePermit> {
-    if let Then::Release(Some(slot)) = &mut jobs.first_mut()?.then
+/// Returns a call's permit from a fleet's process limit, or `None` if none comes in time. A claim
+/// brings one permit with each slot, so only the later calls in a slot have to wait.
+async fn wait_for_permit(
+    jobs: &mut [SupervisedJob],
+    limit: &Arc<Semaphore>,
+) -> Option<OwnedSemaphorePermit> {
+    if let SlotAction::Release(Some(slot)) = &mut jobs.first_mut()?.result.resources.slot
         && let Some(permit) = slot.take_permit()
     {
         return Some(permit);
     }
+
     tokio::time::timeout(PERMIT_WAIT, Arc::clone(limit).acquire_owned()).await.ok()?.ok()
 }
 
-/// Stores with each failure which jobs its call had. A job of a batched subscription gets that list
-/// even if it ran alone, because an older program stores none.
-fn note_neighbours(jobs: &mut [&mut Charge]) {
-    let is_shared = jobs.len() > 1 || jobs.iter().any(|job| job.ending.terms.is_batched);
-    let has_failed = |ending: &Ending| ending.end.failure().is_some() && ending.report.is_none();
-    if !is_shared || !jobs.iter().any(|job| has_failed(&job.ending)) {
+/// Stores the ids of a call's jobs with each that failed. Its error may quote their payloads, so
+/// redaction and erasure need the list. A job of a batched subscription gets it even if it ran
+/// alone, because a missing list would look like the attempt of an older program.
+fn note_neighbours(jobs: &mut [&mut SupervisedJob]) {
+    let needs_list = jobs.len() > 1 || jobs.iter().any(|job| job.result.terms.is_batched);
+    let has_failed =
+        |result: &AttemptResult| result.end.failure().is_some() && result.report.is_none();
+    if !needs_list || !jobs.iter().any(|job| has_failed(&job.result)) {
         return;
     }
 
-    let report = neighbours_report(jobs.iter().map(|job| job.ending.lease.job_id));
-    for job in jobs.iter_mut().filter(|job| has_failed(&job.ending)) {
-        job.ending.report = Some(report.clone());
+    let report = neighbours_report(jobs.iter().map(|job| job.result.lease.job_id));
+    for job in jobs.iter_mut().filter(|job| has_failed(&job.result)) {
+        job.result.report = Some(report.clone());
     }
-}
-
-/// Waits for a task to exit. One that blocks its thread beyond the grace period is abandoned.
-async fn exit_of(task: &mut JoinHandle<()>) {
-    if !task.is_finished() {
-        let _ = tokio::time::timeout(STOP_GRACE, task).await;
-    }
-}
-
-/// Converts the result of a consumer's task.
-fn over(joined: Result<(), JoinError>) -> Over {
-    let payload = match joined.map_err(JoinError::try_into_panic) {
-        Ok(()) => return Over::Silence(Silence::Return),
-        Err(Err(_cancelled)) => return Over::Stopped(Stop::Shutdown),
-        Err(Ok(payload)) => payload,
-    };
-    let text = payload.downcast_ref::<String>().map(String::as_str);
-    let message = text.or_else(|| payload.downcast_ref::<&str>().copied());
-    Over::Silence(Silence::Panic(message.unwrap_or("no message").to_owned()))
 }

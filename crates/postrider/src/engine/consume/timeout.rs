@@ -1,8 +1,8 @@
-//! Times an attempt without charging it for a neighbour that blocks the runtime.
+//! Times a call without charging it for another call that blocks the runtime.
 //!
-//! The timeout passes in short parts. A part that ends far too late shows that nothing could run,
-//! and counts only with its planned length. The attempt that was to blame is found by the time that
-//! its own future took to poll.
+//! The timeout is slept in short parts. A sleep that ends far too late shows that the runtime was
+//! blocked, and counts only with its planned length. The call that blocked it is still charged,
+//! because the time spent in polling its future is measured too.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -11,22 +11,26 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-/// The number of parts of a timeout. Each stall of the runtime costs the others one part at most.
+/// The number of parts of a timeout. Each stall of the runtime costs other calls one part at most.
 const PARTS: u32 = 100;
 const PART_MIN: Duration = Duration::from_millis(10);
 /// A timer that is later than this was stalled.
 const LATENESS_MAX: Duration = Duration::from_millis(50);
 
-/// The timeout of one attempt.
+/// The timeout of one call.
 pub(super) struct Timeout {
     limit: Duration,
-    /// How long the attempt has kept a thread, in microseconds.
+    /// How long the call has kept a thread, in microseconds.
     busy: Arc<AtomicU64>,
 }
 
 impl Timeout {
     pub(super) fn new(limit: Duration) -> Self {
         Self { limit, busy: Arc::default() }
+    }
+
+    pub(super) fn limit(&self) -> Duration {
+        self.limit
     }
 
     /// Measures how long `work` keeps its thread.
@@ -45,7 +49,7 @@ impl Timeout {
         }
     }
 
-    /// Resolves when the attempt has had its time.
+    /// Resolves when the call has used up its time.
     pub(super) async fn elapsed(&self) {
         let mut spent = Duration::ZERO;
         while spent.max(self.busy()) < self.limit {

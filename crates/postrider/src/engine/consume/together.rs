@@ -1,7 +1,8 @@
 //! Runs the jobs that a claim took from a batched subscription, and settles them together.
 //!
-//! They may be more than the free slots, so each slot passes from one attempt to the next. Settling
-//! a part of a batch splits its row, so outcomes are gathered for a moment.
+//! A claim takes whole batches, so it may bring more jobs than there are free slots. Each slot then
+//! passes from one call to the next. Settling a part of a batch splits its row, so the outcomes are
+//! gathered for a moment.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,10 +12,10 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, interval_at};
 
-use super::supervisor::{Charge, Supervisor};
-use crate::engine::claim::{Capacity, Reserved};
+use super::supervisor::{SupervisedJob, Supervisor};
+use crate::engine::claim::{Capacity, ReservedSlots};
 use crate::engine::lease::Phase;
-use crate::engine::settle::Then;
+use crate::engine::settle::SlotAction;
 
 /// How long an outcome waits for those of the other jobs.
 const GATHER: Duration = Duration::from_millis(100);
@@ -22,52 +23,62 @@ const GATHER: Duration = Duration::from_millis(100);
 /// from other processes, and a pause or a more urgent job takes effect.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// Makes one attempt at each list of `waiting`, in `slots` and in any others that are free.
+/// Makes one call with each list of jobs in `waiting`, in `slots` and in any others that are free.
 pub(super) async fn run(
     supervisor: Arc<Supervisor>,
     capacity: Arc<Capacity>,
-    mut waiting: VecDeque<Vec<Charge>>,
-    mut slots: Vec<Reserved>,
+    mut waiting: VecDeque<Vec<SupervisedJob>>,
+    mut slots: Vec<ReservedSlots>,
 ) {
     let supervisor = &*supervisor;
     let began = Instant::now();
     let mut running = FuturesUnordered::new();
     let mut ended = Vec::new();
-    let mut gathered = interval_at(began + GATHER, GATHER);
+    let mut settle_timer = interval_at(began + GATHER, GATHER);
     let free_slot = || Some(capacity.reserve(1)).filter(|slot| slot.count() > 0);
+
     loop {
         while !waiting.is_empty()
             && let Some(slot) = slots.pop().or_else(free_slot)
             && let Some(mut jobs) = waiting.pop_front()
         {
-            jobs[0].then = Then::Release(Some(slot));
+            // The first job of a call carries its slot.
+            jobs[0].result.resources.slot = SlotAction::Release(Some(slot));
             running.push(async move {
                 supervisor.run(&mut jobs).await;
                 jobs
             });
         }
-        let next = tokio::select! {
+
+        let ended_call = tokio::select! {
             biased;
-            _ = gathered.tick() => None,
+            _ = settle_timer.tick() => None,
             jobs = running.next() => match jobs {
                 None => break,
                 jobs => jobs,
             },
         };
+
         let may_start = supervisor.session.status.read(|status| {
             status.phase == Phase::Working && !status.is_expired && began.elapsed() < WAIT_MAX
         });
         if !may_start {
             ended.extend(waiting.drain(..).flatten());
         }
-        let Some(mut jobs) = next else {
-            supervisor.settle(ended.drain(..));
+
+        let Some(mut jobs) = ended_call else {
+            supervisor.send_to_settler(ended.drain(..));
             continue;
         };
-        if let (Then::Release(slot), false) = (&mut jobs[0].then, waiting.is_empty()) {
+
+        // A waiting call gets the slot at once, without waiting for the settler to release it.
+        if !waiting.is_empty()
+            && let SlotAction::Release(slot) = &mut jobs[0].result.resources.slot
+        {
             slots.extend(slot.take());
         }
         ended.append(&mut jobs);
     }
-    supervisor.settle(ended.into_iter().chain(waiting.into_iter().flatten()));
+
+    supervisor.send_to_settler(ended.into_iter().chain(waiting.into_iter().flatten()));
 }

@@ -11,8 +11,8 @@ use postrider_core::TraceContext;
 use time::OffsetDateTime;
 use tracing::Span;
 
-use super::consumer::Input;
-use crate::store::Found;
+use super::consumer::JobInput;
+use crate::store::JobPayload;
 
 /// The target of the spans `deliver`, `fanout` and `attempt`. They carry `trace_id`, `span_id` and
 /// `parent_id` as numbers of W3C Trace Context. Subscribe at level TRACE.
@@ -24,20 +24,21 @@ pub(crate) const TARGET: &str = "postrider::trace";
 /// derives from the job, so retries in other processes find it. The attempts of an enqueued job are
 /// children of the caller's span. An attempt's id derives from the lease, because attempt numbers
 /// repeat after a snooze.
-pub(crate) fn enter(job: &mut Input) -> Span {
+pub(crate) fn enter(job: &mut JobInput) -> Span {
     if !tracing::enabled!(target: TARGET, tracing::Level::TRACE) {
         return Span::none();
     }
-    let header = job.found.headers().get(TraceContext::HEADER);
+
+    let header = job.payload.headers().get(TraceContext::HEADER);
     let caller = header.and_then(|text| TraceContext::parse(text));
     let Some(caller) = caller.filter(|caller| caller.is_sampled()) else { return Span::none() };
 
     let subscription = &*job.subscription;
     let delivery = caller.below(job.lease.job_id.cast_unsigned());
     let this = delivery.below(job.lease.token.cast_unsigned());
-    let (headers, parent, event_type) = match &mut job.found {
-        Found::Enqueued(enqueued) => (&mut enqueued.headers, caller, None),
-        Found::Event(event) => {
+    let (headers, parent, event_type) = match &mut job.payload {
+        JobPayload::Enqueued(enqueued) => (&mut enqueued.headers, caller, None),
+        JobPayload::Event(event) => {
             let event_type = event.event_type.as_str();
             if job.attempt == 1 {
                 let context = SpanContext { caller, delivery, subscription, event_type };
@@ -86,6 +87,7 @@ impl SpanContext<'_> {
             event_type = self.event_type,
             job,
         );
+
         let Some(made_at) = made_at else { return };
         let _ = tracing::trace_span!(
             target: TARGET,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use postrider_core::HandlerError;
 
-use super::supervisor::STOP_GRACE;
+use super::task::STOP_GRACE;
 use crate::store::Store;
 
 /// Runs `work` in an engine transaction and commits on success. The server aborts a transaction
@@ -17,6 +17,7 @@ pub(super) async fn in_transaction(
     let mut connection = store.connection().await?;
     // The connection returns to the pool only after a confirmed commit or rollback.
     let transaction = connection.lend(longest + STOP_GRACE).await?;
+
     let done = work(&transaction).await;
     match done {
         Ok(()) => transaction.commit().await?,
@@ -27,6 +28,7 @@ pub(super) async fn in_transaction(
             return Err(error);
         }
     }
+
     connection.mark_reusable();
     Ok(())
 }

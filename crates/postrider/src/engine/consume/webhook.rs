@@ -17,10 +17,11 @@ use postrider_core::{BoxFuture, Outcome};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use self::loader::{Loader, Lookup};
-use super::consumer::{Attempt, Consumer, Input, Reported};
+use super::call::{CallContext, CallResult};
+use super::consumer::{Consumer, JobInput};
 use crate::Error;
-use crate::engine::settle::{End, Unreached};
-use crate::store::{Found, Store};
+use crate::engine::settle::{AttemptEnd, Unreached};
+use crate::store::{JobPayload, Store};
 use crate::webhook::health::{FAILURES_TO_HOLD, HOLD, SLOW_DOWN};
 use crate::webhook::verdict::{RETRY_AFTER_MAX, Verdict, has_retry_after, judge};
 use crate::webhook::{Content, Loaded, Sent, Webhooks};
@@ -31,27 +32,31 @@ const AGAIN: Duration = Duration::from_secs(5);
 const PUT_OFF_MAX: Duration = Duration::from_secs(128 * 60 * 60);
 
 /// Sends the webhooks of a process.
-pub(crate) struct Deliverer {
+pub(crate) struct WebhookConsumer {
     store: Store,
     webhooks: Webhooks,
     loader: Arc<Loader>,
     slots_of_failing: Semaphore,
 }
 
-impl Consumer for Deliverer {
-    fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
+impl Consumer for WebhookConsumer {
+    fn consume(
+        self: Arc<Self>,
+        jobs: Vec<JobInput>,
+        _: Arc<CallContext>,
+    ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
-            let Some(delivery) = jobs.first() else { return };
-            let (endpoint, _slot) = match self.admit(delivery).await {
-                Ok(admitted) => admitted,
-                Err(outcome) => return attempt.set(0, End::Outcome(outcome)),
-            };
-            attempt.report(0, self.send(delivery, &endpoint).await);
+            let Some(delivery) = jobs.first() else { return CallResult::default() };
+
+            match self.admit(delivery).await {
+                Ok((endpoint, _slot)) => self.send(delivery, &endpoint).await,
+                Err(outcome) => ended(outcome),
+            }
         })
     }
 }
 
-impl Deliverer {
+impl WebhookConsumer {
     /// Creates the consumer for a process that runs up to `slots` deliveries at once.
     pub(crate) fn new(store: Store, webhooks: Webhooks, slots: usize) -> Self {
         let loader = Loader::new(store.clone(), webhooks.clone());
@@ -61,11 +66,12 @@ impl Deliverer {
     /// Loads the endpoint, with a slot if it is failing. Otherwise says why nothing is sent.
     async fn admit(
         &self,
-        delivery: &Input,
+        delivery: &JobInput,
     ) -> Result<(Arc<Loaded>, Option<SemaphorePermit<'_>>), Outcome> {
         let Some(id) = delivery.key.as_deref().and_then(|key| key.parse().ok()) else {
             return Err(Outcome::Discard("the job has no endpoint".into()));
         };
+
         let endpoint = match self.loader.load(id).await {
             Ok(Lookup::Ready(endpoint)) => endpoint,
             Ok(Lookup::Closed(error)) => {
@@ -77,6 +83,7 @@ impl Deliverer {
                 return Err(Outcome::Snooze(AGAIN));
             }
         };
+
         if let Some(reason) = &endpoint.disabled_reason {
             return Err(Outcome::Discard(format!("the endpoint is disabled: {reason}")));
         }
@@ -86,10 +93,11 @@ impl Deliverer {
 
     /// Postpones a delivery whose endpoint's secret cannot be decrypted. This counts as an endpoint
     /// failure, to make it visible, but not as an attempt, because nothing was sent.
-    async fn put_off(&self, delivery: &Input, id: i64, error: &Error) -> Outcome {
+    async fn put_off(&self, delivery: &JobInput, id: i64, error: &Error) -> Outcome {
         tracing::warn!(endpoint = id, %error, "an endpoint cannot be called");
         let kind = delivery.subscription_id;
         let error = format!("not sent: {error}");
+
         match self.failed(kind, id, &error, SLOW_DOWN, false).await {
             Ok(true) => Outcome::Discard(error),
             Ok(false) => Outcome::Snooze(AGAIN),
@@ -100,15 +108,15 @@ impl Deliverer {
         }
     }
 
-    async fn send(&self, delivery: &Input, endpoint: &Loaded) -> Reported {
-        let Found::Event(event) = &delivery.found else {
+    async fn send(&self, delivery: &JobInput, endpoint: &Loaded) -> CallResult {
+        let JobPayload::Event(event) = &delivery.payload else {
             return ended(Outcome::Discard("the job has no event to send".into()));
         };
+
         let envelopes = &self.webhooks.envelopes;
-        let format = endpoint.format;
-        let is_replay = delivery.is_replay;
-        let content = Content::of(event, format, envelopes, is_replay);
+        let content = Content::of(event, endpoint.format, envelopes, delivery.is_replay);
         let sent = self.webhooks.send(endpoint, &content).await;
+
         // The scheduled delay with maximum jitter, which overrides a shorter requested delay.
         let scheduled = delivery.policy.backoff.delay(delivery.step, 1.0);
         let permanent = &endpoint.permanent_statuses;
@@ -116,6 +124,7 @@ impl Deliverer {
         if matches!(verdict, Verdict::Delivered) && !endpoint.is_failing {
             return ended(Outcome::Done(sent.report));
         }
+
         // Boxed, so that the usual delivery does not allocate and copy room for database calls.
         Box::pin(self.react(delivery, endpoint, sent, verdict)).await
     }
@@ -123,44 +132,45 @@ impl Deliverer {
     /// Handles a failure, or the first success after failures.
     async fn react(
         &self,
-        delivery: &Input,
+        delivery: &JobInput,
         endpoint: &Loaded,
         sent: Sent,
         verdict: Verdict,
-    ) -> Reported {
+    ) -> CallResult {
         let is_requested = has_retry_after(&sent.called, SystemTime::now());
         let noted = self.note(delivery, endpoint, &verdict, is_requested).await;
-        let is_over = noted.unwrap_or_else(|error| {
+        let is_endpoint_gone = noted.unwrap_or_else(|error| {
             let endpoint = endpoint.id;
             tracing::warn!(endpoint, %error, "could not update an endpoint's health");
             false
         });
+
         let outcome = match verdict {
             // A disabled or deleted endpoint gets no retry.
             Verdict::Retry(error)
             | Verdict::Overloaded(error)
             | Verdict::Unreachable(_, error)
             | Verdict::After(_, error)
-                if is_over =>
+                if is_endpoint_gone =>
             {
                 Outcome::Discard(error)
             }
             Verdict::Delivered => return ended(Outcome::Done(sent.report)),
             Verdict::Retry(error) | Verdict::Overloaded(error) => Outcome::Retry(error),
             Verdict::Unreachable(wait, error) => {
-                let end = End::Unreached(Unreached::by_policy(error, wait));
-                return Reported { end: Some(end), report: sent.report };
+                let end = AttemptEnd::Unreached(Unreached::by_policy(error, wait));
+                return CallResult::of(end).with_report(sent.report);
             }
             Verdict::After(wait, error) => self.later(delivery, wait, error).await,
             Verdict::Never { error, .. } => Outcome::Discard(error),
         };
-        Reported { report: sent.report, ..ended(outcome) }
+        ended(outcome).with_report(sent.report)
     }
 
     /// Handles a receiver's request to retry after `wait`. The delay is at least the scheduled
     /// backoff. No attempt is used until [`PUT_OFF_MAX`], after which attempts count again so that
     /// the delivery eventually ends.
-    async fn later(&self, delivery: &Input, wait: Duration, error: String) -> Outcome {
+    async fn later(&self, delivery: &JobInput, wait: Duration, error: String) -> Outcome {
         let found = self.store.delivery_put_off(delivery.lease.job_id).await;
         let (age, times) = found.unwrap_or_else(|error| {
             tracing::warn!(%error, "could not read how often a delivery was postponed");
@@ -169,6 +179,7 @@ impl Deliverer {
         if age >= PUT_OFF_MAX {
             return Outcome::Retry(error);
         }
+
         let scheduled = delivery.policy.backoff.delay(delivery.step.saturating_add(times), 1.0);
         Outcome::Snooze(wait.max(scheduled).min(RETRY_AFTER_MAX))
     }
@@ -176,7 +187,7 @@ impl Deliverer {
     /// Updates the endpoint's health. Returns whether the endpoint is now disabled or deleted.
     async fn note(
         &self,
-        delivery: &Input,
+        delivery: &JobInput,
         endpoint: &Loaded,
         verdict: &Verdict,
         is_requested: bool,
@@ -213,6 +224,7 @@ impl Deliverer {
             // The endpoint was disabled or deleted meanwhile.
             return Ok(true);
         };
+
         let hold = if failures.count < FAILURES_TO_HOLD { pause } else { pause.max(HOLD) };
         if !hold.is_zero() {
             // `endpoint_recovered.sql` recognizes a requested hold by this ending.
@@ -224,6 +236,6 @@ impl Deliverer {
     }
 }
 
-fn ended(outcome: Outcome) -> Reported {
-    Reported { end: Some(End::Outcome(outcome)), report: None }
+fn ended(outcome: Outcome) -> CallResult {
+    CallResult::of(AttemptEnd::Outcome(outcome))
 }

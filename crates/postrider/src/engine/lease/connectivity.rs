@@ -34,6 +34,7 @@ impl Connectivity {
         // Renewals are a third of a lease apart, so an outage that goes unnoticed between two
         // renewals still leaves other processes a sixth of a lease to reconnect.
         let late = self.lease / 3 + (self.lease / 6).max(Duration::from_secs(1));
+
         let mut connected = self.lock();
         let goes_on = connected.filter(|before| {
             let apart = (renewal.at - before.last.at).unsigned_abs();

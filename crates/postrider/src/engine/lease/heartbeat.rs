@@ -29,7 +29,7 @@ use crate::store::{Renewed, Store};
 /// plus the rescue interval.
 pub(crate) const LEASE: Duration = Duration::from_secs(15);
 /// The maximum number of renewals in flight, each on its own connection.
-const OPEN_MAX: usize = 2;
+const IN_FLIGHT_MAX: usize = 2;
 /// The retry delay after an error.
 const AGAIN: Duration = Duration::from_secs(1);
 /// The minimum response timeout, however short the lease is.
@@ -50,22 +50,23 @@ pub(crate) struct Heartbeat {
 impl Heartbeat {
     /// Creates a store with connections dedicated to the heartbeat.
     pub(crate) fn store(store: &Store, lease: Duration) -> Result<Store, Error> {
-        store.apart(OPEN_MAX, (lease * 2 / 3).max(ANSWER_MIN))
+        store.apart(IN_FLIGHT_MAX, (lease * 2 / 3).max(ANSWER_MIN))
     }
 
     /// Renews until the database says that the session has ended.
     pub(crate) async fn run(self) {
         let lease = self.connectivity.lease();
-        // Three chances within a lease.
+        // The session gets three renewals within a lease, so that two may fail.
         let every = lease / 3;
         let mut renewed_at = self.opened_at;
         let mut next = self.opened_at + every;
-        let mut open = FuturesUnordered::new();
+        let mut in_flight = FuturesUnordered::new();
+
         loop {
             let is_valid = self.status.read(|status| !status.is_expired);
             tokio::select! {
                 biased;
-                Some((sent_at, answer)) = open.next() => match answer {
+                Some((sent_at, answer)) = in_flight.next() => match answer {
                     Ok(Some(renewed)) => {
                         renewed_at = renewed_at.max(sent_at);
                         self.renewed(renewed, renewed_at.elapsed() < lease);
@@ -87,13 +88,13 @@ impl Heartbeat {
                 },
                 () = tokio::time::sleep_until(next) => {
                     next = Instant::now() + every;
-                    if !open.is_empty() {
+                    if !in_flight.is_empty() {
                         tracing::warn!("renewing the session is slow");
                         let error = "the database is not responding".to_owned();
                         self.signals.health.set_failing(Part::Lease, error);
                     }
-                    if open.len() < OPEN_MAX {
-                        open.push(self.renew(lease));
+                    if in_flight.len() < IN_FLIGHT_MAX {
+                        in_flight.push(self.renew(lease));
                     }
                 }
                 () = tokio::time::sleep_until(renewed_at + lease), if is_valid => {
@@ -114,6 +115,7 @@ impl Heartbeat {
     fn renewed(&self, renewed: Renewed, is_valid: bool) {
         self.connectivity.renewed(renewed.renewal);
         self.signals.health.set_ok(Part::Lease);
+
         let was_expired = self.status.read(|status| status.is_expired);
         self.status.renew(!is_valid, renewed.cancelled);
         if is_valid && was_expired {

@@ -1,10 +1,10 @@
 //! Checks whether the other relays on this host are alive.
 //!
-//! A supervisor may restart a process long before the old session misses a heartbeat. The new relay
-//! needs to know about the crash, because the next owed event may have caused it. Session names
-//! contain the host and process id, so the operating system can be asked.
+//! A service manager may restart a process long before the old session misses a heartbeat. The new
+//! relay needs to know about the crash, because the next owed event may have caused it. Session
+//! names contain the host and process id, so the operating system can be asked.
 //!
-//! In doubt, a neighbour is presumed dead, which only costs one batch of event-by-event fan-out. A
+//! In doubt, a neighbour is presumed dead, which only costs one chunk of event-by-event fan-out. A
 //! running relay of this same process is never presumed dead.
 
 use std::sync::{Mutex, PoisonError};

@@ -36,17 +36,20 @@ pub(crate) async fn run(
 ) {
     // Staggered, because loops that start together would each open a connection.
     tokio::time::sleep(RESCUE_FIRST).await;
-    let mut all_at = Instant::now();
+
+    let mut full_rescue_at = Instant::now();
     while !*stop.borrow() {
-        let is_for_all = all_at <= Instant::now();
-        if is_for_all {
-            all_at = Instant::now() + ENDED_LATELY / 2;
+        let is_full = full_rescue_at <= Instant::now();
+        if is_full {
+            full_rescue_at = Instant::now() + ENDED_LATELY / 2;
         }
-        let rescued = rescue(&store, &connectivity, is_for_all).await;
+
+        let rescued = rescue(&store, &connectivity, is_full).await;
         signals.health.note(Part::Rescue, &rescued);
         if let Err(error) = rescued {
             tracing::warn!(%error, "could not rescue the jobs of dead processes");
         }
+
         tokio::select! {
             () = tokio::time::sleep(jittered(RESCUE_EVERY)) => {}
             _ = stop.wait_for(|stop| *stop) => {}
@@ -61,6 +64,30 @@ pub(crate) async fn rescue(
     connectivity: &Connectivity,
     for_all: bool,
 ) -> Result<i64, Error> {
+    let has_expired = expire_dead_sessions(store, connectivity).await?;
+
+    let ended_within = if for_all { EVER } else { ENDED_LATELY };
+    let mut rescued = 0;
+    loop {
+        let (leases, jobs) = store.rescue_jobs(RESCUE_LEASES_MAX, ended_within).await?;
+        rescued += jobs;
+        if jobs == 0 || leases < usize::try_from(RESCUE_LEASES_MAX).unwrap_or(0) {
+            break;
+        }
+    }
+
+    if has_expired {
+        store.narrow_globs().await?;
+    }
+    if rescued > 0 {
+        tracing::warn!(jobs = rescued, "jobs of dead processes are pending again");
+    }
+    Ok(rescued)
+}
+
+/// Expires dead sessions, and returns whether there were any. Their connections are terminated,
+/// because open transactions may hold locks on the jobs and lanes that are to be rescued.
+async fn expire_dead_sessions(store: &Store, connectivity: &Connectivity) -> Result<bool, Error> {
     let expired = match connectivity.connected() {
         Some(connected) => store.expire_sessions(&connected).await?,
         None => Vec::new(),
@@ -68,27 +95,12 @@ pub(crate) async fn rescue(
     for (_, name) in &expired {
         tracing::warn!(name, "a process died or hung; rescuing its jobs");
     }
-    // Terminate their connections first: open transactions may hold locks on jobs and lanes.
-    let lost: Vec<Uuid> = expired.iter().map(|(id, _)| *id).collect();
-    match store.end_silent(&lost).await {
+
+    let sessions: Vec<Uuid> = expired.iter().map(|(id, _)| *id).collect();
+    match store.end_silent(&sessions).await {
         Ok(0) => {}
         Ok(connections) => tracing::warn!(connections, "terminated unresponsive connections"),
         Err(error) => tracing::warn!(%error, "could not terminate unresponsive connections"),
     }
-    let lately = if for_all { EVER } else { ENDED_LATELY };
-    let mut rescued = 0;
-    loop {
-        let (leases, jobs) = store.rescue_jobs(RESCUE_LEASES_MAX, lately).await?;
-        rescued += jobs;
-        if jobs == 0 || leases < usize::try_from(RESCUE_LEASES_MAX).unwrap_or(0) {
-            break;
-        }
-    }
-    if !expired.is_empty() {
-        store.narrow_globs().await?;
-    }
-    if rescued > 0 {
-        tracing::warn!(jobs = rescued, "jobs of dead processes are pending again");
-    }
-    Ok(rescued)
+    Ok(!expired.is_empty())
 }

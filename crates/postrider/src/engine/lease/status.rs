@@ -33,8 +33,8 @@ pub(crate) struct Status {
 }
 
 impl Status {
-    /// Whether a job that was claimed after renewal number `claimed_at` is cancelled. An earlier
-    /// renewal may speak of an earlier attempt.
+    /// Whether a job that was claimed after renewal number `claimed_at` is cancelled. Only later
+    /// renewals count, because the others may report the cancellation of an earlier attempt.
     pub(crate) fn is_cancelled(&self, job: i64, claimed_at: u64) -> bool {
         self.renewals > claimed_at && self.cancelled.contains(&job)
     }

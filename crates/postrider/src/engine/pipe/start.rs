@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 use crate::admin::Since;
 use crate::engine::builder::EngineBuilder;
 use crate::engine::consume::Handler;
-use crate::engine::consume::pipe::{Link, Piped};
+use crate::engine::consume::pipe::{Link, PipedHandler};
 use crate::fields::Given;
 use crate::model::duration::bounded;
 use crate::{Error, ErrorKind, Periodic};
@@ -21,9 +21,10 @@ use crate::{Error, ErrorKind, Periodic};
 /// The version of the protocol. It rises only with a change that older workers cannot ignore.
 const PROTOCOL: u32 = 1;
 
+/// The first line, as the worker sends it.
 #[derive(Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Line {
+struct StartLine {
     r#type: IgnoredAny,
     protocol: IgnoredAny,
     fleet: bool,
@@ -38,11 +39,13 @@ struct Line {
     backfills: BTreeMap<String, String>,
     /// The subscriptions whose deliveries come in batches.
     batch_handlers: Vec<String>,
+    /// The subscriptions and job kinds whose handlers complete jobs in their own transactions.
+    completes_in_transaction: Vec<String>,
     kinds: Vec<Box<RawValue>>,
     periodic: Vec<Box<RawValue>>,
 }
 
-impl Default for Line {
+impl Default for StartLine {
     fn default() -> Self {
         Self {
             r#type: IgnoredAny,
@@ -57,6 +60,7 @@ impl Default for Line {
             subscriptions: Vec::new(),
             backfills: BTreeMap::new(),
             batch_handlers: Vec::new(),
+            completes_in_transaction: Vec::new(),
             kinds: Vec::new(),
             periodic: Vec::new(),
         }
@@ -64,7 +68,7 @@ impl Default for Line {
 }
 
 /// A valid first line.
-pub(super) struct Start {
+pub(super) struct WorkerDeclarations {
     /// Whether the worker can tell the databases of a fleet apart.
     pub(super) knows_fleets: bool,
     name: Option<String>,
@@ -73,81 +77,123 @@ pub(super) struct Start {
     drain_limit: Duration,
     stuck_after: Duration,
     types: Vec<EventType>,
-    /// Subscriptions and job kinds.
-    handled: Vec<(Subscription, Option<Since>)>,
-    batch_handlers: Vec<String>,
+    handlers: Vec<WorkerHandler>,
     periodic: Vec<Periodic>,
 }
 
-impl Start {
+/// A subscription or job kind that the worker handles.
+struct WorkerHandler {
+    subscription: Subscription,
+    backfill: Option<Since>,
+    takes_batches: bool,
+    completes_in_transaction: bool,
+}
+
+impl WorkerDeclarations {
     pub(super) fn parse(text: &str) -> Result<Self, Error> {
         check_protocol(text)?;
-        let line: Line =
+        let line: StartLine =
             from_json(text).map_err(|why| Error::new(ErrorKind::Invalid, why.to_string()))?;
-        let subscription = |given: Given<Subscription>| given.values.into_subscription();
-        let kind = |given: Given<Kind<()>>| given.values.into_kind().map(Kind::into_subscription);
-        let periodic = |given: Given<Periodic>| given.values.into_periodic();
-        let mut handled = Vec::new();
+        let handlers = line.handlers()?;
+
         let mut queues = BTreeMap::new();
-        let subscriptions = each("subscription", &line.subscriptions, subscription)?;
-        let is_declared = |name: &str| subscriptions.iter().any(|own| own.name == name);
-        let named = line.backfills.keys().map(|name| ("backfills", name));
-        let mut named =
-            named.chain(line.batch_handlers.iter().map(|name| ("batch_handlers", name)));
-        if let Some((field, name)) = named.find(|(_, name)| !is_declared(name)) {
-            return Err(Invalid::new(field, format!("`{name}` is not a subscription")).into());
-        }
-        for own in subscriptions.into_iter().chain(each("job kind", &line.kinds, kind)?) {
-            let since = line.backfills.get(&own.name).map(|since| Since::parse("backfill", since));
-            queues.insert(own.policy.queue.clone(), line.concurrency);
-            handled.push((own, since.transpose()?));
+        for handler in &handlers {
+            queues.insert(handler.subscription.policy.queue.clone(), line.concurrency);
         }
         queues.extend(line.queues);
+
+        let periodic = |given: Given<Periodic>| given.values.into_periodic();
         Ok(Self {
             knows_fleets: line.fleet,
             name: line.name,
             queues,
             drain_limit: bounded(Duration::from_millis(line.grace_ms)),
             stuck_after: bounded(Duration::from_millis(line.stuck_after_ms)),
-            types: each("event type", &line.types, Type::declared)?,
-            handled,
-            batch_handlers: line.batch_handlers,
+            types: each("event type", &line.types, TypeDeclaration::declared)?,
+            handlers,
             periodic: each("periodic job", &line.periodic, periodic)?,
         })
     }
 
     pub(super) fn configure(&self, mut builder: EngineBuilder, link: &Arc<Link>) -> EngineBuilder {
-        let Self { drain_limit, stuck_after, .. } = *self;
         builder.fleet = builder.fleet.filter(|_| self.knows_fleets);
-        let is_in_fleet = builder.fleet.is_some();
-        for (subscription, since) in &self.handled {
-            let takes_batches = self.batch_handlers.contains(&subscription.name);
-            let consumer = Piped {
+
+        for declared in &self.handlers {
+            let handler = Handler::piped(PipedHandler {
                 link: Arc::clone(link),
-                stuck_after,
-                drain_limit,
-                takes_batches,
-                is_in_fleet,
-            };
-            builder = builder.consume(subscription.clone(), Handler::Piped(consumer));
-            builder = since.iter().copied().fold(builder, EngineBuilder::backfill);
+                stuck_after: self.stuck_after,
+                drain_limit: self.drain_limit,
+                takes_batches: declared.takes_batches,
+                is_in_fleet: builder.fleet.is_some(),
+            });
+            builder = builder.consume(declared.subscription.clone(), handler);
+
+            if declared.completes_in_transaction {
+                builder = builder.completes_in_transaction();
+            }
+            if let Some(since) = declared.backfill {
+                builder = builder.backfill(since);
+            }
         }
+
         for (queue, limit) in &self.queues {
             builder = builder.queue(queue, *limit);
         }
         builder = self.types.iter().cloned().fold(builder, EngineBuilder::declare);
         builder = self.periodic.iter().cloned().fold(builder, EngineBuilder::periodic);
-        self.name.iter().fold(builder, EngineBuilder::name).drain_limit(drain_limit)
+        self.name.iter().fold(builder, EngineBuilder::name).drain_limit(self.drain_limit)
     }
 }
 
-/// Rejects a line that is no start, or one of another version, whatever else it holds.
+impl StartLine {
+    /// Reads the subscriptions and job kinds, each with what the line's other fields say about it.
+    fn handlers(&self) -> Result<Vec<WorkerHandler>, Error> {
+        let subscription = |given: Given<Subscription>| given.values.into_subscription();
+        let mut declared = each("subscription", &self.subscriptions, subscription)?;
+        check_names("backfills", self.backfills.keys(), &declared, "a subscription")?;
+        check_names("batch_handlers", &self.batch_handlers, &declared, "a subscription")?;
+
+        let kind = |given: Given<Kind<()>>| given.values.into_kind().map(Kind::into_subscription);
+        declared.extend(each("job kind", &self.kinds, kind)?);
+        let names = &self.completes_in_transaction;
+        check_names("completes_in_transaction", names, &declared, "a subscription or job kind")?;
+
+        let handler = |subscription: Subscription| {
+            let name = &subscription.name;
+            let backfill = self.backfills.get(name).map(|since| Since::parse("backfill", since));
+            Ok(WorkerHandler {
+                backfill: backfill.transpose()?,
+                takes_batches: self.batch_handlers.contains(name),
+                completes_in_transaction: self.completes_in_transaction.contains(name),
+                subscription,
+            })
+        };
+        declared.into_iter().map(handler).collect()
+    }
+}
+
+/// Rejects a name in `field` that is none of the `declared`, which `expected` describes.
+fn check_names<'a>(
+    field: &'static str,
+    names: impl IntoIterator<Item = &'a String>,
+    declared: &[Subscription],
+    expected: &str,
+) -> Result<(), Invalid> {
+    let is_declared = |name: &str| declared.iter().any(|subscription| subscription.name == name);
+    match names.into_iter().find(|name| !is_declared(name)) {
+        Some(name) => Err(Invalid::new(field, format!("`{name}` is not {expected}"))),
+        None => Ok(()),
+    }
+}
+
+/// Rejects a line that is no start, or one of another version, whatever else it contains.
 fn check_protocol(text: &str) -> Result<(), Error> {
     #[derive(Deserialize)]
     struct Head {
         r#type: String,
         protocol: u32,
     }
+
     let invalid = |message: String| Err(Error::new(ErrorKind::Invalid, message));
     match serde_json::from_str(text) {
         Ok(Head { r#type, protocol: PROTOCOL }) if r#type == "start" => Ok(()),
@@ -171,6 +217,7 @@ fn each<T: DeserializeOwned, D>(
     struct Named {
         name: String,
     }
+
     let one = |entry: &RawValue| {
         let given = from_json(entry.get()).map_err(|why| why.to_string());
         given.and_then(|given| declared(given).map_err(|why| why.to_string())).map_err(|why| {
@@ -184,7 +231,7 @@ fn each<T: DeserializeOwned, D>(
 /// An event type, with the fields of a plan file.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Type {
+struct TypeDeclaration {
     name: String,
     description: String,
     exposure: Exposure,
@@ -193,7 +240,7 @@ struct Type {
     check: Check,
 }
 
-impl Type {
+impl TypeDeclaration {
     fn declared(self) -> Result<EventType, Invalid> {
         Ok(EventType {
             exposure: self.exposure,

@@ -1,16 +1,16 @@
-//! The next states of jobs, grouped by the statement that writes them.
+//! The next states of jobs, in a list for each statement that writes them.
 //!
-//! Each job stays in exactly one group until it is written.
+//! Each job stays in exactly one list until it is written.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::value::RawValue;
 
-use super::end::{End, Ending};
-use super::rule::{self, Next, Outage, not_stored};
+use super::end::{AttemptEnd, AttemptResult};
+use super::rule::{self, NextState, Outage, not_stored};
 use crate::jitter::chance;
 use crate::model::attempt::AttemptOutcome;
-use crate::store::{BatchRow, CountedAttempt, Ended, PendingAgain, micros};
+use crate::store::{BatchRow, CountedAttempt, JobToEnd, JobToReschedule, Whereabouts, micros};
 use crate::{Error, JobLease};
 
 /// Outcomes grouped by the statement that writes them.
@@ -18,17 +18,17 @@ use crate::{Error, JobLease};
 pub(crate) struct Decisions {
     pub(super) completed: Vec<(JobLease, Option<Box<RawValue>>)>,
     /// The jobs that completed without an output, by their batch.
-    pub(super) by_batch: BTreeMap<BatchRow, Vec<JobLease>>,
-    pub(super) pending: Vec<PendingAgain>,
-    pub(super) ended: Vec<Ended>,
-    /// The lanes of these jobs.
+    pub(super) completed_by_batch: BTreeMap<BatchRow, Vec<JobLease>>,
+    pub(super) pending: Vec<JobToReschedule>,
+    pub(super) ended: Vec<JobToEnd>,
+    /// The lanes in which these jobs free a slot.
     pub(super) lanes: Vec<i64>,
     /// Whether any of these jobs may be in a batch.
     pub(super) in_batches: bool,
     /// Whether the lanes' slots still need freeing, because the jobs were written singly.
-    pub(super) frees_lanes: bool,
-    /// The tokens of leases that this batch empties.
-    pub(super) over: Vec<i64>,
+    pub(super) must_free_lanes: bool,
+    /// The tokens of the leases that have no job left once these outcomes are written.
+    pub(super) emptied_leases: Vec<i64>,
     /// The attempts to count once their outcomes are written, each with its job.
     attempts: Vec<(i64, CountedAttempt)>,
     /// The jobs that their consumer's transaction had completed already.
@@ -41,54 +41,68 @@ pub(crate) struct Decisions {
 
 impl Decisions {
     /// Adds a job that frees its slot in its lane, if it has one.
-    pub(crate) fn add(&mut self, ending: &Ending, outage: Outage) {
-        self.lanes.extend(ending.terms.lane.map(|lane| lane.id));
-        self.decide(ending, outage);
+    pub(crate) fn add(&mut self, result: &AttemptResult, outage: Outage) {
+        self.lanes.extend(result.terms.lane.map(|lane| lane.id));
+        self.add_without_freeing_lane(result, outage);
     }
 
-    /// Adds a job whose lane is taken care of.
-    pub(super) fn decide(&mut self, ending: &Ending, outage: Outage) {
-        let Ending { lease, may_be_settled, .. } = *ending;
-        let report = ending.report.clone();
-        let lane = ending.terms.lane.map(|lane| lane.id);
-        self.in_batches |= ending.terms.is_batched;
-        // A random number costs a system call.
-        let has_no_delay = ending.end.outcome() == AttemptOutcome::Completed && !may_be_settled;
-        let next = rule::next(ending, outage, if has_no_delay { 0.0 } else { chance() });
+    /// Adds a job that has no lane, passes its slot there on, or whose lane is listed already.
+    pub(super) fn add_without_freeing_lane(&mut self, result: &AttemptResult, outage: Outage) {
+        self.in_batches |= result.terms.is_batched;
+
+        // A completion needs no jitter, whose random number would cost a system call.
+        let has_no_delay =
+            result.end.outcome() == AttemptOutcome::Completed && !result.may_be_settled;
+        let next = rule::next(result, outage, if has_no_delay { 0.0 } else { chance() });
+
         let outcome = match next {
-            Next::Completed(_) => AttemptOutcome::Completed,
-            Next::Pending { outcome, .. } => outcome,
-            Next::Discarded { .. } => AttemptOutcome::Discarded,
+            NextState::Completed(_) => AttemptOutcome::Completed,
+            NextState::Pending { outcome, .. } => outcome,
+            NextState::Discarded { .. } => AttemptOutcome::Discarded,
         };
-        let subscription_id = ending.terms.subscription_id;
-        let took = ending.took;
-        self.attempts.push((lease.job_id, CountedAttempt { subscription_id, outcome, took }));
+        let subscription_id = result.terms.subscription_id;
+        let counted = CountedAttempt { subscription_id, outcome, took: result.took };
+        self.attempts.push((result.lease.job_id, counted));
+
+        self.push(result, next);
+    }
+
+    /// Puts a job into the list of the statement that writes its `next` state.
+    fn push(&mut self, result: &AttemptResult, next: NextState) {
+        let AttemptResult { lease, may_be_settled, .. } = *result;
+        let lane = result.terms.lane.map(|lane| lane.id);
+
         match next {
-            Next::Completed(output) => match ending.batch.filter(|_| output.is_none()) {
-                Some(batch) => self.by_batch.entry(batch).or_default().push(lease),
+            NextState::Completed(output) => match result.batch.filter(|_| output.is_none()) {
+                Some(batch) => self.completed_by_batch.entry(batch).or_default().push(lease),
                 None => self.completed.push((lease, output)),
             },
-            Next::Pending { delay, outcome, error, blocks_lane } => {
-                let delay_us = micros(delay);
-                let blocks = lane.filter(|_| blocks_lane);
-                let job = PendingAgain {
+            NextState::Pending { delay, outcome, error, blocks_lane } => {
+                self.pending.push(JobToReschedule {
                     lease,
-                    delay_us,
+                    delay_us: micros(delay),
                     outcome,
                     error,
                     may_be_settled,
-                    report,
-                    blocks,
-                    has_crashed: matches!(ending.end, End::Crashed { .. }),
-                };
-                self.pending.push(job);
+                    report: result.report.clone(),
+                    blocks: lane.filter(|_| blocks_lane),
+                    has_crashed: matches!(result.end, AttemptEnd::Crashed { .. }),
+                });
             }
-            Next::Discarded { error, parks_lane } => {
-                let error = Some(error);
-                let parks = lane.filter(|_| parks_lane);
-                self.ended.push(Ended { lease, outcome, error, may_be_settled, report, parks });
-            }
+            NextState::Discarded { error, parks_lane } => self.ended.push(JobToEnd {
+                lease,
+                outcome: AttemptOutcome::Discarded,
+                error: Some(error),
+                may_be_settled,
+                report: result.report.clone(),
+                parks: lane.filter(|_| parks_lane),
+            }),
         }
+    }
+
+    /// The lanes to free, and whether batches may need splitting, as the store takes them.
+    pub(super) fn whereabouts(&self) -> Whereabouts<'_> {
+        Whereabouts { lanes: &self.lanes, in_batches: self.in_batches }
     }
 
     /// Takes the attempts whose outcomes the database has accepted. Call it when none is unwritten.
@@ -96,8 +110,10 @@ impl Decisions {
         let refused = self.refused.iter().map(|(job, _)| job);
         let unsettled: BTreeSet<i64> = self.stale.iter().chain(refused).copied().collect();
         let committed: BTreeSet<i64> = self.committed.drain(..).collect();
+
         self.attempts.drain(..).filter_map(move |(job, mut attempt)| {
-            // A stopped job may be gone because it was rescued.
+            // A job that its consumer's transaction completed counts as completed. A stopped job
+            // does not, because a rescue may be why it is gone.
             if committed.contains(&job) && attempt.outcome != AttemptOutcome::Released {
                 attempt.outcome = AttemptOutcome::Completed;
             }
@@ -109,17 +125,19 @@ impl Decisions {
     pub(super) fn undecide(&mut self) -> Vec<i64> {
         let jobs: Vec<i64> = self.jobs().collect();
         self.attempts.retain(|(job, _)| !jobs.contains(job));
+
         self.completed = Default::default();
-        self.by_batch = Default::default();
+        self.completed_by_batch = Default::default();
         self.pending = Default::default();
         self.ended = Default::default();
         jobs
     }
 
-    /// Splits the batch into single outcomes. Lanes are freed together afterwards, except that a
+    /// Takes the outcomes, each on its own. Lanes are freed together afterwards, except that a
     /// lane to be blocked or parked is updated with its job.
     pub(super) fn singles(&mut self) -> Vec<Self> {
-        self.frees_lanes = !self.lanes.is_empty();
+        self.must_free_lanes = !self.lanes.is_empty();
+
         let completed = self.completed.drain(..);
         let completed = completed.map(|job| Self { completed: vec![job], ..Self::default() });
         let pending = self.pending.drain(..).map(|job| {
@@ -130,6 +148,7 @@ impl Decisions {
             let lanes = job.parks.into_iter().collect();
             Self { ended: vec![job], lanes, ..Self::default() }
         });
+
         let in_batches = self.in_batches;
         completed.chain(pending).chain(ended).map(|single| Self { in_batches, ..single }).collect()
     }
@@ -144,7 +163,8 @@ impl Decisions {
     /// The jobs that are not written yet.
     pub(super) fn jobs(&self) -> impl Iterator<Item = i64> {
         let completed = self.completed.iter().map(|(lease, _)| lease);
-        let completed = completed.chain(self.by_batch.values().flatten()).map(|lease| lease.job_id);
+        let completed =
+            completed.chain(self.completed_by_batch.values().flatten()).map(|lease| lease.job_id);
         let pending = self.pending.iter().map(|job| job.lease.job_id);
         completed.chain(pending).chain(self.ended.iter().map(|job| job.lease.job_id))
     }
@@ -152,23 +172,25 @@ impl Decisions {
     /// Returns a copy in which a note replaces the outputs and errors that the database rejected.
     pub(super) fn noted(&self, refusal: &Error) -> Self {
         let note = not_stored(&refusal.to_string());
-        let said = |error: &Option<String>| {
+        let replaced = |error: &Option<String>| {
             error.as_ref().map(|_| format!("the handler's result cannot be stored: {refusal}"))
         };
+
         let completed = self.completed.iter().map(|(lease, output)| {
             let note = output.as_ref().and_then(|_| note.clone());
             (*lease, note)
         });
-        let pending = self.pending.iter().map(|job| PendingAgain {
-            error: said(&job.error),
+        let pending = self.pending.iter().map(|job| JobToReschedule {
+            error: replaced(&job.error),
             report: None,
             ..job.clone()
         });
-        let ended = self.ended.iter().map(|job| Ended {
-            error: said(&job.error),
+        let ended = self.ended.iter().map(|job| JobToEnd {
+            error: replaced(&job.error),
             report: None,
             ..job.clone()
         });
+
         Self {
             completed: completed.collect(),
             pending: pending.collect(),
@@ -188,9 +210,9 @@ mod tests {
     fn the_decisions_for_a_batch_are_taken_back_like_any_other() {
         let row = BatchRow { id: 1, token: 7, size: 2 };
         let job = JobLease { job_id: 2, token: 7 };
-        let by_batch = BTreeMap::from([(row, vec![job])]);
-        let mut decisions = Decisions { by_batch, ..Decisions::default() };
+        let completed_by_batch = BTreeMap::from([(row, vec![job])]);
+        let mut decisions = Decisions { completed_by_batch, ..Decisions::default() };
         assert_eq!(decisions.undecide(), [2]);
-        assert!(decisions.by_batch.is_empty());
+        assert!(decisions.completed_by_batch.is_empty());
     }
 }

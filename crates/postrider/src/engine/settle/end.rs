@@ -1,19 +1,22 @@
 //! How an attempt ended, in the words that all consumers share.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::sync::atomic::AtomicUsize;
+use std::time::{Duration, Instant};
 
 use postrider_core::Outcome;
 use serde_json::value::RawValue;
+use tokio::sync::oneshot;
 
 use super::unreached::Unreached;
 use crate::JobLease;
+use crate::engine::claim::{Occupant, ReservedSlots};
 use crate::model::attempt::AttemptOutcome;
-use crate::store::{AttemptBudget, BatchRow, ClaimPolicy, Claimed, InLane};
+use crate::store::{AttemptBudget, BatchRow, ClaimPolicy, ClaimedJob, InLane};
 
 /// How an attempt ended.
 #[derive(Debug, Clone)]
-pub(crate) enum End {
+pub(crate) enum AttemptEnd {
     /// The consumer returned an outcome.
     Outcome(Outcome),
     /// The attempt failed, and the consumer chose the delay before the next, if there is one.
@@ -26,15 +29,16 @@ pub(crate) enum End {
     /// The receiver was unreachable, which is not the job's fault.
     Unreached(Unreached),
     /// The job was cancelled, the process is stopping, or another process may have taken the job.
-    /// A pull client says why, and so does a call with several jobs that failed as a whole.
+    /// The text comes from a pull client, or says that the job's batch failed as a whole.
     Stopped(Option<String>),
     /// The job was claimed but never started, so no attempt is logged.
     Unstarted,
 }
 
-impl End {
-    /// Returns the end of one of the `jobs` of a call that ended like this. A failure of several
-    /// counts against none: its error makes each run alone, which shows whose fault it was.
+impl AttemptEnd {
+    /// Returns the end of each of the `jobs` of a batch handler's call that ended like this. The
+    /// failure of several jobs uses no attempt. It leaves an error in each, which makes the job run
+    /// alone next time, and that shows whose fault it was.
     pub(crate) fn shared_by(self, jobs: usize) -> Self {
         match self {
             Self::Outcome(Outcome::Done(_)) => Self::Outcome(Outcome::Done(None)),
@@ -76,9 +80,9 @@ impl End {
     }
 }
 
-/// What held for a job when it was claimed.
+/// The settings that applied to a job when it was claimed.
 #[derive(Debug, Clone)]
-pub(crate) struct Terms {
+pub(crate) struct ClaimTerms {
     pub(crate) subscription_id: i32,
     pub(crate) budget: AttemptBudget,
     pub(crate) policy: Arc<ClaimPolicy>,
@@ -87,31 +91,45 @@ pub(crate) struct Terms {
     pub(crate) is_batched: bool,
 }
 
-/// An attempt that has ended.
+/// An attempt, with all that is needed to settle its job.
 #[derive(Debug)]
-pub(crate) struct Ending {
+pub(crate) struct AttemptResult {
     pub(crate) lease: JobLease,
-    pub(crate) terms: Terms,
-    pub(crate) end: End,
+    pub(crate) terms: ClaimTerms,
+    pub(crate) end: AttemptEnd,
+    /// When a consumer of this process got the job, if one did.
+    pub(crate) started_at: Option<Instant>,
     /// How long the consumer had the job, if it got it.
     pub(crate) took: Option<Duration>,
     /// Whether the consumer settled the job in its own transaction. If that transaction committed,
     /// the job is gone.
     pub(crate) may_be_settled: bool,
-    /// The consumer's report on an attempt that did not complete the job, or else its neighbours.
+    /// Stored with an attempt that did not complete the job: the consumer's report, or else the
+    /// list of the call's jobs.
     pub(crate) report: Option<Box<RawValue>>,
     /// The batch in which this process claimed the job.
     pub(crate) batch: Option<BatchRow>,
+    pub(crate) resources: JobResources,
 }
 
-impl Ending {
-    pub(crate) fn new(lease: JobLease, terms: Terms, end: End) -> Self {
-        Self { lease, terms, end, took: None, may_be_settled: false, report: None, batch: None }
+impl AttemptResult {
+    pub(crate) fn new(lease: JobLease, terms: ClaimTerms, end: AttemptEnd) -> Self {
+        Self {
+            lease,
+            terms,
+            end,
+            started_at: None,
+            took: None,
+            may_be_settled: false,
+            report: None,
+            batch: None,
+            resources: JobResources::default(),
+        }
     }
 
-    /// The ending of a job that this process has claimed.
-    pub(crate) fn of(job: &Claimed, end: End) -> Self {
-        let terms = Terms {
+    /// Returns the result of a job that this process has claimed.
+    pub(crate) fn of(job: &ClaimedJob, end: AttemptEnd) -> Self {
+        let terms = ClaimTerms {
             subscription_id: job.subscription_id,
             budget: job.budget,
             policy: Arc::clone(&job.policy),
@@ -119,5 +137,31 @@ impl Ending {
             is_batched: job.is_batched,
         };
         Self { batch: job.batch, ..Self::new(job.lease, terms, end) }
+    }
+}
+
+/// What a job uses in an engine until it is settled. A pulled job has none of it.
+#[derive(Debug, Default)]
+pub(crate) struct JobResources {
+    pub(crate) slot: SlotAction,
+    /// Counts the unsettled jobs of the job's lease, which is deleted after the last.
+    pub(crate) unsettled: Option<Arc<AtomicUsize>>,
+    /// Makes an isolated job wait for this one.
+    pub(crate) occupant: Option<Occupant>,
+}
+
+/// What becomes of a job's slot once the job is settled or known to be stale.
+#[derive(Debug)]
+pub(crate) enum SlotAction {
+    /// The slot is released. There is none if the job never started, or shared another's slot.
+    Release(Option<ReservedSlots>),
+    /// The lane's next prefetched job has taken over the slot, also that in the lane, and starts on
+    /// this signal. The sender is dropped unused if the job was stale.
+    PassOn(oneshot::Sender<()>),
+}
+
+impl Default for SlotAction {
+    fn default() -> Self {
+        Self::Release(None)
     }
 }

@@ -7,7 +7,7 @@ use postrider_core::{OnFailure, Outcome, has_large_exponents};
 use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
 
-use super::end::{End, Ending, Terms};
+use super::end::{AttemptEnd, AttemptResult, ClaimTerms};
 use super::unreached::Unreached;
 use crate::model::attempt::AttemptOutcome;
 
@@ -25,7 +25,7 @@ pub(crate) struct Outage {
 
 /// The next state of a job.
 #[derive(Debug)]
-pub(super) enum Next {
+pub(super) enum NextState {
     /// Completed, with this output.
     Completed(Option<Box<RawValue>>),
     /// Due again after `delay`. Only the outcome `Retry` uses an attempt.
@@ -35,76 +35,104 @@ pub(super) enum Next {
 }
 
 /// Decides the next state of a job. `chance`, from -1 to 1, jitters the delays of the backoff.
-pub(super) fn next(ending: &Ending, outage: Outage, chance: f64) -> Next {
-    let terms = &ending.terms;
-    let unreached = |reason: &Unreached| match reason.wait(
-        &terms.policy.backoff,
-        terms.budget.step,
-        outage.so_far,
-        chance,
-    ) {
+pub(super) fn next(result: &AttemptResult, outage: Outage, chance: f64) -> NextState {
+    let terms = &result.terms;
+    let retry = |error: &str, delay| retried(terms, error, delay, outage, chance);
+
+    match &result.end {
+        // If the consumer's transaction committed, the job is gone and the retry has no effect.
+        AttemptEnd::Outcome(Outcome::Done(_)) if result.may_be_settled => {
+            retry("the handler's transaction did not commit", None)
+        }
+        AttemptEnd::Outcome(Outcome::Done(Some(output))) if has_large_exponents(output.get()) => {
+            NextState::Completed(not_stored("the exponents of its numbers make it too long"))
+        }
+        AttemptEnd::Outcome(Outcome::Done(output)) => NextState::Completed(output.clone()),
+        AttemptEnd::Duplicate => {
+            NextState::Completed(to_raw_value(&json!({ "duplicate": true })).ok())
+        }
+
+        // Failures, which use an attempt.
+        AttemptEnd::Outcome(Outcome::Retry(error)) => retry(error, None),
+        AttemptEnd::Outcome(Outcome::Discard(error)) => failed(terms, error, None, chance),
+        AttemptEnd::Failed { error, delay, is_permanent } => {
+            let delay = Some(DELAY_MAX.min(*delay));
+            if *is_permanent { failed(terms, error, delay, chance) } else { retry(error, delay) }
+        }
+        AttemptEnd::Crashed { error, delay, had_neighbours: false } => retry(error, *delay),
+
+        // Ends that are not the job's fault, and use no attempt.
+        AttemptEnd::Crashed { error, delay, had_neighbours: true } => {
+            pending(delay.unwrap_or_default(), AttemptOutcome::Released, Some(error))
+        }
+        AttemptEnd::Outcome(Outcome::Snooze(wait)) => {
+            pending(DELAY_MAX.min(*wait), AttemptOutcome::Snoozed, None)
+        }
+        AttemptEnd::Unreached(reason) => unreached(terms, reason, outage, chance),
+        AttemptEnd::Stopped(error) => {
+            pending(Duration::ZERO, AttemptOutcome::Released, error.as_deref())
+        }
+        AttemptEnd::Unstarted => pending(Duration::ZERO, AttemptOutcome::Unstarted, None),
+    }
+}
+
+/// Retries a failed job after `delay` or its backoff, unless it has no attempt left. A failure
+/// while the database was down uses no attempt.
+fn retried(
+    terms: &ClaimTerms,
+    error: &str,
+    delay: Option<Duration>,
+    outage: Outage,
+    chance: f64,
+) -> NextState {
+    if outage.of_database {
+        let reason = Unreached::by_policy(error.to_owned(), Duration::ZERO);
+        return unreached(terms, &reason, outage, chance);
+    }
+    if terms.budget.left <= 0 {
+        return failed(terms, error, delay, chance);
+    }
+
+    let delay = delay.unwrap_or_else(|| terms.policy.backoff.delay(terms.budget.step, chance));
+    pending(delay, AttemptOutcome::Retry, Some(error))
+}
+
+/// Postpones a job whose receiver was unreachable, or fails it if the outage has lasted too long.
+fn unreached(terms: &ClaimTerms, reason: &Unreached, outage: Outage, chance: f64) -> NextState {
+    match reason.wait(&terms.policy.backoff, terms.budget.step, outage.so_far, chance) {
         Some(wait) => pending(wait, AttemptOutcome::Unreached, Some(&reason.error)),
         None => {
             failed(terms, &format!("unreachable for five days: {}", reason.error), None, chance)
         }
-    };
-    let retry = |error: &str, delay: Option<Duration>| {
-        if outage.of_database {
-            unreached(&Unreached::by_policy(error.to_owned(), Duration::ZERO))
-        } else if terms.budget.left <= 0 {
-            failed(terms, error, delay, chance)
-        } else {
-            let by_policy = || terms.policy.backoff.delay(terms.budget.step, chance);
-            pending(delay.unwrap_or_else(by_policy), AttemptOutcome::Retry, Some(error))
-        }
-    };
-    match &ending.end {
-        // If the consumer's transaction committed, the job is gone and the retry has no effect.
-        End::Outcome(Outcome::Done(_)) if ending.may_be_settled => {
-            retry("the handler's transaction did not commit", None)
-        }
-        End::Outcome(Outcome::Done(Some(output))) if has_large_exponents(output.get()) => {
-            Next::Completed(not_stored("the exponents of its numbers make it too long"))
-        }
-        End::Outcome(Outcome::Done(output)) => Next::Completed(output.clone()),
-        End::Duplicate => Next::Completed(to_raw_value(&json!({ "duplicate": true })).ok()),
-        End::Outcome(Outcome::Retry(error)) => retry(error, None),
-        End::Failed { error, delay, is_permanent } => match (is_permanent, DELAY_MAX.min(*delay)) {
-            (true, delay) => failed(terms, error, Some(delay), chance),
-            (false, delay) => retry(error, Some(delay)),
-        },
-        End::Crashed { error, delay, had_neighbours: false } => retry(error, *delay),
-        End::Crashed { error, delay, .. } => {
-            pending(delay.unwrap_or_default(), AttemptOutcome::Released, Some(error))
-        }
-        End::Outcome(Outcome::Discard(error)) => failed(terms, error, None, chance),
-        End::Outcome(Outcome::Snooze(wait)) => {
-            pending(DELAY_MAX.min(*wait), AttemptOutcome::Snoozed, None)
-        }
-        End::Unreached(reason) => unreached(reason),
-        End::Stopped(error) => pending(Duration::ZERO, AttemptOutcome::Released, error.as_deref()),
-        End::Unstarted => pending(Duration::ZERO, AttemptOutcome::Unstarted, None),
     }
 }
 
-fn pending(delay: Duration, outcome: AttemptOutcome, error: Option<&str>) -> Next {
-    Next::Pending { delay, outcome, error: error.map(storable), blocks_lane: false }
+fn pending(delay: Duration, outcome: AttemptOutcome, error: Option<&str>) -> NextState {
+    NextState::Pending { delay, outcome, error: error.map(storable), blocks_lane: false }
 }
 
 /// Discards a permanently failed job, unless its ordered lane is set to block on failure. It then
 /// waits for `delay`, or for the longest delay of its backoff.
-fn failed(terms: &Terms, error: &str, delay: Option<Duration>, chance: f64) -> Next {
+fn failed(terms: &ClaimTerms, error: &str, delay: Option<Duration>, chance: f64) -> NextState {
     let error = storable(error);
     let on_failure = terms.lane.and_then(|lane| lane.on_failure);
-    // A lane is parked by one job, so those that failed side by side fail again, one at a time.
+
+    // Only one job can park a lane. Jobs of a batch that ran side by side in the lane therefore
+    // run again one at a time, and the first to fail then parks it.
     if on_failure == Some(OnFailure::Park) && terms.lane.is_some_and(|lane| lane.is_crowded) {
         return pending(Duration::ZERO, AttemptOutcome::Released, Some(&error));
     }
     if on_failure != Some(OnFailure::Block) {
-        return Next::Discarded { error, parks_lane: on_failure == Some(OnFailure::Park) };
+        return NextState::Discarded { error, parks_lane: on_failure == Some(OnFailure::Park) };
     }
+
     let delay = delay.unwrap_or_else(|| terms.policy.backoff.delay(i32::MAX, chance));
-    Next::Pending { delay, outcome: AttemptOutcome::Retry, error: Some(error), blocks_lane: true }
+    NextState::Pending {
+        delay,
+        outcome: AttemptOutcome::Retry,
+        error: Some(error),
+        blocks_lane: true,
+    }
 }
 
 /// The placeholder for an output that cannot be stored.
@@ -125,38 +153,38 @@ mod tests {
     const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
     /// Describes what follows an attempt, of three that are one, two and three days apart.
-    fn after(end: End, attempt: i32, order: Option<OnFailure>, outage: Outage) -> String {
+    fn after(end: AttemptEnd, attempt: i32, order: Option<OnFailure>, outage: Outage) -> String {
         let backoff = Backoff::list([DAY, DAY * 2, DAY * 3]).expect("valid");
-        let terms = Terms {
+        let terms = ClaimTerms {
             subscription_id: 1,
             budget: AttemptBudget { step: attempt, left: 3 - attempt },
             policy: Arc::new(ClaimPolicy { max_attempts: 3, backoff, timeout: DAY }),
             lane: order.map(|order| InLane { id: 1, on_failure: Some(order), is_crowded: false }),
             is_batched: false,
         };
-        match next(&Ending::new(JobLease { job_id: 1, token: 1 }, terms, end), outage, 0.0) {
-            Next::Completed(output) => format!("completed {}", output.unwrap_or_default()),
-            Next::Pending { delay, outcome, blocks_lane, .. } => {
+        match next(&AttemptResult::new(JobLease { job_id: 1, token: 1 }, terms, end), outage, 0.0) {
+            NextState::Completed(output) => format!("completed {}", output.unwrap_or_default()),
+            NextState::Pending { delay, outcome, blocks_lane, .. } => {
                 let outcome = outcome.as_str();
                 let hours = delay.as_secs() / 3600;
                 format!("{outcome} in {hours} h{}", if blocks_lane { ", blocks" } else { "" })
             }
-            Next::Discarded { error, parks_lane } => {
+            NextState::Discarded { error, parks_lane } => {
                 format!("discarded: {error}{}", if parks_lane { ", parks" } else { "" })
             }
         }
     }
 
-    fn plain(end: End, attempt: i32) -> String {
+    fn plain(end: AttemptEnd, attempt: i32) -> String {
         after(end, attempt, None, Outage::default())
     }
 
-    fn asked(delay: Duration, is_permanent: bool) -> End {
-        End::Failed { error: "no".into(), delay, is_permanent }
+    fn asked(delay: Duration, is_permanent: bool) -> AttemptEnd {
+        AttemptEnd::Failed { error: "no".into(), delay, is_permanent }
     }
 
-    fn retry() -> End {
-        End::Outcome(Outcome::Retry("no".into()))
+    fn retry() -> AttemptEnd {
+        AttemptEnd::Outcome(Outcome::Retry("no".into()))
     }
 
     #[test]
@@ -167,7 +195,10 @@ mod tests {
         assert_eq!(plain(asked(DAY * 5, false), 1), "retry in 120 h");
         assert_eq!(plain(asked(Duration::MAX, false), 1), "retry in 8760 h");
         assert_eq!(plain(asked(DAY, false), 3), "discarded: no");
-        assert_eq!(plain(End::Outcome(Outcome::Discard("never".into())), 1), "discarded: never");
+        assert_eq!(
+            plain(AttemptEnd::Outcome(Outcome::Discard("never".into())), 1),
+            "discarded: never"
+        );
     }
 
     #[test]
@@ -183,9 +214,12 @@ mod tests {
 
     #[test]
     fn what_is_no_fault_of_the_job_does_not_end_it_even_at_its_last_attempt() {
-        assert_eq!(plain(End::Outcome(Outcome::Snooze(Duration::MAX)), 3), "snoozed in 8760 h");
-        assert_eq!(plain(End::Stopped(None), 3), "released in 0 h");
-        assert_eq!(plain(End::Unstarted, 3), "unstarted in 0 h");
+        assert_eq!(
+            plain(AttemptEnd::Outcome(Outcome::Snooze(Duration::MAX)), 3),
+            "snoozed in 8760 h"
+        );
+        assert_eq!(plain(AttemptEnd::Stopped(None), 3), "released in 0 h");
+        assert_eq!(plain(AttemptEnd::Unstarted, 3), "unstarted in 0 h");
         let no_database = Outage { of_database: true, so_far: Duration::ZERO };
         assert_eq!(after(retry(), 3, None, no_database), "unreached in 72 h");
     }
@@ -193,7 +227,7 @@ mod tests {
     #[test]
     fn an_unreachable_receiver_is_given_up_after_five_days() {
         let away = |so_far| {
-            let end = End::Unreached(Unreached::outage("down".into()));
+            let end = AttemptEnd::Unreached(Unreached::outage("down".into()));
             after(end, 1, Some(OnFailure::Park), Outage { of_database: false, so_far })
         };
         assert_eq!(away(DAY * 4), "unreached in 0 h");
@@ -203,10 +237,10 @@ mod tests {
     #[test]
     fn an_output_is_kept_unless_the_database_would_expand_it() {
         let done = |json: &str| {
-            plain(End::Outcome(Outcome::Done(RawValue::from_string(json.into()).ok())), 1)
+            plain(AttemptEnd::Outcome(Outcome::Done(RawValue::from_string(json.into()).ok())), 1)
         };
         assert_eq!(done("[1]"), "completed [1]");
         assert!(done(&format!("[{}0]", "1e100000,".repeat(99))).contains("output_not_stored"));
-        assert_eq!(plain(End::Duplicate, 1), r#"completed {"duplicate":true}"#);
+        assert_eq!(plain(AttemptEnd::Duplicate, 1), r#"completed {"duplicate":true}"#);
     }
 }

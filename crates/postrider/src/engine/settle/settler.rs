@@ -1,67 +1,47 @@
-//! The settler, which writes the outcomes of a session's attempts in batches.
+//! The settler, which writes the outcomes of a session's attempts in chunks.
 //!
 //! A stale outcome is logged and dropped. A failed write is retried until it succeeds or the
 //! session ends, however long an outage lasts. An outcome that the database rejects is deferred so
-//! that it blocks no others. Like a claim, a write never waits for a fuller batch, because waiting
+//! that it blocks no others. Like a claim, a write never waits for a fuller chunk, because waiting
 //! does not raise the rate.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use postrider_core::Outcome;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 use uuid::Uuid;
 
 use super::decisions::Decisions;
-use super::end::{End, Ending};
+use super::end::{AttemptEnd, AttemptResult, SlotAction};
 use super::rule::Outage;
 use super::write::write;
-use crate::engine::claim::{Occupant, Reserved};
 use crate::engine::signals::{Part, Signals};
 use crate::store::Store;
 use crate::{Error, ErrorKind};
 
-/// A batch takes no further outcomes once it has this many.
+/// A chunk takes no further outcomes once it has this many.
 const SETTLE_MAX: usize = 500;
 /// The bounds of the backoff after a failed write.
 const AGAIN_MIN: Duration = Duration::from_millis(100);
 const AGAIN_MAX: Duration = Duration::from_secs(5);
-
-/// An attempt that awaits settling.
-pub(crate) struct Finished {
-    pub(crate) ending: Ending,
-    pub(crate) started: Instant,
-    /// The count of unsettled jobs of the lease.
-    pub(crate) unsettled: Arc<AtomicUsize>,
-    pub(crate) then: Then,
-    /// Keeps a job that must run alone waiting until this one no longer counts as running.
-    pub(crate) occupant: Option<Occupant>,
-}
-
-/// What becomes of a job's slot once the job is settled or known to be stale.
-pub(crate) enum Then {
-    /// It is released. A prefetched job that never started has none.
-    Release(Option<Reserved>),
-    /// The next prefetched job gets it, and the slot in the lane too. The sender is dropped unused
-    /// if the job was stale.
-    PassOn(oneshot::Sender<()>),
-}
 
 /// Settles the attempts of one session.
 pub(crate) struct Settler {
     store: Store,
     session: Uuid,
     signals: Arc<Signals>,
-    /// Outcomes that the database rejected, and when to retry them.
-    aside: Vec<Finished>,
-    aside_again_at: Instant,
+    /// The outcomes that the database rejected.
+    deferred: Vec<AttemptResult>,
+    retry_deferred_at: Instant,
 }
 
-/// The jobs of a batch that could not be settled.
-struct Unsettled {
-    /// The jobs that this process no longer held.
+/// The jobs of a chunk that could not be settled.
+#[derive(Default)]
+struct UnsettledJobs {
+    /// The jobs whose lease this process had lost.
     stale: Vec<i64>,
     /// The jobs whose outcome the database refuses.
     refused: Vec<i64>,
@@ -69,173 +49,238 @@ struct Unsettled {
 
 impl Settler {
     pub(crate) fn new(store: Store, session: Uuid, signals: Arc<Signals>) -> Self {
-        Self { store, session, signals, aside: Vec::new(), aside_again_at: Instant::now() }
+        Self { store, session, signals, deferred: Vec::new(), retry_deferred_at: Instant::now() }
     }
 
     /// Settles until the last sender is gone. Attempts that arrive together are written together.
-    pub(crate) async fn run(mut self, mut finished: mpsc::UnboundedReceiver<Vec<Finished>>) {
+    pub(crate) async fn run(mut self, mut results: mpsc::UnboundedReceiver<Vec<AttemptResult>>) {
         loop {
-            let again = tokio::time::sleep_until(self.aside_again_at.into());
+            let retry = tokio::time::sleep_until(self.retry_deferred_at.into());
             let attempts = tokio::select! {
-                first = finished.recv() => {
+                first = results.recv() => {
                     let Some(mut attempts) = first else { break };
-                    while attempts.len() < SETTLE_MAX && let Ok(more) = finished.try_recv() {
+                    while attempts.len() < SETTLE_MAX && let Ok(more) = results.try_recv() {
                         attempts.extend(more);
                     }
                     attempts
                 }
-                () = again, if !self.aside.is_empty() => std::mem::take(&mut self.aside),
+                () = retry, if !self.deferred.is_empty() => std::mem::take(&mut self.deferred),
             };
-            self.settle_all(attempts).await;
+            self.settle(attempts).await;
         }
-        if !self.aside.is_empty() {
-            let attempts = std::mem::take(&mut self.aside);
-            self.settle_all(attempts).await;
+
+        if !self.deferred.is_empty() {
+            let attempts = std::mem::take(&mut self.deferred);
+            self.settle(attempts).await;
         }
-        for attempt in &self.aside {
-            let job = attempt.ending.lease.job_id;
+        for attempt in &self.deferred {
+            let job = attempt.lease.job_id;
             tracing::error!(job, "could not write the outcome; the job will run again");
         }
     }
 
-    /// Settles attempts, lets go of their slots, and defers rejected outcomes.
-    async fn settle_all(&mut self, attempts: Vec<Finished>) {
-        let Unsettled { stale, refused } = self.settle(&attempts).await;
-        let mut has_freed = false;
-        for mut attempt in attempts {
-            // Also if the outcome was rejected, which may go on for long.
-            drop(attempt.occupant.take());
-            let job = attempt.ending.lease.job_id;
-            if refused.contains(&job) {
-                self.aside.push(attempt);
-                continue;
-            }
-            match attempt.then {
-                Then::PassOn(next) if !stale.contains(&job) => _ = next.send(()),
-                _ => has_freed = true,
-            }
-        }
-        if self.aside.is_empty() {
-            self.signals.health.set_ok(Part::Settles);
-        } else if !refused.is_empty() {
-            self.aside_again_at = Instant::now() + AGAIN_MAX;
-        }
-        self.signals.wakes.settled();
-        if has_freed {
-            self.signals.wakes.work.notify_one();
-        }
+    /// Settles a chunk: decides the next state of each job, writes it, and frees what the job used.
+    async fn settle(&mut self, attempts: Vec<AttemptResult>) {
+        let mut decisions = self.decide(&attempts).await;
+
+        let unsettled = if self.write_with_retries(&mut decisions, &attempts).await {
+            self.release_leases(decisions, &attempts).await
+        } else {
+            let jobs = attempts.len();
+            tracing::warn!(jobs, "the lease was lost before the outcomes were written");
+            let stale = attempts.iter().map(|attempt| attempt.lease.job_id).collect();
+            UnsettledJobs { stale, refused: Vec::new() }
+        };
+
+        self.release_slots(attempts, &unsettled);
     }
 
-    /// Writes outcomes, retrying until that succeeds or the session has ended.
-    async fn settle(&self, attempts: &[Finished]) -> Unsettled {
-        let job_of = |attempt: &Finished| attempt.ending.lease.job_id;
-        // Jobs that leave a lane are written separately, so other jobs do not pay for freeing lane
-        // slots. A lease with jobs in both batches is released with the one written last.
-        let mut loose = Decisions::default();
+    /// Decides the next states, in two parts that are written in order. Jobs that free a slot of a
+    /// lane come second, so that the other jobs do not pay for locking lanes.
+    async fn decide(&self, attempts: &[AttemptResult]) -> [Decisions; 2] {
+        let mut others = Decisions::default();
         let mut in_lanes = Decisions::default();
-        let mut tokens = HashSet::new();
-        let outages = self.outages(attempts).await;
-        for (Finished { ending, then, .. }, outage) in attempts.iter().zip(outages) {
-            if ending.terms.lane.is_some() && matches!(then, Then::Release(_)) {
-                tokens.insert(ending.lease.token);
-                in_lanes.add(ending, outage);
+        let mut leases_in_lanes = HashSet::new();
+
+        for (attempt, outage) in attempts.iter().zip(self.outages(attempts).await) {
+            let frees_slot = matches!(attempt.resources.slot, SlotAction::Release(_));
+            if attempt.terms.lane.is_some() && frees_slot {
+                leases_in_lanes.insert(attempt.lease.token);
+                in_lanes.add(attempt, outage);
             } else {
-                loose.decide(ending, outage);
+                others.add_without_freeing_lane(attempt, outage);
             }
         }
-        (in_lanes.over, loose.over) =
-            leases_that_end(attempts).into_iter().partition(|token| tokens.contains(token));
-        let mut batches = [loose, in_lanes];
+
+        // A lease with jobs in both parts is empty only after the second.
+        for token in emptied_leases(attempts) {
+            let part = if leases_in_lanes.contains(&token) { &mut in_lanes } else { &mut others };
+            part.emptied_leases.push(token);
+        }
+        [others, in_lanes]
+    }
+
+    /// Writes decisions until that succeeds. Returns false if the session ended first.
+    async fn write_with_retries(
+        &self,
+        decisions: &mut [Decisions; 2],
+        attempts: &[AttemptResult],
+    ) -> bool {
         let mut wait = AGAIN_MIN;
-        while let Err(error) = self.write_both(&mut batches).await {
+
+        while let Err(error) = self.write_both(decisions).await {
             if matches!(self.store.session_is_live(self.session).await, Ok(false)) {
-                let jobs = attempts.len();
-                tracing::warn!(jobs, "the lease was lost before the outcomes were written");
-                return Unsettled {
-                    stale: attempts.iter().map(job_of).collect(),
-                    refused: Vec::new(),
-                };
+                return false;
             }
             tracing::warn!(
                 error = &error as &dyn std::error::Error,
                 "outcomes could not be written yet"
             );
             self.signals.health.failed(Part::Settles, &error);
+
             tokio::time::sleep(wait).await;
             wait = (wait * 2).min(AGAIN_MAX);
+
             if error.kind() == ErrorKind::Unreachable {
-                // The outage may also be the reason that attempts failed.
-                let outages = self.outages(attempts).await;
-                for batch in &mut batches {
-                    let left = batch.undecide();
-                    let all = attempts.iter().zip(&outages);
-                    all.filter(|(attempt, _)| left.contains(&job_of(attempt)))
-                        .for_each(|(attempt, outage)| batch.decide(&attempt.ending, *outage));
+                self.decide_again(decisions, attempts).await;
+            }
+        }
+        true
+    }
+
+    async fn write_both(&self, [others, in_lanes]: &mut [Decisions; 2]) -> Result<(), Error> {
+        write(&self.store, self.session, others).await?;
+        write(&self.store, self.session, in_lanes).await
+    }
+
+    /// Decides the unwritten outcomes again after the database proved unreachable. The same outage
+    /// may have made their attempts fail, which then do not count.
+    async fn decide_again(&self, decisions: &mut [Decisions; 2], attempts: &[AttemptResult]) {
+        let outages = self.outages(attempts).await;
+
+        for part in decisions {
+            let unwritten = part.undecide();
+            for (attempt, outage) in attempts.iter().zip(&outages) {
+                if unwritten.contains(&attempt.lease.job_id) {
+                    // `undecide` has kept the job's lane.
+                    part.add_without_freeing_lane(attempt, *outage);
                 }
             }
         }
-        let mut stale = Vec::new();
-        let mut refused = Vec::new();
-        let mut over = Vec::new();
-        for batch in batches {
-            stale.extend(batch.stale);
-            over.extend(batch.over);
-            for (job, error) in batch.refused {
+    }
+
+    /// Counts written jobs off their leases, and deletes the emptied leases that the writes have
+    /// left. Returns the jobs that were not settled.
+    async fn release_leases(
+        &self,
+        decisions: [Decisions; 2],
+        attempts: &[AttemptResult],
+    ) -> UnsettledJobs {
+        let mut unsettled = UnsettledJobs::default();
+        let mut emptied_leases = Vec::new();
+        for part in decisions {
+            unsettled.stale.extend(part.stale);
+            emptied_leases.extend(part.emptied_leases);
+            for (job, error) in part.refused {
                 self.signals.health.failed(Part::Settles, &error);
-                refused.push(job);
+                unsettled.refused.push(job);
             }
         }
-        for attempt in attempts.iter().filter(|attempt| !refused.contains(&job_of(attempt))) {
-            attempt.unsettled.fetch_sub(1, Ordering::AcqRel);
+
+        for attempt in attempts {
+            if let Some(count) = &attempt.resources.unsettled
+                && !unsettled.refused.contains(&attempt.lease.job_id)
+            {
+                count.fetch_sub(1, Ordering::AcqRel);
+            }
         }
-        if !over.is_empty()
-            && let Err(error) = self.store.release_leases(&over).await
+
+        if !emptied_leases.is_empty()
+            && let Err(error) = self.store.release_leases(&emptied_leases).await
         {
             // The lease rows stay until the session ends; the rescue removes them then.
             tracing::debug!(%error, "leases could not be released");
         }
-        Unsettled { stale, refused }
+        unsettled
     }
 
-    async fn write_both(&self, [loose, in_lanes]: &mut [Decisions; 2]) -> Result<(), Error> {
-        write(&self.store, self.session, loose).await?;
-        write(&self.store, self.session, in_lanes).await
+    /// Releases or passes on the slots of a chunk's jobs, and wakes whoever waits for them. A job
+    /// whose outcome was rejected keeps its slot, and is deferred.
+    fn release_slots(&mut self, attempts: Vec<AttemptResult>, unsettled: &UnsettledJobs) {
+        let mut has_freed = false;
+        for mut attempt in attempts {
+            // An isolated job does not wait for a deferred outcome, which may be rejected for long.
+            drop(attempt.resources.occupant.take());
+
+            let job = attempt.lease.job_id;
+            if unsettled.refused.contains(&job) {
+                self.deferred.push(attempt);
+                continue;
+            }
+            match attempt.resources.slot {
+                SlotAction::PassOn(next) if !unsettled.stale.contains(&job) => _ = next.send(()),
+                _ => has_freed = true,
+            }
+        }
+
+        if self.deferred.is_empty() {
+            self.signals.health.set_ok(Part::Settles);
+        } else if !unsettled.refused.is_empty() {
+            self.retry_deferred_at = Instant::now() + AGAIN_MAX;
+        }
+
+        self.signals.wakes.settled();
+        if has_freed {
+            self.signals.wakes.work.notify_one();
+        }
     }
 
     /// Determines for each attempt whether an outage affected it, and for how long.
-    async fn outages(&self, attempts: &[Finished]) -> Vec<Outage> {
-        let without_database = |attempt: &Finished| {
-            let Ending { end, may_be_settled, .. } = &attempt.ending;
-            (*may_be_settled
-                || matches!(end, End::Outcome(Outcome::Retry(_)) | End::Crashed { .. }))
-                && self.signals.health.was_away_since(attempt.started)
-        };
+    async fn outages(&self, attempts: &[AttemptResult]) -> Vec<Outage> {
         let affected = attempts.iter().filter(|attempt| {
-            matches!(attempt.ending.end, End::Unreached(_)) || without_database(attempt)
+            matches!(attempt.end, AttemptEnd::Unreached(_)) || self.lacked_database(attempt)
         });
-        let jobs: Vec<i64> = affected.map(|attempt| attempt.ending.lease.job_id).collect();
-        let mut lasted = HashMap::new();
+        let jobs: Vec<i64> = affected.map(|attempt| attempt.lease.job_id).collect();
+
+        let mut durations = HashMap::new();
         if !jobs.is_empty() {
             match self.store.unreached_for(&jobs).await {
-                Ok(known) => lasted = known,
-                // Use the first backoff step; the next attempt queries again.
+                Ok(known) => durations = known,
+                // Without a duration, the job gets the first backoff step.
                 Err(error) => tracing::debug!(%error, "could not read the duration of the outage"),
             }
         }
-        let outage = |attempt: &Finished| Outage {
-            of_database: without_database(attempt),
-            so_far: lasted.get(&attempt.ending.lease.job_id).copied().unwrap_or_default(),
+
+        let outage = |attempt: &AttemptResult| Outage {
+            of_database: self.lacked_database(attempt),
+            so_far: durations.get(&attempt.lease.job_id).copied().unwrap_or_default(),
         };
         attempts.iter().map(outage).collect()
     }
+
+    /// Whether an attempt may have failed because the database was unreachable since its start.
+    fn lacked_database(&self, attempt: &AttemptResult) -> bool {
+        let may_have_failed = attempt.may_be_settled
+            || matches!(
+                attempt.end,
+                AttemptEnd::Outcome(Outcome::Retry(_)) | AttemptEnd::Crashed { .. }
+            );
+        may_have_failed
+            && attempt.started_at.is_some_and(|at| self.signals.health.was_away_since(at))
+    }
 }
 
-/// The leases whose last unsettled jobs are among these. Only the settler decrements the counts.
-fn leases_that_end(attempts: &[Finished]) -> Vec<i64> {
-    let mut here: HashMap<i64, (usize, usize)> = HashMap::new();
+/// Lists the leases whose last unsettled jobs are among `attempts`. The counts cannot change
+/// meanwhile, because only the settler decrements them.
+fn emptied_leases(attempts: &[AttemptResult]) -> impl Iterator<Item = i64> {
+    let mut jobs_left: HashMap<i64, usize> = HashMap::new();
     for attempt in attempts {
-        let left = || (attempt.unsettled.load(Ordering::Acquire), 0);
-        here.entry(attempt.ending.lease.token).or_insert_with(left).1 += 1;
+        let Some(unsettled) = &attempt.resources.unsettled else { continue };
+        let left = jobs_left
+            .entry(attempt.lease.token)
+            .or_insert_with(|| unsettled.load(Ordering::Acquire));
+        *left = left.saturating_sub(1);
     }
-    here.into_iter().filter(|(_, (left, here))| left == here).map(|(token, _)| token).collect()
+
+    jobs_left.into_iter().filter(|(_, left)| *left == 0).map(|(token, _)| token)
 }

@@ -52,6 +52,7 @@ impl Unreached {
         chance: f64,
     ) -> Option<Duration> {
         let left = LIMIT.checked_sub(so_far).filter(|left| !left.is_zero())?;
+
         let mut step = attempt;
         let mut waited = Duration::ZERO;
         for _ in 0..STEPS_MAX {
@@ -62,6 +63,7 @@ impl Unreached {
             }
             step = step.saturating_add(1);
         }
+
         let wait = backoff.delay(step, chance).min(self.wait_max);
         let grown = (so_far / 10).min(OUTAGE_WAIT_MAX);
         Some(wait.max(grown).max(self.wait_min).min(left))

@@ -14,98 +14,169 @@ use crate::{Error, ErrorKind, JobLease};
 /// The SQLSTATE of a statement that timed out or was cancelled.
 const QUERY_CANCELED: &str = "57014";
 
-/// Writes the outcomes that remain in `batch`.
+/// Writes the outcomes that remain in `decisions`.
 pub(crate) async fn write(
     store: &Store,
     session: Uuid,
-    batch: &mut Decisions,
+    decisions: &mut Decisions,
 ) -> Result<(), Error> {
-    match write_together(store, session, batch).await {
-        Err(error) if is_refusal(&error) => write_singly(store, session, batch).await?,
+    match write_together(store, session, decisions).await {
+        Err(error) if is_refusal(&error) => write_singly(store, session, decisions).await?,
         written => written?,
     }
-    store.count_attempts(batch.take_settled());
-    if batch.frees_lanes {
-        store.free_lanes(&batch.lanes).await?;
-        batch.frees_lanes = false;
+    store.count_attempts(decisions.take_settled());
+
+    if decisions.must_free_lanes {
+        store.free_lanes(&decisions.lanes).await?;
+        decisions.must_free_lanes = false;
     }
     Ok(())
 }
 
-async fn write_together(store: &Store, session: Uuid, batch: &mut Decisions) -> Result<(), Error> {
-    let at = (&batch.lanes[..], batch.in_batches);
-    if !batch.by_batch.is_empty() {
-        let by_batch = std::mem::take(&mut batch.by_batch);
-        let is_whole = |row: &BatchRow| usize::try_from(row.size) == Ok(by_batch[row].len());
-        let whole: Vec<BatchRow> = by_batch.keys().copied().filter(is_whole).collect();
-        let settled = match whole.is_empty() {
-            true => Ok(HashMap::new()),
-            false => store.settle_batches(session, &whole, &batch.lanes).await,
-        };
-        for (row, jobs) in by_batch {
-            // The same id under two tokens would not say which of them was settled.
-            let is_only = whole.iter().filter(|other| other.id == row.id).eq([&row]);
-            match settled.as_ref().ok().and_then(|ids| ids.get(&row.id)).filter(|_| is_only) {
-                Some(is_released) => batch.over.retain(|token| !is_released || *token != row.token),
-                None => batch.completed.extend(jobs.into_iter().map(|job| (job, None))),
-            }
-        }
-        settled?;
+/// Writes each list of `decisions` with one statement.
+async fn write_together(
+    store: &Store,
+    session: Uuid,
+    decisions: &mut Decisions,
+) -> Result<(), Error> {
+    if !decisions.completed_by_batch.is_empty() {
+        write_whole_batches(store, session, decisions).await?;
     }
-    if !batch.completed.is_empty() {
-        // The usual batch has nothing else to settle, so its leases go in the same statement.
-        let is_all = batch.pending.is_empty() && batch.ended.is_empty();
-        let over: &[i64] = if is_all { &batch.over } else { &[] };
-        let settled = store.settle_completed(session, &batch.completed, over, at).await?;
-        let leases = batch.completed.iter().map(|(lease, _)| lease);
-        batch.stale.extend(warn_stale(&settled, leases));
-        batch.completed.clear();
-        if is_all {
-            batch.over.clear();
-        }
+    if !decisions.completed.is_empty() {
+        write_completed(store, session, decisions).await?;
     }
-    if !batch.pending.is_empty() {
-        let settled = store.settle_pending(session, &batch.pending, at).await?;
-        let expected = batch.pending.iter().filter(|job| !job.may_be_settled);
-        batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
-        let own = batch.pending.drain(..).filter(|job| job.may_be_settled);
-        batch.committed.extend(own.map(|job| job.lease.job_id).filter(|id| !settled.contains(id)));
+    if !decisions.pending.is_empty() {
+        write_pending(store, session, decisions).await?;
     }
-    if !batch.ended.is_empty() {
-        let settled = store.settle_ended(session, &batch.ended, at).await?;
-        let expected = batch.ended.iter().filter(|job| !job.may_be_settled);
-        batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
-        let own = batch.ended.drain(..).filter(|job| job.may_be_settled);
-        batch.committed.extend(own.map(|job| job.lease.job_id).filter(|id| !settled.contains(id)));
+    if !decisions.ended.is_empty() {
+        write_ended(store, session, decisions).await?;
     }
     Ok(())
+}
+
+/// Completes, each as one row, the batches whose jobs have all completed. The jobs of other
+/// batches, and of those that were split meanwhile, move to `decisions.completed`.
+async fn write_whole_batches(
+    store: &Store,
+    session: Uuid,
+    decisions: &mut Decisions,
+) -> Result<(), Error> {
+    let by_batch = std::mem::take(&mut decisions.completed_by_batch);
+    let is_whole = |row: &BatchRow| usize::try_from(row.size) == Ok(by_batch[row].len());
+    let whole: Vec<BatchRow> = by_batch.keys().copied().filter(is_whole).collect();
+
+    let settled = if whole.is_empty() {
+        Ok(HashMap::new())
+    } else {
+        store.settle_batches(session, &whole, &decisions.lanes).await
+    };
+
+    // This loop also runs after an error, so that no job is missing from the next try.
+    for (row, jobs) in by_batch {
+        // The statement returns only ids. If a row is here under two tokens, its id does not say
+        // which of them was settled, so the jobs of both are written again.
+        let is_unambiguous = whole.iter().filter(|other| other.id == row.id).eq([&row]);
+        let settled_row = settled.as_ref().ok().and_then(|rows| rows.get(&row.id));
+
+        match settled_row.filter(|_| is_unambiguous) {
+            Some(is_lease_released) => {
+                if *is_lease_released {
+                    decisions.emptied_leases.retain(|token| *token != row.token);
+                }
+            }
+            None => decisions.completed.extend(jobs.into_iter().map(|job| (job, None))),
+        }
+    }
+    settled.map(drop)
+}
+
+async fn write_completed(
+    store: &Store,
+    session: Uuid,
+    decisions: &mut Decisions,
+) -> Result<(), Error> {
+    // Usually nothing else is left to write, so the same statement deletes the emptied leases.
+    let is_last_write = decisions.pending.is_empty() && decisions.ended.is_empty();
+    let emptied_leases: &[i64] = if is_last_write { &decisions.emptied_leases } else { &[] };
+    let settled = store
+        .settle_completed(session, &decisions.completed, emptied_leases, decisions.whereabouts())
+        .await?;
+
+    for (lease, _) in std::mem::take(&mut decisions.completed) {
+        note_if_missing(decisions, &settled, lease, false);
+    }
+    if is_last_write {
+        decisions.emptied_leases.clear();
+    }
+    Ok(())
+}
+
+async fn write_pending(
+    store: &Store,
+    session: Uuid,
+    decisions: &mut Decisions,
+) -> Result<(), Error> {
+    let settled =
+        store.settle_pending(session, &decisions.pending, decisions.whereabouts()).await?;
+
+    for job in std::mem::take(&mut decisions.pending) {
+        note_if_missing(decisions, &settled, job.lease, job.may_be_settled);
+    }
+    Ok(())
+}
+
+async fn write_ended(store: &Store, session: Uuid, decisions: &mut Decisions) -> Result<(), Error> {
+    let settled = store.settle_ended(session, &decisions.ended, decisions.whereabouts()).await?;
+
+    for job in std::mem::take(&mut decisions.ended) {
+        note_if_missing(decisions, &settled, job.lease, job.may_be_settled);
+    }
+    Ok(())
+}
+
+/// Notes why a job is not among those that its statement `settled`: either its consumer's
+/// transaction has completed it, or its lease was lost.
+fn note_if_missing(
+    decisions: &mut Decisions,
+    settled: &HashSet<i64>,
+    lease: JobLease,
+    may_be_settled: bool,
+) {
+    let JobLease { job_id, token } = lease;
+    if settled.contains(&job_id) {
+        return;
+    }
+
+    if may_be_settled {
+        decisions.committed.push(job_id);
+    } else {
+        tracing::warn!(job = job_id, token, "ignored an outcome whose lease was lost");
+        decisions.stale.push(job_id);
+    }
 }
 
 /// Writes each outcome in a transaction of its own.
-async fn write_singly(store: &Store, session: Uuid, batch: &mut Decisions) -> Result<(), Error> {
-    let mut left = batch.singles();
-    while let Some(mut single) = left.pop() {
+async fn write_singly(
+    store: &Store,
+    session: Uuid,
+    decisions: &mut Decisions,
+) -> Result<(), Error> {
+    let mut unwritten = decisions.singles();
+
+    while let Some(mut single) = unwritten.pop() {
         let job = single.jobs().next();
-        let mut written = write_together(store, session, &mut single).await;
-        if let Err(refusal) = &written
-            && is_refusal(refusal)
-        {
-            tracing::warn!(job, error = %refusal, "cannot store the handler's result");
-            let mut noted = single.noted(refusal);
-            written = write_together(store, session, &mut noted).await;
-            single.stale = noted.stale;
-            single.committed = noted.committed;
-        }
-        batch.committed.append(&mut single.committed);
+        let written = write_one(store, session, &mut single).await;
+        decisions.committed.append(&mut single.committed);
+
         match written {
-            Ok(()) => batch.stale.append(&mut single.stale),
+            Ok(()) => decisions.stale.append(&mut single.stale),
             Err(error) if is_refusal(&error) => {
                 tracing::warn!(job, %error, "the database rejected an outcome");
-                batch.refused.extend(job.map(|job| (job, error)));
+                decisions.refused.extend(job.map(|job| (job, error)));
             }
             Err(error) => {
-                left.push(single);
-                left.into_iter().for_each(|single| batch.take_back(single));
+                unwritten.push(single);
+                unwritten.into_iter().for_each(|single| decisions.take_back(single));
                 return Err(error);
             }
         }
@@ -113,21 +184,25 @@ async fn write_singly(store: &Store, session: Uuid, batch: &mut Decisions) -> Re
     Ok(())
 }
 
+/// Writes one outcome. If the database rejects the consumer's data, a note replaces it.
+async fn write_one(store: &Store, session: Uuid, single: &mut Decisions) -> Result<(), Error> {
+    let job = single.jobs().next();
+    let refusal = match write_together(store, session, single).await {
+        Err(error) if is_refusal(&error) => error,
+        written => return written,
+    };
+    tracing::warn!(job, error = %refusal, "cannot store the handler's result");
+
+    let mut noted = single.noted(&refusal);
+    let written = write_together(store, session, &mut noted).await;
+    single.stale = noted.stale;
+    single.committed = noted.committed;
+    written
+}
+
 /// Whether the database is healthy and rejected the data itself.
 fn is_refusal(error: &Error) -> bool {
     let is_of_values =
         matches!(error.kind(), ErrorKind::Invalid | ErrorKind::TooLarge | ErrorKind::Database);
     is_of_values && !error.is_transient() && error.sqlstate() != Some(QUERY_CANCELED)
-}
-
-/// Logs the stale outcomes and returns their job ids.
-fn warn_stale<'a>(settled: &HashSet<i64>, leases: impl Iterator<Item = &'a JobLease>) -> Vec<i64> {
-    let stale = leases.filter(|lease| !settled.contains(&lease.job_id)).inspect(|lease| {
-        tracing::warn!(
-            job = lease.job_id,
-            token = lease.token,
-            "ignored an outcome whose lease was lost"
-        );
-    });
-    stale.map(|lease| lease.job_id).collect()
 }

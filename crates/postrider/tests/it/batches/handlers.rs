@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use postrider::admin::{Erasure, PullRequest, Refusal, Retried};
-use postrider::{Batch, Delivery, ErrorKind, HandlerError, Settings, SinkKind};
+use postrider::{Batch, Delivery, EngineBuilder, ErrorKind, HandlerError, Settings, SinkKind};
 
 use super::{batched, declared, exceptions, fan_out, sizes, with_backlog};
 use crate::fixture::{Fixture, PATIENCE};
@@ -69,6 +69,21 @@ async fn a_call_that_fails_as_a_whole_is_repeated_for_each_event_alone() {
     assert_eq!(exceptions(&fixture).await, ["x2 discarded after 1", "x6 discarded after 1"]);
     let quoted = "select job_id::text from postrider.job_attempt where error ~ 'secret' order by 1";
     assert_eq!(fixture.texts(quoted).await, ["2", "6"], "erasure finds an error by its job");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_delivery_that_was_failed_keeps_its_outcome_when_the_call_panics() {
+    let fixture = with_backlog(&[batched(4, 1)], 3).await;
+    let calls = calls(&fixture, 1, 0, |batch| {
+        if batch.deliveries().len() > 1 {
+            batch.fail(1, HandlerError::permanent("never"));
+            panic!("after failing x2");
+        }
+        Ok(())
+    });
+
+    assert_eq!(calls.await, ["x1", "x1 x2 x3", "x3"]);
+    assert_eq!(exceptions(&fixture).await, ["x2 discarded after 1"]);
 }
 
 /// Every stored error that quotes something, by the table that has it.
@@ -202,6 +217,61 @@ async fn each_event_of_a_batch_can_commit_in_a_transaction_of_its_own() {
     engine.shutdown().await;
     assert_eq!(fixture.texts(WRITTEN).await, ["x1 x2 x3 x4 x5 x7 x8 x9"]);
     assert_eq!(exceptions(&fixture).await, ["x6 discarded after 1"]);
+}
+
+/// Adds a handler that completes each event in a transaction of its own, one at a time. Also
+/// returns how many batches were left unsplit at the start of each call.
+fn completing_singly(fixture: &Fixture) -> (EngineBuilder, Arc<Mutex<Vec<i64>>>) {
+    let seen = Arc::new(Mutex::new(Vec::new()));
+    let noted = Arc::clone(&seen);
+    let database = fixture.database();
+
+    let engine = fixture.engine().queue("default", 1);
+    let engine = engine.subscribe(batched(3, 1), move |delivery: Delivery| {
+        let noted = Arc::clone(&noted);
+        let database = database.clone();
+        async move {
+            let mut client = database.connect().await?;
+            let mut transaction = client.transaction().await?;
+            let batches = transaction.query_one("select count(batch_size) from postrider.job", &[]);
+            let batches = batches.await?.get(0);
+            noted.lock().unwrap().push(batches);
+
+            delivery.complete(&mut transaction).await?;
+            Ok::<(), HandlerError>(transaction.commit().await?)
+        }
+    });
+    (engine, seen)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_claim_splits_batches_for_a_handler_that_declares_its_transactions() {
+    let fixture = with_backlog(&[batched(3, 1)], 3).await;
+    assert_eq!(sizes(&fixture, "job").await, "3");
+
+    let (engine, seen) = completing_singly(&fixture);
+    let engine = engine.completes_in_transaction().start().await.unwrap();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+    assert_eq!(*seen.lock().unwrap(), [0, 0, 0]);
+
+    let without_handler = fixture.engine().completes_in_transaction().declare_only().await;
+    assert_eq!(without_handler.unwrap_err().kind(), ErrorKind::Configuration);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn later_claims_split_batches_for_a_handler_that_does_not_declare_its_transactions() {
+    let fixture = with_backlog(&[batched(3, 1)], 1).await;
+    let (engine, seen) = completing_singly(&fixture);
+    let engine = engine.start().await.unwrap();
+    fixture.wait_finished().await;
+
+    // The only slot is free again only after the engine has seen the first call's transaction.
+    fixture.record_many("a.b", "y", 3).await;
+    fixture.wait_fanned_out().await;
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+    assert_eq!(*seen.lock().unwrap(), [0, 0, 0, 0]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -4,8 +4,8 @@
 //! race has the same winner on every run. A wait begins last, because its suspension drops whatever
 //! else the handler awaits.
 //!
-//! A handler may hold a future without polling it, as `select!` does with `&mut step`. Such a call
-//! must hold up no other. It therefore loses its place if it ignores a wake-up, and statements run
+//! A handler may keep a future without polling it, as `select!` does with `&mut step`. Such a call
+//! must delay no other. It therefore loses its position if it ignores a wake-up, and statements run
 //! in tasks of their own.
 
 use std::collections::BTreeMap;
@@ -26,9 +26,9 @@ const PROBE_EVERY: Duration = Duration::from_millis(25);
 /// What a call is doing. Earlier stages go first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
-    /// It does not know yet whether it has finished before.
+    /// The call is looking up whether an earlier run finished its step.
     Asking,
-    /// It has, after this many others.
+    /// An earlier run finished the step, after this many others.
     Stored(usize),
     Starting,
     Saving,
@@ -37,15 +37,15 @@ pub(super) enum Stage {
 }
 
 /// A stage, and the time at which a call reached it.
-type Place = (Stage, u64);
+type Position = (Stage, u64);
 
 /// The open calls of one run of a handler.
 #[derive(Default)]
-pub(super) struct Turns(Mutex<Queue>);
+pub(super) struct Turns(Mutex<CallQueue>);
 
 #[derive(Default)]
-struct Queue {
-    calls: BTreeMap<Place, Polled>,
+struct CallQueue {
+    calls: BTreeMap<Position, LastPoll>,
     /// A counter that serves as the time.
     clock: u64,
     /// When the calls were last woken to see whether they are polled.
@@ -55,22 +55,22 @@ struct Queue {
 }
 
 /// The last poll of a call.
-struct Polled {
+struct LastPoll {
     waker: Waker,
     /// When a probe woke the call, if it has not been polled since.
     woken_at: Option<Instant>,
 }
 
-/// A call's place in the queue, until this is dropped.
+/// A call's position in the queue, until this is dropped.
 pub(super) struct Turn<'a> {
     turns: &'a Turns,
-    place: Place,
+    position: Position,
 }
 
 impl Turns {
-    /// Takes the last place of a stage.
+    /// Takes the last position of a stage.
     pub(super) fn enter(&self, stage: Stage) -> Turn<'_> {
-        Turn { turns: self, place: (stage, self.queue().tick()) }
+        Turn { turns: self, position: (stage, self.queue().tick()) }
     }
 
     /// Runs a statement after all earlier ones, whether or not its result is awaited.
@@ -91,16 +91,16 @@ impl Turns {
         tokio::spawn(in_order.in_current_span())
     }
 
-    fn queue(&self) -> MutexGuard<'_, Queue> {
+    fn queue(&self) -> MutexGuard<'_, CallQueue> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Turn<'_> {
-    /// Awaits a future, and keeps the place for as long as that is polled.
+    /// Awaits a future, and keeps the position for as long as that is polled.
     pub(super) async fn during<F: Future>(&self, mut future: Pin<&mut F>) -> F::Output {
         poll_fn(|context| {
-            self.turns.queue().note_poll(self.place, context.waker());
+            self.turns.queue().note_poll(self.position, context.waker());
             future.as_mut().poll(context)
         })
         .await
@@ -109,14 +109,18 @@ impl Turn<'_> {
     /// Waits until no call is before this one.
     pub(super) async fn until_first(&self) {
         let is_first = |_: &mut std::task::Context<'_>| {
-            if self.turns.queue().is_behind(self.place) { Poll::Pending } else { Poll::Ready(()) }
+            if self.turns.queue().is_behind(self.position) {
+                Poll::Pending
+            } else {
+                Poll::Ready(())
+            }
         };
 
         // Each yield lets the handler poll its other branches.
         let waiting = async {
             loop {
                 yield_now().await;
-                self.turns.queue().probe(self.place);
+                self.turns.queue().probe(self.position);
                 if tokio::time::timeout(PROBE_EVERY, poll_fn(is_first)).await.is_ok() {
                     return;
                 }
@@ -129,23 +133,23 @@ impl Turn<'_> {
 impl Drop for Turn<'_> {
     fn drop(&mut self) {
         let mut queue = self.turns.queue();
-        queue.calls.remove(&self.place);
+        queue.calls.remove(&self.position);
         queue.wake_first();
     }
 }
 
-impl Queue {
+impl CallQueue {
     fn tick(&mut self) -> u64 {
         self.clock += 1;
         self.clock
     }
 
-    fn note_poll(&mut self, place: Place, waker: &Waker) {
-        self.calls.insert(place, Polled { waker: waker.clone(), woken_at: None });
+    fn note_poll(&mut self, position: Position, waker: &Waker) {
+        self.calls.insert(position, LastPoll { waker: waker.clone(), woken_at: None });
     }
 
-    fn is_behind(&self, place: Place) -> bool {
-        self.calls.range(..place).next().is_some()
+    fn is_behind(&self, position: Position) -> bool {
+        self.calls.range(..position).next().is_some()
     }
 
     fn wake_first(&self) {
@@ -154,19 +158,19 @@ impl Queue {
         }
     }
 
-    /// Removes the calls at the front that have ignored a probe. If `place` is still behind others,
-    /// wakes all calls, but once a period at most, however many are waiting.
-    fn probe(&mut self, place: Place) {
+    /// Removes the calls at the front that have ignored a probe. If `position` is still behind
+    /// others, wakes all calls, but once a period at most, however many are waiting.
+    fn probe(&mut self, position: Position) {
         let is_old = |time: Instant| time.elapsed() >= PROBE_EVERY;
         while let Some(first) = self.calls.first_entry()
-            && *first.key() < place
+            && *first.key() < position
             && first.get().woken_at.is_some_and(is_old)
         {
             first.remove();
             self.wake_first();
         }
 
-        if self.is_behind(place) && self.probed_at.is_none_or(is_old) {
+        if self.is_behind(position) && self.probed_at.is_none_or(is_old) {
             let now = Instant::now();
             self.probed_at = Some(now);
             for polled in self.calls.values_mut() {

@@ -1,6 +1,6 @@
 //! The two streams between the engine and a worker, and the jobs that the worker has.
 //!
-//! Neither direction waits for the other, so a worker that reads nothing holds up no heartbeat. Its
+//! Neither direction waits for the other, so a worker that reads nothing delays no heartbeat. Its
 //! unread lines are bounded by its slots.
 
 use std::collections::HashMap;
@@ -12,19 +12,19 @@ use tokio::io::{
 };
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
-use super::message::{Answer, Reply, Said, ToWorker};
-use super::origin::{Id, Origin};
-use crate::engine::consume::consumer::Input;
+use super::message::{FromWorker, MessageType, StepReply, ToWorker};
+use super::origin::{Origin, PipeJobId};
+use crate::engine::consume::consumer::JobInput;
 
-/// The longest line from a worker. The first holds all of its declarations.
+/// The longest line from a worker. The first has all of its declarations.
 const LINE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The most requests of one job that may wait: two for each step that it can have.
 const REQUESTS_MAX: usize = 2_000;
 
 /// Why the engine should stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Closed {
-    /// The worker asked for it, or has exited.
+pub(crate) enum CloseReason {
+    /// The worker asked to stop, or has exited.
     ByWorker,
     /// The worker sent something that the protocol does not allow.
     Invalid(String),
@@ -33,10 +33,10 @@ pub(crate) enum Closed {
 }
 
 /// The requests of a job, and then its answer, unless the worker exits first.
-pub(super) type Sent = mpsc::Receiver<Box<Answer>>;
+pub(super) type WorkerLines = mpsc::Receiver<Box<FromWorker>>;
 
 /// Why a job was not sent.
-pub(super) enum Refused {
+pub(super) enum SendRefusal {
     Gone,
     /// The worker runs an earlier attempt, until this resolves.
     StillRunning(oneshot::Receiver<()>),
@@ -45,33 +45,33 @@ pub(super) enum Refused {
 /// The engine's side of the connection to a worker.
 #[derive(Default)]
 pub(crate) struct Link {
-    state: Mutex<State>,
+    state: Mutex<LinkState>,
     has_unsent: Notify,
-    closed: watch::Sender<Option<Closed>>,
+    closed: watch::Sender<Option<CloseReason>>,
     lines_read: AtomicU64,
     is_quiet: AtomicBool,
 }
 
 #[derive(Default)]
-struct State {
+struct LinkState {
     unsent: Vec<u8>,
-    /// By the id of their first job.
-    running: HashMap<Id, Running>,
-    /// That id, by the id of each job in a batch.
-    first_ids: HashMap<Id, Id>,
+    /// The worker's unanswered calls, by the id of their first job.
+    running: HashMap<PipeJobId, RunningCall>,
+    /// For each job of a running batch, the id of the batch's first job.
+    first_ids: HashMap<PipeJobId, PipeJobId>,
     is_gone: bool,
     /// How many calls of handlers were unanswered when the worker went.
     unanswered: usize,
-    /// Whether it answered a call after it had asked to stop. It may then have been exiting for
-    /// that call's sake, with the line of another still unread.
+    /// Whether the worker answered a call after it had asked to stop. That call may be why it
+    /// exited, so a job that it leaves unanswered does not count as its only one.
     has_answered_in_stop: bool,
 }
 
-struct Running {
-    lines: mpsc::Sender<Box<Answer>>,
+struct RunningCall {
+    lines: mpsc::Sender<Box<FromWorker>>,
     /// The jobs of a batch; empty for a single job.
-    batch: Vec<Id>,
-    /// Later attempts at the job, which wake when this is dropped.
+    batch: Vec<PipeJobId>,
+    /// Later calls with one of these jobs, which wake when this is dropped.
     waiting: Vec<oneshot::Sender<()>>,
 }
 
@@ -80,46 +80,51 @@ impl Link {
         self.queue(&mut self.state(), message);
     }
 
+    /// Queues the `line` of a call with `jobs`, and returns where its answer will arrive.
     pub(super) fn send_jobs(
         &self,
-        jobs: &[Input],
+        jobs: &[JobInput],
         origin: Option<&Origin>,
         line: &ToWorker<'_>,
-    ) -> Result<Sent, Refused> {
+    ) -> Result<WorkerLines, SendRefusal> {
         let mut state = self.state();
         if state.is_gone {
-            return Err(Refused::Gone);
+            return Err(SendRefusal::Gone);
         }
-        let ids = || jobs.iter().map(|job| Id::of(job, origin));
+
+        let ids = || jobs.iter().map(|job| PipeJobId::of(job, origin));
         for id in ids() {
             let first = state.first_ids.get(&id).cloned().unwrap_or(id);
             if let Some(earlier) = state.running.get_mut(&first) {
                 let (waiter, ended) = oneshot::channel();
                 earlier.waiting.retain(|waiter| !waiter.is_closed());
                 earlier.waiting.push(waiter);
-                return Err(Refused::StillRunning(ended));
+                return Err(SendRefusal::StillRunning(ended));
             }
         }
-        let (lines, sent) = mpsc::channel(REQUESTS_MAX + 1);
-        let first = Id::of(&jobs[0], origin);
-        let batch: Vec<Id> = ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
+
+        let (lines, receiver) = mpsc::channel(REQUESTS_MAX + 1);
+        let first = PipeJobId::of(&jobs[0], origin);
+        let batch: Vec<PipeJobId> =
+            ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
         state.first_ids.extend(batch.iter().map(|id| (id.clone(), first.clone())));
-        state.running.insert(first, Running { lines, batch, waiting: Vec::new() });
+        state.running.insert(first, RunningCall { lines, batch, waiting: Vec::new() });
+
         self.queue(&mut state, line);
-        Ok(sent)
+        Ok(receiver)
     }
 
-    fn queue(&self, state: &mut State, message: &ToWorker<'_>) {
+    fn queue(&self, state: &mut LinkState, message: &ToWorker<'_>) {
         // Writing these types to memory cannot fail.
         let _ = serde_json::to_writer(&mut state.unsent, message);
         state.unsent.push(b'\n');
         self.has_unsent.notify_one();
     }
 
-    /// Asks the engine to stop. A failure replaces a worker's own request.
-    pub(crate) fn close(&self, reason: Closed) {
+    /// Asks the engine to stop. The first fault is kept as the reason, and replaces `ByWorker`.
+    pub(crate) fn close(&self, reason: CloseReason) {
         self.closed.send_modify(|closed| {
-            if matches!(closed, None | Some(Closed::ByWorker)) {
+            if matches!(closed, None | Some(CloseReason::ByWorker)) {
                 *closed = Some(reason);
             }
         });
@@ -131,12 +136,12 @@ impl Link {
         let _ = self.closed.subscribe().wait_for(Option::is_some).await;
     }
 
-    pub(crate) fn closed(&self) -> Option<Closed> {
+    pub(crate) fn closed(&self) -> Option<CloseReason> {
         self.closed.borrow().clone()
     }
 
     /// Whether the worker has more than one unanswered call, or had when it began to go.
-    pub(super) fn is_crowded(&self) -> bool {
+    pub(super) fn has_several_calls(&self) -> bool {
         let state = self.state();
         state.running.len() + state.unanswered > 1 || state.is_gone && state.has_answered_in_stop
     }
@@ -152,7 +157,7 @@ impl Link {
     }
 
     /// Notes that the worker will answer no more, which fails the jobs that it has.
-    pub(crate) fn hang_up(&self, reason: Closed) {
+    pub(crate) fn hang_up(&self, reason: CloseReason) {
         self.close(reason);
         let mut state = self.state();
         state.is_gone = true;
@@ -161,19 +166,20 @@ impl Link {
         self.has_unsent.notify_one();
     }
 
-    /// Writes all lines that have gathered at once, until the link is hung up.
+    /// Writes the queued lines, as many at once as there are, until the link is hung up.
     pub(crate) async fn write(&self, mut output: impl AsyncWrite + Unpin) {
         loop {
             self.has_unsent.notified().await;
             // Lets the other jobs of a claim join the first.
             tokio::task::yield_now().await;
+
             let (lines, is_gone) = {
                 let mut state = self.state();
                 (std::mem::take(&mut state.unsent), state.is_gone)
             };
             if output.write_all(&lines).await.is_err() || output.flush().await.is_err() {
-                // The worker's last answers may still be unread.
-                return self.close(Closed::ByWorker);
+                // The link is not hung up, because the worker's last answers may still be unread.
+                return self.close(CloseReason::ByWorker);
             }
             if is_gone {
                 return;
@@ -187,64 +193,63 @@ impl Link {
         let reason = loop {
             let taken = match read_line(&mut input, &mut line).await {
                 Ok(true) => self.take(&line),
-                Ok(false) => break Closed::ByWorker,
+                Ok(false) => break CloseReason::ByWorker,
                 Err(problem) => Err(problem),
             };
             if let Err(problem) = taken {
-                break Closed::Invalid(problem);
+                break CloseReason::Invalid(problem);
             }
         };
         self.hang_up(reason);
     }
 
+    /// Acts on a line from the worker. Returns the problem if the protocol does not allow it.
     fn take(&self, line: &[u8]) -> Result<(), String> {
         self.lines_read.fetch_add(1, Ordering::Relaxed);
-        let answer: Answer = serde_json::from_slice(line).map_err(|error| error.to_string())?;
-        if answer.said == Said::Stop {
-            self.close(Closed::ByWorker);
-            return Ok(());
-        }
-        if answer.said == Said::Quiet {
-            self.is_quiet.store(true, Ordering::Relaxed);
-            return Ok(());
-        }
-        let id = answer.id.clone().ok_or("missing field `id`")?;
-        match (answer.said, answer.call) {
-            (Said::Done | Said::Failed | Said::Snoozed, None) => self.take_answer(&id, answer),
-            (Said::Done | Said::Failed | Said::Snoozed, _) => Err("unknown field `call`".into()),
-            (_, None) => Err("missing field `call`".into()),
-            (_, Some(call)) => {
-                self.take_request(id, call, answer);
-                Ok(())
+        let line: FromWorker = serde_json::from_slice(line).map_err(|error| error.to_string())?;
+        let id = line.id.clone().ok_or("missing field `id`");
+
+        match line.r#type {
+            MessageType::Stop => self.close(CloseReason::ByWorker),
+            MessageType::Quiet => self.is_quiet.store(true, Ordering::Relaxed),
+            MessageType::Done | MessageType::Failed | MessageType::Snoozed => {
+                let id = id?;
+                if line.call.is_some() {
+                    return Err("unknown field `call`".into());
+                }
+                self.take_answer(&id, line)?;
             }
+            _ => self.take_request(id?, line.call.ok_or("missing field `call`")?, line),
         }
+        Ok(())
     }
 
-    fn take_request(&self, id: Id, call: u64, request: Answer) {
+    fn take_request(&self, id: PipeJobId, call: u64, request: FromWorker) {
         let mut state = self.state();
-        // The last place is for the answer.
+        // One entry of the channel stays free for the job's answer.
         let running = state.running.get(&id).filter(|running| running.lines.capacity() > 1);
         if running.is_none_or(|running| running.lines.try_send(Box::new(request)).is_err()) {
             let error = format!("job {id} is not running, or has {REQUESTS_MAX} open requests");
-            let reply = Reply::Failed { error, permanent: false };
+            let reply = StepReply::Failed { error, permanent: false };
             self.queue(&mut state, &ToWorker::Reply { id, call, reply });
         }
     }
 
-    fn take_answer(&self, id: &Id, answer: Answer) -> Result<(), String> {
+    fn take_answer(&self, id: &PipeJobId, answer: FromWorker) -> Result<(), String> {
         let mut state = self.state();
-        let is_exception = |own: &Answer| {
-            matches!(own.said, Said::Failed | Said::Snoozed)
+        let is_exception = |own: &FromWorker| {
+            matches!(own.r#type, MessageType::Failed | MessageType::Snoozed)
                 && own.id.as_ref().and_then(|own| state.first_ids.get(own)) == Some(id)
         };
         if !answer.except.iter().all(is_exception) {
             return Err(format!("`except` can only fail or snooze deliveries of the batch {id}"));
         }
+
         match state.running.remove(id) {
             Some(running) => {
                 state.has_answered_in_stop |= self.closed.borrow().is_some();
                 running.batch.iter().for_each(|job| _ = state.first_ids.remove(job));
-                // The attempt is over already if the engine gave up on it.
+                // Sending fails only if the engine has given up on the call, and needs no answer.
                 drop(running.lines.try_send(Box::new(answer)));
             }
             None if state.is_gone => {}
@@ -253,7 +258,7 @@ impl Link {
         Ok(())
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, LinkState> {
         // A panic cannot leave the state inconsistent.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

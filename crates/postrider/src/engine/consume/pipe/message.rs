@@ -6,9 +6,10 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::origin::{Id, Origin};
-use crate::engine::consume::consumer::{Input, Stop};
-use crate::store::Found;
+use super::origin::{Origin, PipeJobId};
+use crate::engine::consume::call::StopReason;
+use crate::engine::consume::consumer::JobInput;
+use crate::store::JobPayload;
 
 /// A line from the engine. `type` and `id` come first, so that a worker whose parser rejects a
 /// payload can still fail its job.
@@ -19,7 +20,7 @@ pub(crate) enum ToWorker<'a> {
         version: &'static str,
     },
     Job {
-        id: Id,
+        id: PipeJobId,
         #[serde(flatten)]
         fleet: Option<InFleet<'a>>,
         /// As text, because not every parser keeps 64 bits.
@@ -36,7 +37,7 @@ pub(crate) enum ToWorker<'a> {
         arguments: &'a RawValue,
     },
     Delivery {
-        id: Id,
+        id: PipeJobId,
         #[serde(flatten)]
         fleet: Option<InFleet<'a>>,
         token: String,
@@ -50,7 +51,7 @@ pub(crate) enum ToWorker<'a> {
     },
     Batch {
         /// The id of the first delivery.
-        id: Id,
+        id: PipeJobId,
         #[serde(flatten)]
         fleet: Option<InFleet<'a>>,
         token: String,
@@ -58,14 +59,14 @@ pub(crate) enum ToWorker<'a> {
         deliveries: Vec<Self>,
     },
     Interrupt {
-        id: Id,
-        reason: Stop,
+        id: PipeJobId,
+        reason: StopReason,
     },
     Reply {
-        id: Id,
+        id: PipeJobId,
         call: u64,
         #[serde(flatten)]
-        reply: Reply,
+        reply: StepReply,
     },
 }
 
@@ -79,7 +80,7 @@ pub(crate) struct InFleet<'a> {
 /// The reply to a request for a step.
 #[derive(Serialize)]
 #[serde(tag = "result", rename_all = "snake_case")]
-pub(crate) enum Reply {
+pub(crate) enum StepReply {
     Run,
     Finished {
         output: Box<RawValue>,
@@ -95,21 +96,26 @@ pub(crate) enum Reply {
 }
 
 impl<'a> ToWorker<'a> {
-    pub(super) fn batch(first: &'a Input, all: &'a [Input], origin: Option<&'a Origin>) -> Self {
-        let id = Id::of(first, origin);
+    pub(super) fn batch(
+        first: &'a JobInput,
+        all: &'a [JobInput],
+        origin: Option<&'a Origin>,
+    ) -> Self {
+        let id = PipeJobId::of(first, origin);
         let token = first.lease.token.to_string();
         let fleet = origin.map(|database| InFleet { job_id: id.number, database });
         let deliveries = all.iter().map(|job| Self::single(job, origin)).collect();
         Self::Batch { id, fleet, token, subscription: &first.subscription, deliveries }
     }
 
-    pub(super) fn single(job: &'a Input, origin: Option<&'a Origin>) -> Self {
-        let id = Id::of(job, origin);
+    pub(super) fn single(job: &'a JobInput, origin: Option<&'a Origin>) -> Self {
+        let id = PipeJobId::of(job, origin);
         let token = job.lease.token.to_string();
         let attempt = job.attempt;
         let fleet = origin.map(|database| InFleet { job_id: id.number, database });
-        match &job.found {
-            Found::Enqueued(enqueued) => Self::Job {
+
+        match &job.payload {
+            JobPayload::Enqueued(enqueued) => Self::Job {
                 id,
                 fleet,
                 token,
@@ -123,7 +129,7 @@ impl<'a> ToWorker<'a> {
                 headers: &enqueued.headers,
                 arguments: &enqueued.arguments,
             },
-            Found::Event(event) => Self::Delivery {
+            JobPayload::Event(event) => Self::Delivery {
                 id,
                 fleet,
                 token,
@@ -139,13 +145,13 @@ impl<'a> ToWorker<'a> {
     }
 }
 
-/// A line from the worker. It is flat, because a tagged enum cannot hold raw JSON.
+/// A line from the worker: the answer to a call, a request for a step, or a wish to stop. It is
+/// flat, because a tagged enum cannot contain raw JSON.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Answer {
-    #[serde(rename = "type")]
-    pub(super) said: Said,
-    pub(super) id: Option<Id>,
+pub(crate) struct FromWorker {
+    pub(super) r#type: MessageType,
+    pub(super) id: Option<PipeJobId>,
     pub(super) output: Option<Box<RawValue>>,
     #[serde(default)]
     pub(super) error: String,
@@ -158,7 +164,7 @@ pub(crate) struct Answer {
     /// The deliveries of a batch that ended otherwise.
     #[serde(default)]
     pub(super) except: Vec<Self>,
-    /// The number of a request, which also has the following fields.
+    /// The number of a request. This field and those below belong only to requests.
     pub(super) call: Option<u64>,
     #[serde(default)]
     pub(super) name: String,
@@ -170,9 +176,10 @@ pub(crate) struct Answer {
     pub(super) since: Option<OffsetDateTime>,
 }
 
+/// The `type` of a line from the worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Said {
+pub(super) enum MessageType {
     Done,
     Failed,
     Snoozed,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use crate::engine::consume::consumer::Input;
+use crate::engine::consume::consumer::JobInput;
 use crate::{Fleet, FleetDatabase};
 
 /// The database of a job. It has no `Debug`, because its URL may contain a password.
@@ -43,18 +43,18 @@ fn as_text<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> 
 
 /// A job's id on the pipe: its number, or in a fleet `NAME:NUMBER`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) struct Id {
+pub(crate) struct PipeJobId {
     database: Option<Arc<str>>,
     pub(super) number: i64,
 }
 
-impl Id {
-    pub(super) fn of(job: &Input, origin: Option<&Origin>) -> Self {
+impl PipeJobId {
+    pub(super) fn of(job: &JobInput, origin: Option<&Origin>) -> Self {
         Self { database: origin.map(|origin| Arc::clone(&origin.name)), number: job.lease.job_id }
     }
 }
 
-impl fmt::Display for Id {
+impl fmt::Display for PipeJobId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.database {
             Some(database) => write!(f, "{database}:{}", self.number),
@@ -63,7 +63,7 @@ impl fmt::Display for Id {
     }
 }
 
-impl Serialize for Id {
+impl Serialize for PipeJobId {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.database {
             Some(_) => serializer.collect_str(self),
@@ -72,7 +72,7 @@ impl Serialize for Id {
     }
 }
 
-impl<'de> Deserialize<'de> for Id {
+impl<'de> Deserialize<'de> for PipeJobId {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
         #[serde(untagged)]
@@ -80,6 +80,7 @@ impl<'de> Deserialize<'de> for Id {
             Number(i64),
             Named(String),
         }
+
         let id = Given::deserialize(deserializer).ok().and_then(|given| match given {
             Given::Number(number) => Some(Self { database: None, number }),
             Given::Named(text) => {

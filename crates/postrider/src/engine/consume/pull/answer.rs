@@ -1,4 +1,4 @@
-//! What clients say about the jobs that they hold: an outcome, or that they need more time.
+//! What clients say about their leased jobs: an outcome, or that they need more time.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -12,12 +12,14 @@ use uuid::Uuid;
 use super::receipt::Receipt;
 use super::request::{PULL_MAX, PullRequest, check};
 use crate::admin::Admin;
-use crate::engine::settle::{Decisions, End, Ending, Outage, Terms, neighbours_report, write};
+use crate::engine::settle::{
+    AttemptEnd, AttemptResult, ClaimTerms, Decisions, Outage, neighbours_report, write,
+};
 use crate::store::RetryState;
 use crate::{Error, ErrorKind, JobLease};
 
-/// A job that a client holds: the session of the pull, and the job with its token.
-type Hold = (Uuid, JobLease);
+/// What a receipt names: the session of the pull, and the job with its token.
+type PulledLease = (Uuid, JobLease);
 
 /// The result of submitting a receipt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
@@ -50,7 +52,7 @@ impl Admin {
     /// [`ErrorKind::Invalid`] for more than [`PULL_MAX`] receipts; [`ErrorKind::Database`] or
     /// [`ErrorKind::Unreachable`], after which the same call may be repeated.
     pub async fn acknowledge(&self, receipts: &[Receipt]) -> Result<Vec<ReceiptStatus>, Error> {
-        self.answer(receipts, |_, _| End::Outcome(Outcome::Done(None))).await
+        self.answer(receipts, |_, _| AttemptEnd::Outcome(Outcome::Done(None))).await
     }
 
     /// Acknowledges like [`Admin::acknowledge`], and stores an output with each job that has one.
@@ -73,7 +75,9 @@ impl Admin {
             let message = format!("outputs: each must be at most {DATA_BYTES_MAX} bytes");
             return Err(Error::new(ErrorKind::TooLarge, message).with_field("outputs"));
         }
-        self.answer(receipts, |index, _| End::Outcome(Outcome::Done(outputs[index].clone()))).await
+
+        self.answer(receipts, |index, _| AttemptEnd::Outcome(Outcome::Done(outputs[index].clone())))
+            .await
     }
 
     /// Reports that events could not be handled. Returns one result per receipt.
@@ -85,11 +89,13 @@ impl Admin {
         receipts: &[Receipt],
         refusal: &Refusal,
     ) -> Result<Vec<ReceiptStatus>, Error> {
-        let end = |_, held: &RetryState| match (refusal.error.clone(), refusal.delay) {
-            (error, _) if held.is_cancelled => End::Stopped(Some(error)),
-            (error, Some(delay)) => End::Failed { error, delay, is_permanent: refusal.permanent },
-            (error, None) if refusal.permanent => End::Outcome(Outcome::Discard(error)),
-            (error, None) => End::Outcome(Outcome::Retry(error)),
+        let end = |_, job: &RetryState| match (refusal.error.clone(), refusal.delay) {
+            (error, _) if job.is_cancelled => AttemptEnd::Stopped(Some(error)),
+            (error, Some(delay)) => {
+                AttemptEnd::Failed { error, delay, is_permanent: refusal.permanent }
+            }
+            (error, None) if refusal.permanent => AttemptEnd::Outcome(Outcome::Discard(error)),
+            (error, None) => AttemptEnd::Outcome(Outcome::Retry(error)),
         };
         self.answer(receipts, end).await
     }
@@ -100,7 +106,7 @@ impl Admin {
     /// # Errors
     /// See [`Admin::acknowledge`].
     pub async fn return_unseen(&self, receipts: &[Receipt]) -> Result<Vec<ReceiptStatus>, Error> {
-        self.answer(receipts, |_, _| End::Unstarted).await
+        self.answer(receipts, |_, _| AttemptEnd::Unstarted).await
     }
 
     /// Postpones events or jobs by `delay`, or by a year if it is longer. The attempt does not
@@ -113,7 +119,7 @@ impl Admin {
         receipts: &[Receipt],
         delay: Duration,
     ) -> Result<Vec<ReceiptStatus>, Error> {
-        self.answer(receipts, |_, _| End::Outcome(Outcome::Snooze(delay))).await
+        self.answer(receipts, |_, _| AttemptEnd::Outcome(Outcome::Snooze(delay))).await
     }
 
     /// Extends the lease to `lease` from now, for all events pulled together with these.
@@ -126,31 +132,33 @@ impl Admin {
         lease: Duration,
     ) -> Result<Vec<ReceiptStatus>, Error> {
         check(&PullRequest { lease, ..PullRequest::default() })?;
-        let holds = holds(receipts)?;
+        let leases = leases_of(receipts)?;
+
         let mut live = HashSet::new();
-        for session in BTreeSet::from_iter(holds.iter().map(|(session, _)| *session)) {
+        for session in BTreeSet::from_iter(leases.iter().map(|(session, _)| *session)) {
             if self.store.renew_pull(session, lease).await? {
                 live.insert(session);
             }
         }
-        // After the renewal, events that are still held can no longer be rescued.
-        let held = self.store.held_by_clients(&holds).await?.into_iter();
-        let running = held.filter(|((session, _), job)| {
+
+        // The jobs are read after the renewal, because only then can no rescue take them.
+        let leased = self.store.leased_to_clients(&leases).await?.into_iter();
+        let running = leased.filter(|((session, _), job)| {
             live.contains(session) && !job.is_cancelled && !job.has_timed_out
         });
-        Ok(statuses(&holds, &running.map(|(hold, _)| hold).collect()))
+        Ok(statuses(&leases, &running.map(|(lease, _)| lease).collect()))
     }
 
     /// Returns the report that names the jobs whose data a refusal could quote: those of its
     /// receipts, and for a batched subscription all that were pulled with them.
     async fn neighbours(
         &self,
-        holds: &[Hold],
-        held: &[(Hold, RetryState)],
+        leases: &[PulledLease],
+        leased: &[(PulledLease, RetryState)],
     ) -> Result<Option<Box<RawValue>>, Error> {
-        let of_batches = held.iter().filter(|(_, job)| job.takes_batches);
+        let of_batches = leased.iter().filter(|(_, job)| job.takes_batches);
         let tokens = Vec::from_iter(of_batches.map(|((_, lease), _)| lease.token));
-        let mut jobs = Vec::from_iter(holds.iter().map(|(_, lease)| lease.job_id));
+        let mut jobs = Vec::from_iter(leases.iter().map(|(_, lease)| lease.job_id));
         if tokens.is_empty() {
             return Ok((jobs.len() > 1).then(|| neighbours_report(jobs)));
         }
@@ -159,80 +167,98 @@ impl Admin {
         Ok(Some(neighbours_report(jobs)))
     }
 
-    /// Settles the jobs that clients still hold. `end` gets the position of each one's receipt.
+    /// Settles the jobs that are still leased under `receipts`. `end` gets the index of each job's
+    /// receipt.
     async fn answer(
         &self,
         receipts: &[Receipt],
-        end: impl Fn(usize, &RetryState) -> End,
+        end: impl Fn(usize, &RetryState) -> AttemptEnd,
     ) -> Result<Vec<ReceiptStatus>, Error> {
-        let holds = holds(receipts)?;
-        let positions: HashMap<&Hold, usize> = holds.iter().zip(0..).collect();
-        let mut batches = BTreeMap::<Uuid, Decisions>::new();
-        let mut accepted = HashSet::new();
-        let mut may_free_others = false;
-        let held = self.store.held_by_clients(&holds).await?;
-        let ends = Vec::from_iter(held.iter().map(|(hold, job)| end(positions[hold], job)));
-        // The receipts of one request get the same error.
-        let has_error = |end: &End| end.failure().is_some() || matches!(end, End::Stopped(Some(_)));
-        let report = match ends.iter().any(has_error) {
-            true => self.neighbours(&holds, &held).await?,
-            false => None,
+        let leases = leases_of(receipts)?;
+        let indexes: HashMap<&PulledLease, usize> = leases.iter().zip(0..).collect();
+        let leased = self.store.leased_to_clients(&leases).await?;
+        let ends = Vec::from_iter(leased.iter().map(|(lease, job)| end(indexes[lease], job)));
+
+        // The receipts of one request get the same error, which may quote any of their jobs.
+        let has_error = |end: &AttemptEnd| {
+            end.failure().is_some() || matches!(end, AttemptEnd::Stopped(Some(_)))
+        };
+        let report = if ends.iter().any(has_error) {
+            self.neighbours(&leases, &leased).await?
+        } else {
+            None
         };
 
-        for ((hold @ (session, lease), job), end) in held.into_iter().zip(ends) {
-            may_free_others |= job.lane.is_some() || matches!(end, End::Unstarted);
-            let terms = Terms {
-                subscription_id: job.subscription_id,
-                budget: job.budget,
-                policy: Arc::new(job.policy),
-                lane: job.lane,
-                is_batched: job.is_batched,
-            };
-            let ending = Ending {
-                took: job.held_for,
-                report: report.clone(),
-                ..Ending::new(lease, terms, end)
-            };
-            batches.entry(session).or_default().add(&ending, Outage::default());
-            accepted.insert(hold);
+        let mut by_session = BTreeMap::<Uuid, Decisions>::new();
+        let mut accepted = HashSet::new();
+        let mut may_free_others = false;
+        for (((session, lease), job), end) in leased.into_iter().zip(ends) {
+            may_free_others |= job.lane.is_some() || matches!(end, AttemptEnd::Unstarted);
+            let result = AttemptResult { report: report.clone(), ..result_of(lease, job, end) };
+            by_session.entry(session).or_default().add(&result, Outage::default());
+            accepted.insert((session, lease));
         }
-        for (session, batch) in &mut batches {
-            write(&self.store, *session, batch).await?;
-            if let Some((_, refusal)) = batch.refused.pop() {
+
+        self.write_answers(by_session, &mut accepted).await?;
+        if may_free_others {
+            self.pulls.wake();
+        }
+        Ok(statuses(&leases, &accepted))
+    }
+
+    /// Writes the outcomes of each session's jobs, and ends the pulls that have none left. Removes
+    /// from `accepted` the jobs whose lease was lost meanwhile.
+    async fn write_answers(
+        &self,
+        mut by_session: BTreeMap<Uuid, Decisions>,
+        accepted: &mut HashSet<PulledLease>,
+    ) -> Result<(), Error> {
+        for (session, decisions) in &mut by_session {
+            write(&self.store, *session, decisions).await?;
+            if let Some((_, refusal)) = decisions.refused.pop() {
                 return Err(refusal);
             }
-            accepted.retain(|(of, lease)| of != session || !batch.stale.contains(&lease.job_id));
+            accepted
+                .retain(|(of, lease)| of != session || !decisions.stale.contains(&lease.job_id));
         }
+
         let tokens = BTreeSet::from_iter(accepted.iter().map(|(_, lease)| lease.token));
-        let sessions = Vec::from_iter(batches.into_keys());
         let tokens = Vec::from_iter(tokens);
+        let sessions = Vec::from_iter(by_session.into_keys());
         if !accepted.is_empty()
             && let Err(error) = self.store.end_pulls(&sessions, &tokens).await
         {
             // The outcomes are stored. Rescue cleans up the rest when the lease expires.
             tracing::debug!(%error, "the leases of a pull could not be released");
         }
-        if may_free_others {
-            self.pulls.wake();
-        }
-        Ok(statuses(&holds, &accepted))
+        Ok(())
     }
+}
+
+fn result_of(lease: JobLease, job: RetryState, end: AttemptEnd) -> AttemptResult {
+    let terms = ClaimTerms {
+        subscription_id: job.subscription_id,
+        budget: job.budget,
+        policy: Arc::new(job.policy),
+        lane: job.lane,
+        is_batched: job.is_batched,
+    };
+    AttemptResult { took: job.leased_for, ..AttemptResult::new(lease, terms, end) }
 }
 
 /// Returns the jobs that receipts name, unless there are too many.
-fn holds(receipts: &[Receipt]) -> Result<Vec<Hold>, Error> {
-    if receipts.len() <= PULL_MAX {
-        return Ok(receipts.iter().map(|receipt| (receipt.session, receipt.lease)).collect());
+fn leases_of(receipts: &[Receipt]) -> Result<Vec<PulledLease>, Error> {
+    if receipts.len() > PULL_MAX {
+        let message =
+            format!("receipts: must be at most {PULL_MAX} per request, got {}", receipts.len());
+        return Err(Error::new(ErrorKind::Invalid, message).with_field("receipts"));
     }
-    let message =
-        format!("receipts: must be at most {PULL_MAX} per request, got {}", receipts.len());
-    Err(Error::new(ErrorKind::Invalid, message).with_field("receipts"))
+    Ok(receipts.iter().map(|receipt| (receipt.session, receipt.lease)).collect())
 }
 
-fn statuses(holds: &[Hold], accepted: &HashSet<Hold>) -> Vec<ReceiptStatus> {
-    let status = |hold: &Hold| match accepted.contains(hold) {
-        true => ReceiptStatus::Taken,
-        false => ReceiptStatus::Stale,
+fn statuses(leases: &[PulledLease], accepted: &HashSet<PulledLease>) -> Vec<ReceiptStatus> {
+    let status = |lease: &PulledLease| {
+        if accepted.contains(lease) { ReceiptStatus::Taken } else { ReceiptStatus::Stale }
     };
-    holds.iter().map(status).collect()
+    leases.iter().map(status).collect()
 }

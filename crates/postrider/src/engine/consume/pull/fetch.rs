@@ -18,10 +18,10 @@ use super::request::{PullRequest, check};
 use crate::admin::{Admin, reserved, subscriptions};
 use crate::engine::claim::claimer::claim;
 use crate::engine::consume::consumer::mark_replay;
-use crate::engine::settle::{Decisions, End, Ending, Outage, write};
+use crate::engine::settle::{AttemptEnd, AttemptResult, Decisions, Outage, write};
 use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::Scope;
-use crate::store::{ClaimRequest, Claimed, Found, PullOpening, Pullable};
+use crate::store::{ClaimRequest, ClaimedJob, JobPayload, PullOpening, Pullable};
 use crate::{Error, ErrorKind, Event, Headers, REPLAY_ID_HEADER, SinkKind, Source};
 
 /// A pull stops adding jobs once their payloads reach this size.
@@ -111,9 +111,20 @@ pub(super) struct Puller {
     pub(super) may_handle: bool,
 }
 
+/// One claim of a pull.
+struct PullClaim<'a> {
+    /// The name of the subscription or job kind.
+    name: &'a str,
+    found: &'a Pullable,
+    request: &'a PullRequest,
+    /// The session that gets the jobs: the worker's, or one that the claim opens.
+    session: Uuid,
+    worker: Option<Uuid>,
+}
+
 /// The result of a pull. At most one of the lists has entries.
 #[derive(Default)]
-pub(super) struct Leased {
+pub(super) struct LeasedJobs {
     pub(super) events: Vec<PulledDelivery>,
     pub(super) jobs: Vec<PulledJob>,
 }
@@ -163,35 +174,43 @@ impl Admin {
         source: Source,
         request: &PullRequest,
         puller: Puller,
-    ) -> Result<Leased, Error> {
+    ) -> Result<LeasedJobs, Error> {
         check(request)?;
         let mut waiter = self.pulls.waiter(name, Instant::now() + request.wait);
         loop {
             let (found, mut again_in) = self.look(name, source, puller).await?;
+
             // Workers advance a pending lane change too, but none may be running.
-            if let Some(up_to) = found.lanes_change_up_to
-                && !self.store.change_lanes(found.id, up_to).await?
-            {
-                tokio::time::sleep_until(
-                    waiter.deadline.min(Instant::now() + LANE_CHANGE_INTERVAL),
-                )
-                .await;
+            let is_changing_lanes = match found.lanes_change_up_to {
+                Some(up_to) => !self.store.change_lanes(found.id, up_to).await?,
+                None => false,
+            };
             // `has_due` does not cover jobs that have just changed lanes.
-            } else if found.has_due || found.lanes_change_up_to.is_some() {
+            let may_have_due = found.has_due || found.lanes_change_up_to.is_some();
+
+            if is_changing_lanes {
+                let next_check = Instant::now() + LANE_CHANGE_INTERVAL;
+                tokio::time::sleep_until(waiter.deadline.min(next_check)).await;
+            } else if may_have_due {
                 waiter.step_aside();
-                // A share of a queue belongs to a session, and lasts as long as its pull's jobs.
-                let own = puller.worker.filter(|_| found.limited_queue.is_none());
-                let session = own.unwrap_or_else(Uuid::new_v4);
-                let jobs;
-                (jobs, again_in) =
-                    self.claim_for((session, puller.worker), (name, &found), request).await?;
+
+                // A pull from a limited queue gets a session of its own even in a worker, because a
+                // share of the queue lasts as long as its session.
+                let reused = puller.worker.filter(|_| found.limited_queue.is_none());
+                let session = reused.unwrap_or_else(Uuid::new_v4);
+                let pull =
+                    PullClaim { name, found: &found, request, session, worker: puller.worker };
+                let (jobs, more_due_in) = self.claim_for(pull).await?;
+
                 let leased = self.issue_receipts(name, source, session, jobs).await?;
                 if !leased.events.is_empty() || !leased.jobs.is_empty() {
                     return Ok(leased);
                 }
+                again_in = more_due_in;
             }
+
             if !waiter.wait(again_in).await {
-                return Ok(Leased::default());
+                return Ok(LeasedJobs::default());
             }
         }
     }
@@ -210,12 +229,14 @@ impl Admin {
         let scope = Scope { subscriptions: subscriptions.as_slice(), in_lanes };
         let mut bounds = self.pulls.bounds.of(scope);
         let from = bounds.next();
+
         let sent_at = Instant::now();
         let found = self.store.find_pullable(name, &from, worker).await?;
         if worker.is_some() && found.as_ref().is_some_and(|found| found.worker_name.is_none()) {
             return Err(worker_ended());
         }
         let found = pullable(found, name, source, may_handle)?;
+
         self.pulls.note_seen(name, (found.id, found.has_lanes));
         if !found.has_due {
             bounds.record_scan(from, sent_at.elapsed(), None);
@@ -225,16 +246,14 @@ impl Admin {
     }
 
     /// Claims under the worker's session or a new one. Also returns when more jobs may be due.
-    async fn claim_for(
-        &self,
-        (session, worker): (Uuid, Option<Uuid>),
-        (name, found): (&str, &Pullable),
-        request: &PullRequest,
-    ) -> Result<(Vec<Claimed>, Duration), Error> {
+    async fn claim_for(&self, pull: PullClaim<'_>) -> Result<(Vec<ClaimedJob>, Duration), Error> {
+        let PullClaim { name, found, request, session, worker } = pull;
         let is_new = worker != Some(session);
+
         // A new session opens with the claim, to pay for only one synchronous commit.
         let opening = is_new.then(|| PullOpening::new(session, name, found, worker, request.lease));
         let mut first = opening.as_ref().map(PullOpening::query);
+
         let mut most = request.events_max;
         if let Some(queue) = &found.limited_queue
             && let Some(opening) = first.take()
@@ -246,6 +265,7 @@ impl Admin {
             // The limit may have been removed meanwhile.
             most = shares.get(&**queue).map_or(most, |share| share.slots);
         }
+
         let mut jobs = Vec::new();
         let mut again_in = Duration::MAX;
         if most > 0 {
@@ -257,15 +277,21 @@ impl Admin {
                 ..ClaimRequest::new(session, scope, most)
             };
             let claimed = claim(&self.store, &self.pulls.bounds, &request).await;
-            // A worker's next renewals find the jobs that it does not know.
+
+            // A failed claim may have committed. Under a worker's session its jobs are left,
+            // because the worker's next renewals find those that it does not know.
             if claimed.is_err()
                 && is_new
                 && let Err(error) = self.store.return_claims(session, &[]).await
             {
                 tracing::debug!(%error, "the pulled jobs return when their lease expires");
             }
-            (jobs, again_in) = claimed.map(|claim| (claim.jobs, claim.again_in))?;
+
+            let claimed = claimed?;
+            jobs = claimed.jobs;
+            again_in = claimed.again_in;
         }
+
         if is_new && (jobs.is_empty() || found.limited_queue.is_some() && jobs.len() < most) {
             // Release the unused slots.
             self.store.end_pulls(&[session], &[]).await?;
@@ -279,48 +305,54 @@ impl Admin {
         name: &str,
         source: Source,
         session: Uuid,
-        claimed: Vec<Claimed>,
-    ) -> Result<Leased, Error> {
-        let mut leased = Leased::default();
+        claimed: Vec<ClaimedJob>,
+    ) -> Result<LeasedJobs, Error> {
+        let mut leased = LeasedJobs::default();
         let mut broken = Decisions::default();
+
         for job in claimed {
             let lease = job.lease;
             let attempt = job.attempt;
             let is_replay = job.is_replay();
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
-            let unstarted = Ending::of(&job, End::Unstarted);
+            let unstarted = AttemptResult::of(&job, AttemptEnd::Unstarted);
             let discard = |error: String| {
-                let end = End::Outcome(Outcome::Discard(error));
-                broken.add(&Ending { end, ..unstarted }, Outage::default());
+                let end = AttemptEnd::Outcome(Outcome::Discard(error));
+                broken.add(&AttemptResult { end, ..unstarted }, Outage::default());
             };
-            match (job.found, source) {
-                (Ok(Found::Event(mut event)), Source::Events) => {
+
+            match (job.payload, source) {
+                (Ok(JobPayload::Event(mut event)), Source::Events) => {
                     mark_replay(&mut event, job.replay_id);
                     let idempotency_key = delivery_key(&event, name, job.own_key);
                     let pulled = Pulled { receipt, attempt, is_replay, event };
                     let timeout = job.policy.timeout;
                     leased.events.push(PulledDelivery { pulled, idempotency_key, timeout });
                 }
-                (Ok(Found::Enqueued(enqueued)), Source::Enqueue) => leased.jobs.push(PulledJob {
-                    receipt,
-                    id: lease.job_id,
-                    kind: name.to_owned(),
-                    arguments: enqueued.arguments,
-                    attempt,
-                    tenant: enqueued.tenant,
-                    key: enqueued.key,
-                    tick_at: enqueued.tick_at,
-                    timeout_ms: u64::try_from(job.policy.timeout.as_millis()).unwrap_or(u64::MAX),
-                    is_in_lane: receipt.is_in_lane(),
-                    is_last_attempt: job.budget.left <= 0,
-                    headers: enqueued.headers,
-                    idempotency_key: enqueued.idempotency_key,
-                }),
+                (Ok(JobPayload::Enqueued(enqueued)), Source::Enqueue) => {
+                    leased.jobs.push(PulledJob {
+                        receipt,
+                        id: lease.job_id,
+                        kind: name.to_owned(),
+                        arguments: enqueued.arguments,
+                        attempt,
+                        tenant: enqueued.tenant,
+                        key: enqueued.key,
+                        tick_at: enqueued.tick_at,
+                        timeout_ms: u64::try_from(job.policy.timeout.as_millis())
+                            .unwrap_or(u64::MAX),
+                        is_in_lane: receipt.is_in_lane(),
+                        is_last_attempt: job.budget.left <= 0,
+                        headers: enqueued.headers,
+                        idempotency_key: enqueued.idempotency_key,
+                    });
+                }
                 (Ok(_), Source::Events) => discard("the job has no event to deliver".into()),
                 (Ok(_), Source::Enqueue) => discard("the job has no arguments".into()),
                 (Err(error), _) => discard(error.chain()),
             }
         }
+
         write(&self.store, session, &mut broken).await?;
         Ok(leased)
     }
@@ -340,17 +372,21 @@ pub(super) fn pullable(
     may_handle: bool,
 ) -> Result<Pullable, Error> {
     let wants_jobs = source == Source::Enqueue;
-    let found = found.ok_or_else(|| match wants_jobs {
-        true => Error::new(ErrorKind::NotFound, format!("job kind `{name}` does not exist"))
-            .with_hint(format!("declare it: postrider jobs declare {name} --sink pull")),
-        false => subscriptions::not_found(name),
-    })?;
+    let Some(found) = found else {
+        if !wants_jobs {
+            return Err(subscriptions::not_found(name));
+        }
+        return Err(Error::new(ErrorKind::NotFound, format!("job kind `{name}` does not exist"))
+            .with_hint(format!("declare it: postrider jobs declare {name} --sink pull")));
+    };
+
     let invalid = |problem: String| {
         let field = if wants_jobs { "kind" } else { "subscription" };
         Error::new(ErrorKind::Invalid, format!("cannot pull: {problem}")).with_field(field)
     };
     let is_for_handlers = found.sink == SinkKind::Handler.as_str();
     let allow = format!("give a worker a token from `postrider tokens create --handles {name}`");
+
     Err(match (wants_jobs, found.job_timeout.is_some()) {
         (false, true) => invalid(format!("`{name}` is a job kind, not a subscription"))
             .with_hint(format!("use POST /v1/kinds/{name}/pull")),

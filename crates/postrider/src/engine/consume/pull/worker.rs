@@ -1,7 +1,7 @@
-//! A process that pulls under one session, which holds all its jobs until it stops renewing.
+//! A process that pulls under one session, to which its jobs stay leased until it stops renewing.
 //!
 //! The worker times its handlers itself, so a job that it still runs starts nowhere else. A job
-//! whose pull response was lost would be held for ever, so renewals say which jobs the worker has.
+//! whose pull response was lost would stay leased for ever, so renewals list the worker's jobs.
 
 use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
@@ -61,6 +61,7 @@ impl NewPullWorker {
                 return Err(Invalid::new(field, problem).into());
             }
         }
+
         if self.subscriptions.len() + self.kinds.len() > HANDLED_MAX {
             let problem =
                 format!("a worker can pull at most {HANDLED_MAX} subscriptions and kinds");
@@ -93,6 +94,7 @@ impl Admin {
         may_handle: impl Fn(&str) -> bool,
     ) -> Result<Uuid, Error> {
         new.check()?;
+
         let mut handled = Vec::new();
         for (field, names, source) in [
             ("subscriptions", &new.subscriptions, Source::Events),
@@ -105,8 +107,9 @@ impl Admin {
                 handled.push(pullable(found, name, source, may_handle(name))?.id);
             }
         }
+
         let id = Uuid::new_v4();
-        self.store.open_worker(id, (&new.name, &new.client), new.lease, &handled).await?;
+        self.store.open_worker(id, &new.name, &new.client, new.lease, &handled).await?;
         Ok(id)
     }
 
@@ -174,7 +177,7 @@ impl PullWorker<'_> {
     }
 
     /// Extends the session, and says of each job whether it may go on. `receipts` must name all
-    /// that the worker holds: the attempts of other jobs fail once their pull is 30 s old.
+    /// that the worker has: the attempts of other jobs fail once their pull is 30 s old.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a lease out of range, or over [`WORKER_JOBS_MAX`]
@@ -188,30 +191,37 @@ impl PullWorker<'_> {
             let problem = format!("must be at most {WORKER_JOBS_MAX}, got {}", receipts.len());
             return Err(Invalid::new("receipts", problem).into());
         }
+
         self.keep_alive(lease).await?;
         let leases = self.admin.store.worker_leases(self.id, UNKNOWN_FOR_MAX).await?;
         self.give_up_unknown(&leases, receipts).await?;
-        let running = leases.iter().flat_map(|held| {
-            receipts_of(held).filter(|receipt| !held.cancelled_ids.contains(&receipt.lease.job_id))
+
+        let running = leases.iter().flat_map(|leased| {
+            receipts_of(leased)
+                .filter(|receipt| !leased.cancelled_ids.contains(&receipt.lease.job_id))
         });
         let running: HashSet<JobLease> = running.map(|receipt| receipt.lease).collect();
-        let status = |receipt: &Receipt| match running.contains(&receipt.lease) {
-            true => ReceiptStatus::Taken,
-            false => ReceiptStatus::Stale,
+        let status = |receipt: &Receipt| {
+            if running.contains(&receipt.lease) {
+                ReceiptStatus::Taken
+            } else {
+                ReceiptStatus::Stale
+            }
         };
         Ok(receipts.iter().map(status).collect())
     }
 
-    /// Ends the session. The jobs that it still holds are due at once, without using an attempt.
+    /// Ends the session. Its remaining jobs are due at once, without using an attempt.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn close(self) -> Result<(), Error> {
-        // This also proves that the id is a worker's, and not an engine's.
+        // The renewal also proves that the id is a worker's, and not an engine's.
         self.keep_alive(PullRequest::default().lease).await?;
+
         let store = &self.admin.store;
         let leases = store.worker_leases(self.id, Duration::ZERO).await?;
-        let sessions = leases.iter().map(|held| held.session).chain([self.id]);
+        let sessions = leases.iter().map(|leased| leased.session).chain([self.id]);
         for session in BTreeSet::from_iter(sessions) {
             store.return_claims(session, &[]).await?;
             store.close_session(session).await?;
@@ -223,17 +233,19 @@ impl PullWorker<'_> {
     /// Fails the old jobs that the worker does not know, and finishes interrupted settles.
     async fn give_up_unknown(self, leases: &[WorkerLease], known: &[Receipt]) -> Result<(), Error> {
         let known: HashSet<JobLease> = known.iter().map(|receipt| receipt.lease).collect();
-        let old = || leases.iter().filter(|held| held.is_old);
+        let old = || leases.iter().filter(|leased| leased.is_old);
         let unknown = old().flat_map(receipts_of).filter(|receipt| !known.contains(&receipt.lease));
+
         // The attempt counts, because the job itself may be what the worker could not read.
         let error = "the job or its outcome was lost between the server and the worker".to_owned();
         let refusal = Refusal { error, delay: Some(Duration::ZERO), permanent: false };
         for receipts in Vec::from_iter(unknown).chunks(PULL_MAX) {
             self.admin.refuse(receipts, &refusal).await?;
         }
+
         let (sessions, tokens): (Vec<Uuid>, Vec<i64>) = old()
-            .filter(|held| held.job_ids.is_empty())
-            .map(|held| (held.session, held.token))
+            .filter(|leased| leased.job_ids.is_empty())
+            .map(|leased| (leased.session, leased.token))
             .unzip();
         if !tokens.is_empty() {
             self.admin.store.let_go(&tokens).await?;
@@ -243,9 +255,9 @@ impl PullWorker<'_> {
     }
 }
 
-fn receipts_of(held: &WorkerLease) -> impl Iterator<Item = Receipt> {
-    let WorkerLease { session, token, .. } = *held;
-    held.job_ids.iter().map(move |&job_id| Receipt {
+fn receipts_of(leased: &WorkerLease) -> impl Iterator<Item = Receipt> {
+    let WorkerLease { session, token, .. } = *leased;
+    leased.job_ids.iter().map(move |&job_id| Receipt {
         session,
         lease: JobLease { job_id, token },
         lane: None,

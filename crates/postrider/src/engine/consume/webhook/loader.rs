@@ -1,4 +1,4 @@
-//! Loads endpoints for deliveries, batching concurrent requests into one query.
+//! Loads endpoints for deliveries, with one query for all concurrent requests.
 //!
 //! Every result is read after its request was made, so no delivery goes to an endpoint that was
 //! already disabled, deleted or moved.
@@ -24,20 +24,20 @@ pub(crate) enum Lookup {
 }
 
 /// A lookup result or the database's error.
-type Reply = Result<Lookup, Arc<Error>>;
+type LookupReply = Result<Lookup, Arc<Error>>;
 
 /// The pending requests.
 #[derive(Default)]
-struct Requests {
-    waiting: HashMap<i64, Vec<oneshot::Sender<Reply>>>,
-    is_at_work: bool,
+struct PendingLookups {
+    waiting: HashMap<i64, Vec<oneshot::Sender<LookupReply>>>,
+    has_task: bool,
 }
 
 /// Reads endpoints.
 pub(crate) struct Loader {
     store: Store,
     webhooks: Webhooks,
-    requests: Mutex<Requests>,
+    requests: Mutex<PendingLookups>,
 }
 
 impl Loader {
@@ -46,16 +46,17 @@ impl Loader {
     }
 
     /// Loads the current state of an endpoint.
-    pub(crate) async fn load(self: &Arc<Self>, id: i64) -> Reply {
+    pub(crate) async fn load(self: &Arc<Self>, id: i64) -> LookupReply {
         let (sender, reply) = oneshot::channel();
         let is_first = {
             let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
             requests.waiting.entry(id).or_default().push(sender);
-            !std::mem::replace(&mut requests.is_at_work, true)
+            !std::mem::replace(&mut requests.has_task, true)
         };
         if is_first {
             tokio::spawn(Arc::clone(self).answer());
         }
+
         let gone = |_| Arc::new(Error::new(crate::ErrorKind::Busy, "the process is stopping"));
         reply.await.map_err(gone)?
     }
@@ -63,16 +64,17 @@ impl Loader {
     /// Serves requests until none is pending. Requests that arrive during a query share the next.
     async fn answer(self: Arc<Self>) {
         loop {
-            // Let deliveries from the same claim join this batch.
+            // Let deliveries from the same claim join this query.
             tokio::task::yield_now().await;
             let waiting = {
                 let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
-                requests.is_at_work = !requests.waiting.is_empty();
+                requests.has_task = !requests.waiting.is_empty();
                 std::mem::take(&mut requests.waiting)
             };
             if waiting.is_empty() {
                 return;
             }
+
             let ids: Vec<i64> = waiting.keys().copied().collect();
             let mut found = match self.store.endpoints_to_call(&ids, &self.webhooks).await {
                 Ok(found) => found,
@@ -83,8 +85,9 @@ impl Loader {
                     continue;
                 }
             };
+
             for (id, senders) in waiting {
-                let reply: Reply = match found.remove(&id) {
+                let reply: LookupReply = match found.remove(&id) {
                     None => Ok(Lookup::Gone),
                     Some(Ok(endpoint)) => Ok(Lookup::Ready(Arc::new(endpoint))),
                     Some(Err(error)) => Ok(Lookup::Closed(Arc::new(error))),

@@ -11,9 +11,10 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::capacity::Queues;
-use super::holdings::Holdings;
-use super::taker::{Room, Takers};
+use super::dispatcher::{Dispatchers, Room};
+use super::leases::SessionLeases;
 use crate::Error;
+use crate::model::duration::pause_after;
 
 /// The reload interval when no change is notified.
 const REFRESH_EVERY: Duration = Duration::from_secs(5);
@@ -22,7 +23,7 @@ const REFRESH_SOON: Duration = Duration::from_secs(1);
 
 /// The settings as a session last read them.
 #[derive(Debug, Default)]
-pub(super) struct Rules {
+pub(super) struct LiveSettings {
     pub(super) queues: Queues,
     /// The subscriptions that have lanes.
     pub(super) with_lanes: HashSet<i32>,
@@ -32,53 +33,76 @@ pub(super) struct Rules {
     has_served_sinks: bool,
 }
 
-impl Rules {
+impl LiveSettings {
     /// Reloads the settings if that is due.
-    pub(super) async fn refresh(&mut self, of: &Holdings, takers: &Takers) -> Result<(), Error> {
+    pub(super) async fn refresh(
+        &mut self,
+        leases: &SessionLeases,
+        dispatchers: &Dispatchers,
+    ) -> Result<(), Error> {
         if self.refresh_at.is_some_and(|at| at > Instant::now()) {
             return Ok(());
         }
-        let is_stable =
-            self.refresh_lanes(of, takers).await? & self.refresh_shares(of, takers).await?;
-        let wait = if is_stable { REFRESH_EVERY } else { REFRESH_SOON };
-        self.refresh_at = Some(Instant::now() + wait);
+
+        let are_lanes_stable = self.refresh_lanes(leases, dispatchers).await?;
+        let began = Instant::now();
+        let are_shares_stable = self.refresh_shares(leases, dispatchers).await?;
+
+        // Dividing spare slots reads the jobs as a claim's full scan does, so it is paced like one.
+        let pause = pause_after(began.elapsed(), 10);
+        let wait = if are_lanes_stable && are_shares_stable { REFRESH_EVERY } else { REFRESH_SOON };
+        self.refresh_at = Some(Instant::now() + wait.max(pause));
         Ok(())
     }
 
     /// Reloads which subscriptions have lanes, and moves jobs whose lane definition changed.
     /// Returns whether all moves are complete.
-    async fn refresh_lanes(&mut self, of: &Holdings, takers: &Takers) -> Result<bool, Error> {
-        let served: Vec<i32> = takers.keys().copied().collect();
-        let with_lanes = of.store.with_lanes(&served).await?;
+    async fn refresh_lanes(
+        &mut self,
+        leases: &SessionLeases,
+        dispatchers: &Dispatchers,
+    ) -> Result<bool, Error> {
+        let served: Vec<i32> = dispatchers.keys().copied().collect();
+        let with_lanes = leases.store.with_lanes(&served).await?;
+
         let mut is_stable = true;
         for (subscription, change) in &with_lanes {
             if let Some(up_to) = change {
-                is_stable &= of.store.change_lanes(*subscription, *up_to).await?;
+                is_stable &= leases.store.change_lanes(*subscription, *up_to).await?;
             }
         }
+
         self.with_lanes = with_lanes.into_iter().map(|(id, _)| id).collect();
         Ok(is_stable)
     }
 
     /// Updates the session's shares of limited queues. Returns whether the shares are stable.
-    async fn refresh_shares(&mut self, of: &Holdings, takers: &Takers) -> Result<bool, Error> {
+    async fn refresh_shares(
+        &mut self,
+        leases: &SessionLeases,
+        dispatchers: &Dispatchers,
+    ) -> Result<bool, Error> {
         let unused = self.queues.unused();
         if !unused.is_empty() {
-            of.store.leave_queues(of.session, &unused).await?;
+            leases.store.leave_queues(leases.session, &unused).await?;
             self.queues.forget(&unused);
         }
+
         let (names, queues) = self.queues.all();
         // Usage must not grow while it is being reported.
         let taken = queues.iter().map(|slots| i32::try_from(slots.freeze()).unwrap_or(i32::MAX));
         let taken: Vec<i32> = taken.collect();
-        // Handlers are registered when the session opens; sinks come and go.
-        let sinks = takers
-            .iter()
-            .filter(|(_, taker)| !matches!(taker.room(), Room::FreeSlots | Room::OneSlot(_)));
+
+        // The report also updates the session's list of sinks, which come and go. Handlers were
+        // registered when the session opened.
+        let sinks = dispatchers.iter().filter(|(_, dispatcher)| {
+            !matches!(dispatcher.room(), Room::FreeSlots | Room::OneSlot(_))
+        });
         let sinks: Vec<i32> = sinks.map(|(id, _)| *id).collect();
         self.has_served_sinks |= !sinks.is_empty();
         let sinks = self.has_served_sinks.then_some(&sinks[..]);
-        let shares = of.store.queue_shares(of.session, &names, &taken, sinks).await?;
+
+        let shares = leases.store.queue_shares(leases.session, &names, &taken, sinks).await?;
         let mut is_stable = true;
         for ((name, slots), taken) in names.iter().zip(queues).zip(taken) {
             let share = shares.get(&**name);

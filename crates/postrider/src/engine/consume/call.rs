@@ -1,0 +1,165 @@
+//! One call of a consumer, which attempts one job or a batch of them.
+//!
+//! A consumer returns a [`CallResult`]. A call that times out, panics or is stopped returns
+//! nothing, but some of its jobs may have ended already: a sink has delivered a part of its batch,
+//! or a handler has committed. A consumer saves such results in its [`CallContext`], and the
+//! supervisor looks there only if the call did not return.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use serde::Serialize;
+use serde_json::value::RawValue;
+use tokio::sync::watch;
+
+use crate::engine::settle::AttemptEnd;
+
+/// Why the supervisor's wait for a call ended.
+pub(crate) enum CallExit {
+    Returned,
+    /// The consumer panicked with this message.
+    Panicked(String),
+    /// The call took longer than this limit.
+    TimedOut(Duration),
+    /// The engine stopped the call, through no fault of its jobs.
+    Stopped(StopReason),
+}
+
+/// Why a consumer should stop.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum StopReason {
+    Timeout,
+    Cancelled,
+    Shutdown,
+    /// Another process may be running the jobs.
+    LeaseLost,
+}
+
+/// How the attempts of one call ended. Jobs are named by their index in the call.
+///
+/// The lists end after their last entry that says something, so the usual call allocates neither.
+#[derive(Debug, Default)]
+pub(crate) struct CallResult {
+    /// The end of every job that has none of its own.
+    pub(super) end: Option<AttemptEnd>,
+    /// The ends of single jobs of a batch.
+    own_ends: Vec<Option<AttemptEnd>>,
+    /// Whether the consumer completed each job in a transaction, which may not have committed.
+    completed: Vec<bool>,
+    /// Details to store with the failed attempt of a call's only job, such as a webhook's response.
+    pub(super) report: Option<Box<RawValue>>,
+}
+
+impl CallResult {
+    /// Returns the result of a call whose jobs all ended with `end`.
+    pub(super) fn of(end: AttemptEnd) -> Self {
+        Self { end: Some(end), ..Self::default() }
+    }
+
+    /// Returns a result with an end, or none, for each job.
+    pub(super) fn of_each(own_ends: Vec<Option<AttemptEnd>>) -> Self {
+        Self { own_ends, ..Self::default() }
+    }
+
+    #[cfg(feature = "webhook")]
+    pub(super) fn with_report(self, report: Option<Box<RawValue>>) -> Self {
+        Self { report, ..self }
+    }
+
+    /// Gives the job at `index` an end of its own.
+    pub(super) fn set_own_end(&mut self, index: usize, end: AttemptEnd) {
+        *entry(&mut self.own_ends, index) = Some(end);
+    }
+
+    pub(super) fn has_own_end(&self, index: usize) -> bool {
+        self.own_ends.get(index).is_some_and(Option::is_some)
+    }
+
+    /// Notes that the consumer completed the job at `index` in a transaction.
+    pub(super) fn set_completed(&mut self, index: usize) {
+        *entry(&mut self.completed, index) = true;
+    }
+
+    pub(super) fn is_completed(&self, index: usize) -> bool {
+        self.completed.get(index) == Some(&true)
+    }
+
+    /// Takes the end of the job at `index`. Ask in order, because the last of the call's
+    /// `job_count` jobs takes the common end, which spares the usual call a copy of its output.
+    pub(super) fn take_end(&mut self, index: usize, job_count: usize) -> Option<AttemptEnd> {
+        let own_end = self.own_ends.get_mut(index).and_then(Option::take);
+        let is_last = index + 1 == job_count;
+        own_end.or_else(|| if is_last { self.end.take() } else { self.end.clone() })
+    }
+}
+
+/// Returns an entry of `list`, which grows to have it.
+fn entry<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
+    if list.len() <= index {
+        list.resize_with(index + 1, T::default);
+    }
+    &mut list[index]
+}
+
+/// A running call's connection to its supervisor: the request to stop, and the saved results.
+#[derive(Debug)]
+pub(crate) struct CallContext {
+    stop_request: watch::Sender<Option<StopReason>>,
+    /// `None` once the results were taken. Whatever is saved after that is ignored.
+    saved: Mutex<Option<CallResult>>,
+}
+
+impl CallContext {
+    pub(super) fn new() -> Arc<Self> {
+        let saved = Mutex::new(Some(CallResult::default()));
+        Arc::new(Self { stop_request: watch::Sender::new(None), saved })
+    }
+
+    /// Changes the results that count even if the call never returns.
+    pub(super) fn save(&self, change: impl FnOnce(&mut CallResult)) {
+        if let Some(saved) = self.saved().as_mut() {
+            change(saved);
+        }
+    }
+
+    /// Lists the indexes of those of the call's `job_count` jobs that have no saved result. Returns
+    /// `None` if the call is over.
+    pub(super) fn open_jobs(&self, job_count: usize) -> Option<Vec<usize>> {
+        let saved = self.saved();
+        let saved = saved.as_ref()?;
+        let is_open = |index: &usize| !saved.has_own_end(*index) && !saved.is_completed(*index);
+        Some((0..job_count).filter(is_open).collect())
+    }
+
+    /// Builds the value that a consumer returns: its saved results, and `end` for the other jobs.
+    pub(super) fn finish(&self, end: AttemptEnd) -> CallResult {
+        CallResult { end: Some(end), ..self.take_saved().unwrap_or_default() }
+    }
+
+    /// Takes the saved results. Returns `None` if they were taken before.
+    pub(super) fn take_saved(&self) -> Option<CallResult> {
+        self.saved().take()
+    }
+
+    /// Asks the consumer to stop. Returns whether it is awaiting that request.
+    pub(super) fn ask_to_stop(&self, reason: StopReason) -> bool {
+        // Receivers are counted before the request too, because the request ends their wait.
+        let is_awaiting = self.stop_request.receiver_count() > 0;
+        self.stop_request.send_replace(Some(reason));
+        is_awaiting || self.stop_request.receiver_count() > 0
+    }
+
+    /// Resolves when the consumer should stop.
+    pub(super) async fn stop_requested(&self) -> StopReason {
+        // The sender lives as long as `self`, so only the request ends the wait.
+        let mut requests = self.stop_request.subscribe();
+        let reason = requests.wait_for(Option::is_some).await.map(|reason| *reason);
+        reason.ok().flatten().unwrap_or(StopReason::Shutdown)
+    }
+
+    fn saved(&self) -> MutexGuard<'_, Option<CallResult>> {
+        // A panic cannot leave the results inconsistent.
+        self.saved.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
