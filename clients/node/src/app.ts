@@ -21,7 +21,7 @@ import { flushHooks, type Hook } from "./hooks.js";
 import { stringify } from "./json.js";
 import type { Delivery, Received } from "./messages.js";
 import { checkSchema, checkStored, type StandardSchema, validated } from "./payloads.js";
-import type { Target } from "./program.js";
+import { programIsVersion01, type Target } from "./program.js";
 import { Recorder } from "./recorder.js";
 import type { Logger } from "./report.js";
 import type { Handler } from "./run.js";
@@ -82,6 +82,7 @@ interface Handled {
   declared: ReturnType<typeof declaration>;
   handler: Handler;
   takesBatch?: boolean;
+  completesInTransaction: boolean | undefined;
   backfill?: string | undefined;
 }
 
@@ -166,7 +167,7 @@ export class App {
   ): JobKind<Input>;
   job(name: string, ...rest: unknown[]): JobKind {
     const [options, handle] = split<KindOptions<unknown, unknown>, JobHandler<unknown>>(rest);
-    const { arguments: schema, ...policy } = options;
+    const { arguments: schema, completesInTransaction, ...policy } = options;
     checkSchema("arguments", schema);
     const call: JobHandler<unknown> = !schema
       ? handle
@@ -178,6 +179,7 @@ export class App {
       section: "kinds",
       declared: declaration(name, policy),
       handler: { call, written: handle },
+      completesInTransaction,
     });
     return new JobKind(name, schema, this.#recorder);
   }
@@ -424,6 +426,12 @@ export class App {
     const declaredIn = (section: Handled["section"]) =>
       handled.filter((each) => each.section === section).map((each) => each.declared);
     const batchHandlers = handled.flatMap((each) => (each.takesBatch ? [each.declared.name] : []));
+
+    // An older program notices such handlers by itself, after their first `complete`.
+    const completing = handled.filter((each) => each.completesInTransaction);
+    const isDeclared = completing.length > 0 && !(await programIsVersion01());
+    const completingNames = completing.map((each) => each.declared.name);
+
     const start = stringify({
       type: "start",
       protocol: 1,
@@ -431,9 +439,10 @@ export class App {
       types: [...this.#types.values()],
       kinds: declaredIn("kinds"),
       subscriptions: declaredIn("subscriptions"),
-      // Only if needed, because an older program refuses these two.
+      // Only if needed, because an older program refuses these three.
       fleet: more.database?.fleet && true,
       batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
+      completes_in_transaction: isDeclared ? completingNames : undefined,
       backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
       periodic: periodic.map((each) => each.declared),
     });
@@ -460,7 +469,8 @@ function subscribed(
   types: Source | readonly Source[],
   options: SubscriptionOptions<unknown>,
 ) {
-  const { data, tenant, filter, coalesce, batch, backfill, ...policy } = options;
+  const { data, tenant, filter, coalesce, batch, ...more } = options;
+  const { backfill, completesInTransaction, ...policy } = more;
   checkSchema("data", data);
   if (batch !== undefined) checkBatch(batch);
   const sources = [types].flat();
@@ -473,7 +483,8 @@ function subscribed(
   const hasSchema = data !== undefined || defined.some((type) => type.schema);
   const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
   const declared = { ...declaration(name, policy), globs, tenant, filter, coalesce, batch };
-  return { section: "subscriptions" as const, declared, backfill, parse, hasSchema };
+  const section = "subscriptions" as const;
+  return { section, declared, backfill, completesInTransaction, parse, hasSchema };
 }
 
 /** Reads the optional options and the handler that follows them. */

@@ -31,6 +31,8 @@ export interface Policy {
   discardEvent?: string | { name: string };
   /** A declaration never overwrites one with a higher version. */
   version?: number;
+  /** Says that the handler calls `complete`, so that batched deliveries get a row each. */
+  completesInTransaction?: boolean;
 }
 
 export interface KindOptions<Input, Output> extends Policy {

@@ -51,6 +51,14 @@ export function runProgram(database: Target, words: readonly string[]): Promise<
   });
 }
 
+/** Whether the program is too old for the newer fields of the first line, which it refuses. */
+export function programIsVersion01(): Promise<boolean> {
+  return new Promise((resolve) => {
+    // A program that cannot run is reported when it is started.
+    execFile(findProgram(), ["--version"], (_, said) => resolve(said.startsWith("postrider 0.1.")));
+  });
+}
+
 export function startProgram(database: Target, words: readonly string[]): Child {
   const env = variables(database);
   // In a session of its own, the engine gets no Ctrl-C before the worker has decided.

@@ -30,7 +30,7 @@ from ._fleet import Fleet, fleet_of_environment
 from ._json import Encode, dumps, exact_float
 from ._messages import Batch, Delivery, Job
 from ._models import annotated_parser, parser, unchanged
-from ._program import Program
+from ._program import Program, program_is_version_0_1
 from ._session import Session, Work
 from ._signals import exit_despite_threads, exit_now, exit_soon, noticing_signals, run_until_signal
 from ._supervised import Supervised
@@ -139,6 +139,7 @@ class App:
     ) -> Callable[[Callable[[Job[T]], R]], JobKind[T, R]]:
         """Declares a job kind. The `T` of the handler's `Job[T]` is the type of its arguments."""
         reject_unknown(policy, Policy)
+        completes = policy.pop("completes_in_transaction", False)
         declared = declaration(named(name), policy)
 
         def register(function: Callable[[Job[T]], R]) -> JobKind[T, R]:
@@ -147,7 +148,11 @@ class App:
             def prepare(job: Job) -> None:
                 job.arguments = parse(job.arguments, "arguments")
 
-            handler = Handler.of(function, None if parse is unchanged else prepare)
+            handler = Handler.of(
+                function,
+                None if parse is unchanged else prepare,
+                completes_in_transaction=completes,
+            )
             self._handle("kinds", declared, handler)
             kind = JobKind[T, R](name, parse, self.schema, self._encode, self._parse_float)
             functools.update_wrapper(kind, function, updated=[])
@@ -183,6 +188,7 @@ class App:
         if takes_batch or options.get("batch") is not None:
             check_batch(options["batch"])
         backfill = options.pop("backfill", None)
+        completes = options.pop("completes_in_transaction", False)
         globs = [each if isinstance(each, str) else each.name for each in types]
         declared = {**declaration(named(name), options), "globs": globs}
         if not types:
@@ -196,7 +202,9 @@ class App:
                 event = delivery.event
                 event.data = parsers.get(event.type, other)(event.data, "data")
 
-            handler = Handler.of(function, prepare, takes_batch=takes_batch)
+            handler = Handler.of(
+                function, prepare, takes_batch=takes_batch, completes_in_transaction=completes
+            )
             self._handle("subscriptions", declared, handler)
             if backfill:
                 self._backfills[name] = backfill
@@ -336,6 +344,11 @@ class App:
         # Only if needed, because an older program refuses the field.
         if batch_handlers := [name for name, handler in handlers.items() if handler.takes_batch]:
             line["batch_handlers"] = batch_handlers
+
+        # An older program notices such handlers by itself, after their first `complete`.
+        completing = [name for name, each in handlers.items() if each.completes_in_transaction]
+        if completing and not program_is_version_0_1():
+            line["completes_in_transaction"] = completing
         return dumps(line, encode=self._encode)
 
     def _handlers_of(self, queues: Mapping[str, object] | None) -> dict[str, Handler]:

@@ -76,6 +76,7 @@ class Handler:
     prepare: Callable[[Any], None] | None = None
     """Parses the payload in place."""
     takes_batch: bool = False
+    completes_in_transaction: bool = False
 
     @classmethod
     def of(
@@ -84,8 +85,10 @@ class Handler:
         prepare: Callable[[Any], None] | None = None,
         *,
         takes_batch: bool = False,
+        completes_in_transaction: bool = False,
     ) -> "Handler":
-        return cls(function, inspect.iscoroutinefunction(function), prepare, takes_batch)
+        is_async = inspect.iscoroutinefunction(function)
+        return cls(function, is_async, prepare, takes_batch, completes_in_transaction)
 
 
 def name_of(message: Job | Delivery) -> str:

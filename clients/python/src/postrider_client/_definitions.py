@@ -47,6 +47,8 @@ class Policy(TypedDict, total=False):
     """The type of an event to record when a job is discarded, with the job's payload."""
     version: int
     """A declaration never overwrites one with a higher version."""
+    completes_in_transaction: bool
+    """Says that the handler calls `complete`, so that batched deliveries get a row each."""
 
 
 class DeliveryOptions(Policy, total=False):

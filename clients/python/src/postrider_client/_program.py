@@ -24,6 +24,12 @@ def find_program() -> str:
     raise EngineError("cannot find the program `postrider`", hint=hint)
 
 
+def program_is_version_0_1() -> bool:
+    """Whether the program is too old for the newer fields of the first line, which it refuses."""
+    ended = subprocess.run([find_program(), "--version"], capture_output=True, check=False)
+    return ended.stdout.startswith(b"postrider 0.1.")
+
+
 def failure(code: int) -> EngineError:
     how = f"was killed by signal {-code}" if code < 0 else f"exited with code {code}"
     return EngineError(f"the engine {how}", hint="Its standard error may say why.")
