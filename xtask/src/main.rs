@@ -19,6 +19,7 @@ mod released;
 mod services;
 mod setup;
 mod site;
+mod sql;
 mod test;
 mod tidy;
 mod workspace;
@@ -47,6 +48,7 @@ Tasks:
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
   check                all lints and checks; .ci/run adds the basic and the full tests
   released             prepare the released programs and sources for the compatibility tests
+  sql NAME             print a statement or a file of functions as the server gets it; see --help
   mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
   compare [OPTIONS]    measure Postrider beside other PostgreSQL job queues; see --help
   package [PARTS]      build the portable program and its packages in target/dist; see --help
@@ -86,6 +88,7 @@ async fn main() -> ExitCode {
         ("quick", []) => quick::run().await,
         ("check", []) => check::run().await,
         ("released", []) => released::prepare().await,
+        ("sql", rest) => sql::run(rest),
         ("mutants", rest) => mutants::run(rest).await,
         ("compare", rest) => compare::run(rest).await,
         ("package", rest) => package::build(rest).await,

@@ -13,6 +13,7 @@ use crate::process::{
 use crate::services::{self, Services};
 use anyhow::{Context as _, bail, ensure};
 use list::{Judge, Mutant};
+use patch::Original;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -44,6 +45,7 @@ pub(crate) async fn run(names: &[String]) -> anyhow::Result<()> {
 }
 
 async fn judge_all(mutants: &[Mutant], services: &Services, scratch: &Path) -> anyhow::Result<()> {
+    let original = Original::read(Path::new(crate::sql::DIRECTORY))?;
     let filters: BTreeSet<&String> = mutants.iter().flat_map(|one| one.judge.filters()).collect();
     let mut tests = PathBuf::new();
     if !filters.is_empty() {
@@ -63,13 +65,13 @@ async fn judge_all(mutants: &[Mutant], services: &Services, scratch: &Path) -> a
         let began = Instant::now();
         let catcher = match &mutant.judge {
             Judge::Tests(filters) => {
-                patch::write(&tests, &mutant.edits, &copy)?;
+                original.write(&tests, &mutant.edits, &copy)?;
                 let invalid = first_failure(tests_of(&copy, [VALIDITY], services)).await?;
                 ensure!(invalid.is_none(), "`{}` is not valid SQL", mutant.name);
                 first_failure(tests_of(&copy, filters, services)).await?
             }
             Judge::Torture { options, rule } => {
-                patch::write(Path::new("target/release/postrider"), &mutant.edits, &copy)?;
+                original.write(Path::new("target/release/postrider"), &mutant.edits, &copy)?;
                 finding(&copy, options, rule, scratch).await?
             }
         };

@@ -6,11 +6,13 @@
 
 mod circles;
 mod edges;
+mod job_tables;
 mod layers;
 mod lexer;
 mod links;
 mod rust;
 mod sql;
+mod sql_files;
 mod text;
 
 use crate::process::{announce, output};
@@ -91,6 +93,8 @@ pub(crate) async fn run() -> anyhow::Result<()> {
 
 fn check(file: &File) -> Vec<Problem> {
     let mut problems = text::check(file);
+    problems.extend(sql_files::check(file));
+    problems.extend(job_tables::check(file));
     if file.is_rust() {
         let source = lexer::Source::of(&file.text);
         problems.extend(rust::check(file, &source));

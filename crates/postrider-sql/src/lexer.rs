@@ -2,7 +2,8 @@
 
 /// Returns `text` with each byte of its comments and quoted text replaced by a space, so that a
 /// search finds only code, at its offset in `text`. The body of a function, in `$$`, is code.
-pub(crate) fn code_of(text: &str) -> String {
+#[must_use]
+pub fn code_of(text: &str) -> String {
     let mut code = String::with_capacity(text.len());
 
     while let Some(next) = text[code.len()..].chars().next() {

@@ -21,6 +21,7 @@ use std::{fmt, io};
 pub use self::bindings::{call_bindings, query_bindings};
 use self::expand::Parts;
 pub use self::header::Parameter;
+pub use self::lexer::code_of;
 pub use self::statement::Statement;
 
 /// The folders that are compiled, below the crate's `sql`.

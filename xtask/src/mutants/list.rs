@@ -3,10 +3,7 @@
 use anyhow::Context as _;
 use serde::Deserialize;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-
-/// The directory that the files of edits are relative to.
-const SOURCES: &str = "crates/postrider/sql";
+use std::path::Path;
 
 /// A deliberate fault.
 #[derive(Debug, Deserialize)]
@@ -21,9 +18,9 @@ pub(super) struct Mutant {
     pub(super) survives: Option<String>,
 }
 
-/// A file, a text that occurs in it once, and the replacement.
+/// A file relative to the library's `sql`, a text that occurs in it once, and the replacement.
 #[derive(Debug, Deserialize)]
-pub(super) struct Edit(pub(super) PathBuf, pub(super) String, pub(super) String);
+pub(super) struct Edit(pub(super) String, pub(super) String, pub(super) String);
 
 /// What should notice a mutant.
 #[derive(Debug, Deserialize)]
@@ -54,9 +51,6 @@ pub(super) fn read(root: &Path) -> anyhow::Result<Vec<Mutant>> {
             .with_context(|| format!("cannot read {}", path.display()))?;
         for (name, mut mutant) in list {
             mutant.name = format!("{}: {name}", path.file_stem().unwrap_or_default().display());
-            for Edit(file, ..) in &mut mutant.edits {
-                *file = root.join(SOURCES).join(&*file);
-            }
             all.push(mutant);
         }
     }

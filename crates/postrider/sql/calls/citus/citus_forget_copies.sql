@@ -1,5 +1,6 @@
--- Older programs let Citus copy their functions and types, but no tables, from the coordinator to every
--- node. This ends the copying, and drops the copies on a node that has nothing else, so that it can be migrated.
+-- Older programs let Citus copy their functions and types, but no tables, from the coordinator to
+-- every node. This ends the copying, and drops the copies on a node that has nothing else, so that
+-- it can be migrated.
 do $$
 declare
   copy record;
