@@ -24,23 +24,26 @@ const LOCKED: &str = "
     select count(*) from pg_locks l join pg_inherits i on i.inhrelid = l.relation
     where l.pid = pg_backend_pid() and i.inhparent = 'postrider.event'::regclass";
 
-const FREQUENT: [&str; 8] = [
-    "fanout_plain",
-    "fanout_single",
-    "fanout_retry",
-    "endpoint_expand",
-    "lease_jobs",
-    "lease_payloads",
-    "lanes_fail",
-    "rescue_jobs",
+/// Frequent statements, each with the partitions that it locks: the ten days that `recent_event`
+/// plans for, and in a fan-out that can make batches also the default partition.
+const FREQUENT: [(&str, i64); 10] = [
+    ("fanout_plain", 10),
+    ("fanout_single", 10),
+    ("fanout_general", 11),
+    ("fanout_retry", 11),
+    ("endpoint_expand", 10),
+    ("lease_jobs", 10),
+    ("lease_jobs_enqueued", 0),
+    ("lease_payloads", 10),
+    ("lanes_fail", 10),
+    ("rescue_jobs", 10),
 ];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn events_of_any_age_are_delivered_without_locking_every_partition() {
     let fixture = Fixture::new().await;
     fixture.sql(PAST).await;
-    let expected = FREQUENT.map(|name| (name, 10));
-    for (name, partitions) in expected.into_iter().chain([("lease_jobs_enqueued", 0)]) {
+    for (name, partitions) in FREQUENT {
         let statement = Statement::named(name);
         let plan = format!(
             "begin; set local plan_cache_mode = force_generic_plan; {}; explain execute {name}{}",
