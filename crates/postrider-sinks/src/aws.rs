@@ -127,6 +127,7 @@ impl<A: Api> Aws<A> {
         let variables = [A::ENDPOINT_VARIABLE, "AWS_ENDPOINT_URL"];
         let default = config::endpoint(&arn, settings.text(PROFILE.name));
         let endpoint = Endpoint::of(settings, &variables, default, |host| arn.is_served_by(host))?;
+
         let source = Source::of(settings)?;
         if !endpoint.is_trusted && !matches!(source, Source::Keys(_)) {
             let problem = format!(
@@ -139,6 +140,7 @@ impl<A: Api> Aws<A> {
             );
             return Err(Invalid::new("url", problem));
         }
+
         let envelope = Envelope::of(settings)?;
         Ok(Self { arn, endpoint, envelope, source, login: Login::new(), api: PhantomData })
     }
@@ -159,6 +161,7 @@ impl<A: Api> Aws<A> {
             let text = format!("cannot sign with the credentials from {source}: {error}");
             Failure::new(Cause::Login, text)
         };
+
         // Without this header the signature would not cover the body, which only S3 allows.
         let mut request = http::Request::post(format!("{}/", self.endpoint))
             .header("x-amz-content-sha256", sha256_hex(call.body.as_bytes()));
@@ -167,10 +170,12 @@ impl<A: Api> Aws<A> {
         }
         let request = request.body(Bytes::from(call.body));
         let (mut head, body) = request.map_err(|error| unsigned(error.to_string()))?.into_parts();
+
         RequestSigner::new(A::SERVICE, &self.arn.region)
             .sign_request(self.login.context(), &mut head, Some(&found.credential), None)
             .await
             .map_err(|error| unsigned(error.to_string()))?;
+
         let response = self.endpoint.send(http::Request::from_parts(head, body)).await?;
         let status = response.status().as_u16();
         if status == 200 {
@@ -220,6 +225,7 @@ impl<A: Api> Service for Aws<A> {
         let results = A::results(&body)
             .filter(|results| !results.successful.is_empty() || !results.failed.is_empty())
             .ok_or_else(|| Failure::foreign(A::TITLE, &self.endpoint, 200))?;
+
         let result = |index: usize| {
             let id = index.to_string();
             match results.failed.iter().find(|entry| entry.id == id) {
@@ -240,6 +246,7 @@ impl<A: Api> Service for Aws<A> {
         let source = found.source;
         let service = format!("{} at {}", A::TITLE, self.endpoint);
         let accepts = format!("{service} accepts the credentials from {source}");
+
         let described = self.call(found, &name, A::describe(&self.target(&name))).await;
         match (described, self.arn.is_fixed()) {
             (Ok(body), _) if !A::is_description(&body) => {

@@ -25,6 +25,7 @@ impl BrokerUrl {
         if text.split(',').skip(1).any(|next| next.contains("://")) {
             return Err(invalid("lists several servers, but this sink supports only one"));
         }
+
         let mut url = Url::parse(text.trim())
             .map_err(|error| invalid(&format!("is not a valid URL ({error}); {ESCAPES}")))?;
         if url.host_str().is_none_or(str::is_empty) {
@@ -36,6 +37,7 @@ impl BrokerUrl {
         if broker_login(text).is_some_and(|login| login.contains(['/', '?', '#'])) {
             return Err(invalid(&format!("has an @ after the host; {ESCAPES}")));
         }
+
         let user = decode(url.username())?;
         let password = decode(url.password().unwrap_or(""))?;
         let login = (!user.is_empty() || !password.is_empty()).then_some((user, password));
@@ -44,6 +46,7 @@ impl BrokerUrl {
         if login.is_some() && !holds_secret("url", text) {
             return Err(invalid(&format!("must look like scheme://user:password@host; {ESCAPES}")));
         }
+
         url.set_password(None).and(url.set_username("")).map_err(|()| invalid("has no host"))?;
         Ok(Self { url, login })
     }

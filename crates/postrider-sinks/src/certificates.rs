@@ -14,7 +14,8 @@ pub(crate) const CA_FILE: Setting = Setting::optional(
     "A file of certificates to trust in addition to the default CAs, on the sending machine.",
 );
 
-/// Has no default, because forms would store it and older versions reject unknown settings.
+/// The setting `ca_file_only`. It has no default, because forms would store it and older versions
+/// reject unknown settings.
 pub(crate) const CA_FILE_ONLY: Setting = Setting::optional(
     "ca_file_only",
     SettingKind::Flag,
@@ -34,6 +35,7 @@ impl CaFile {
         let path = settings.text(CA_FILE.name).trim();
         let path = (uses_tls && !path.is_empty()).then(|| path.into());
         let file = Self { path, is_exclusive: settings.flag(CA_FILE_ONLY.name) };
+
         if file.is_exclusive && file.path.is_none() {
             return Err(Invalid::new(CA_FILE_ONLY.name, "needs `ca_file` and a `url` with TLS"));
         }
@@ -42,9 +44,10 @@ impl CaFile {
     }
 
     pub(crate) fn client_config(&self) -> Result<postrider_tls::ClientConfig, Invalid> {
-        Ok(match self.is_exclusive {
-            true => postrider_tls::exclusive_client_config(self.read()?),
-            false => postrider_tls::client_config(self.read()?),
+        Ok(if self.is_exclusive {
+            postrider_tls::exclusive_client_config(self.read()?)
+        } else {
+            postrider_tls::client_config(self.read()?)
         })
     }
 

@@ -62,6 +62,7 @@ impl ClientCertificate {
             text => Ok(text),
         };
         let invalid = |problem| Err(Invalid::new(CLIENT_CERT_FILE.name, problem));
+
         let files = match (path(CLIENT_CERT_FILE)?, path(CLIENT_KEY_FILE)?) {
             ("", "") => None,
             ("", _) => return invalid("is missing; `client_key_file` needs it"),
@@ -77,6 +78,7 @@ impl ClientCertificate {
         let Some(files) = &self.files else { return Ok(None) };
         let certificate = read(CLIENT_CERT_FILE, &files.certificate)?;
         let key = read(CLIENT_KEY_FILE, &files.key)?;
+
         match Identity::parse(certificate.as_bytes(), key.as_bytes()) {
             Ok(identity) if identity.expires_at() < SystemTime::now() => {
                 let problem = "contains a certificate that has expired; renew it";
@@ -132,6 +134,7 @@ impl ClientCertificate {
         if !self.uses_tls || !(is_alert(&text) || is_closed(&text)) {
             return certificates::with_advice(text);
         }
+
         let advice = match self.files {
             Some(_) => "check that the broker trusts `client_cert_file`",
             None => "set `client_cert_file` if the broker requires a certificate",
@@ -159,9 +162,11 @@ fn read(setting: Setting, path: &Path) -> Result<Zeroizing<String>, Invalid> {
     File::open(path)
         .and_then(|file| file.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
         .map_err(|error| unusable(setting, path, format!("cannot be read: {error}")))?;
+
     if bytes.len() > FILE_BYTES_MAX {
         return Err(unusable(setting, path, format!("is larger than {FILE_BYTES_MAX} bytes")));
     }
+
     let pem = to_pem(&bytes).map_err(|error| unusable(setting, path, error))?;
     if !pem.contains("-----BEGIN") {
         return Err(unusable(setting, path, "is not in PEM form or DER form"));

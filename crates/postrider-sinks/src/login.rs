@@ -75,6 +75,7 @@ impl<C: SigningCredential> Login<C> {
         if let Some(old) = old.as_ref().filter(|old| old.credential.is_valid()) {
             return Ok(old.clone());
         }
+
         let loaded = tokio::time::timeout(LOAD_TIMEOUT, load).await.unwrap_or_else(|_| {
             Err(format!("no credentials were loaded within {} s", LOAD_TIMEOUT.as_secs()))
         });

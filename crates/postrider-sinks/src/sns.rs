@@ -63,6 +63,7 @@ impl Api for Sns {
                     value,
                 );
             };
+
             set("Id", &index.to_string());
             set("Message", &message.body);
             for (number, (name, value)) in (1..).zip(&message.attributes) {

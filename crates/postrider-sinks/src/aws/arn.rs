@@ -5,7 +5,7 @@ use postrider_core::{Escape, Event, Invalid, Template};
 use super::Api;
 use crate::login::aws::{is_region, is_word};
 
-/// The suffix of a FIFO destination, and the only place where a name may have a dot.
+/// The suffix of a FIFO destination, and the only part of a name that may have a dot.
 const FIFO: &str = ".fifo";
 
 /// Escapes the characters that a name cannot have.
@@ -31,6 +31,7 @@ impl Arn {
             let example = format!("arn:aws:{service}:eu-west-1:123456789012:orders");
             Invalid::new(setting, format!("must be an ARN such as {example}{detail}"))
         };
+
         let parts: Vec<&str> = text.trim().splitn(6, ':').collect();
         let ["arn", partition, named, region, account, name] = parts[..] else {
             return Err(malformed(""));
@@ -44,6 +45,7 @@ impl Arn {
         if account.len() != 12 || !account.chars().all(|c| c.is_ascii_digit()) {
             return Err(malformed("; an account has 12 digits"));
         }
+
         let stem = name.strip_suffix(FIFO);
         let arn = Self {
             partition: partition.to_owned(),
@@ -53,6 +55,7 @@ impl Arn {
             name: Template::parse(setting, stem.unwrap_or(name))?,
             is_fifo: stem.is_some(),
         };
+
         let checked = arn.checked::<A>(&arn.name.sample());
         checked.map_err(|problem| Invalid::new(setting, problem))?;
         Ok(arn)
@@ -83,11 +86,13 @@ impl Arn {
         if let Some(c) = stem.chars().find(|c| !c.is_ascii_alphanumeric() && !"-_".contains(*c)) {
             return Err(format!("the name `{name}` has {c:?}; use only letters, digits, - and _"));
         }
+
         let bytes = name.len();
         let most = A::NAME_BYTES_MAX;
-        match bytes > most {
-            true => Err(format!("the name `{name}` is {bytes} bytes long; the maximum is {most}")),
-            false => Ok(name),
+        if bytes > most {
+            Err(format!("the name `{name}` is {bytes} bytes long; the maximum is {most}"))
+        } else {
+            Ok(name)
         }
     }
 
@@ -113,6 +118,7 @@ impl Arn {
         let (Self { service, region, .. }, Some(domain)) = (self, self.domain()) else {
             return false;
         };
+
         let public = [
             format!("{service}.{region}.{domain}"),
             format!("{service}-fips.{region}.{domain}"),

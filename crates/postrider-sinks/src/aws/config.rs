@@ -11,6 +11,7 @@ pub(super) fn endpoint(arn: &Arn, profile: &str) -> Option<String> {
     let path =
         variable("AWS_CONFIG_FILE").or_else(|| Some(format!("{}/.aws/config", variable("HOME")?)));
     let file = path.and_then(|path| Ini::load_from_file(path).ok()).unwrap_or_default();
+
     let profile = Some(profile.to_owned()).filter(|name| !name.is_empty());
     let profile = profile.or_else(|| variable("AWS_PROFILE"));
     choose(arn, &file, profile.as_deref(), variable("AWS_USE_FIPS_ENDPOINT").as_deref())
@@ -21,6 +22,7 @@ fn choose(arn: &Arn, file: &Ini, profile: Option<&str>, fips: Option<&str>) -> O
         None | Some("default") => "default".to_owned(),
         Some(name) => format!("profile {name}"),
     };
+
     let setting = |key| file.get_from(Some(&*section), key).filter(|value| !value.is_empty());
     let fips = fips.or_else(|| setting("use_fips_endpoint"));
     let needs_fips = fips.is_some_and(|value| value.eq_ignore_ascii_case("true"));

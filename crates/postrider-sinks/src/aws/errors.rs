@@ -50,10 +50,12 @@ impl Refusal {
         struct Document {
             error: Refusal,
         }
+
         let Ok(json) = serde_json::from_slice::<serde_json::Value>(body) else {
             let document: Document = quick_xml::de::from_reader(body).ok()?;
             return Some(Self { status, ..document.error });
         };
+
         let code = json["__type"].as_str()?.rsplit('#').next()?.to_owned();
         let message = json["message"].as_str().or(json["Message"].as_str()).unwrap_or_default();
         Some(Self { status, code, message: message.to_owned() })
@@ -84,12 +86,14 @@ impl Refusal {
         let title = A::TITLE;
         let noun = A::DESTINATION.name;
         let source = found.source;
+
         let mut said = format!("{}: {}", self.code, self.message);
         if let Some(token) = found.credential.session_token.as_ref().filter(|t| !t.is_empty()) {
             said = said.replace(token, postrider_core::settings::HIDDEN);
         }
         let cause = self.cause();
         let said = first_line(&said);
+
         let text = match cause {
             Cause::Outage => format!("{title} is unavailable or throttling ({said})"),
             Cause::Login => format!(

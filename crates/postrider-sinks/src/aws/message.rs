@@ -55,6 +55,7 @@ impl Message {
         if message.body.is_empty() {
             return Err("the payload is empty, which AWS refuses; use format=structured".to_owned());
         }
+
         let mut all = BTreeMap::from([("content-type".to_owned(), message.content_type)]);
         for (name, value) in message.headers {
             // Prefix headers that could be mistaken for attributes.
@@ -62,6 +63,7 @@ impl Message {
             all.insert(format!("{}{name}", if is_taken { "header-" } else { "" }), value);
         }
         all.extend(message.attributes.iter().map(|(name, value)| (format!("ce-{name}"), &**value)));
+
         let body = match std::str::from_utf8(&message.body) {
             Ok(text) if is_allowed(text) => text.to_owned(),
             _ => {
@@ -69,18 +71,21 @@ impl Message {
                 BASE64_STANDARD.encode(&message.body)
             }
         };
+
         let mut attributes = Vec::new();
         for name in SEPARATE {
             if all.get(name).is_some_and(|value| is_allowed(value)) {
                 attributes.extend(all.remove(name).map(|value| (name, value.to_owned())));
             }
         }
+
         if !all.is_empty() {
             // JSON escapes all other characters that are not allowed.
             let json = serde_json::json!(all).to_string();
             let json = json.replace('\u{FFFE}', "\\ufffe").replace('\u{FFFF}', "\\uffff");
             attributes.push((OTHERS, json));
         }
+
         let fifo = is_fifo.then(|| (group_id(&outgoing.event.key), deduplication_id(outgoing)));
         let message = Self { body, attributes, fifo };
         match message.bytes() {

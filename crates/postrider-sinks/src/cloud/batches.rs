@@ -28,9 +28,11 @@ impl<S: Service> Batches<S> {
         let service = &self.0;
         let rules = self.0.rules();
         let prepared: Vec<_> = batch.iter().map(|outgoing| service.prepare(outgoing)).collect();
+
         let has_one_destination = rules.has_one_destination;
         let mut progress =
             Progress { answers, waiting: Vec::new(), has_one_destination, outage: None };
+
         for (index, (prepared, outgoing)) in prepared.iter().zip(batch).enumerate() {
             match prepared {
                 Ok(prepared) => progress.waiting.push(Item {
@@ -43,6 +45,7 @@ impl<S: Service> Batches<S> {
                 Err(problem) => answers.set(index, Outcome::Discard(problem.clone())),
             }
         }
+
         while !progress.waiting.is_empty() && progress.outage.is_none() {
             let mut requests = FuturesUnordered::new();
             for items in plan::round(&mut progress.waiting, rules) {
@@ -53,11 +56,13 @@ impl<S: Service> Batches<S> {
                     (items, results)
                 });
             }
+
             while let Some((items, results)) = requests.next().await {
                 progress.record(items, results);
             }
             progress.waiting.sort_by_key(|item| item.index);
         }
+
         if let Some(outage) = progress.outage {
             answers.unreachable_all(self.noted(outage));
         }
@@ -83,6 +88,7 @@ impl<'a> Progress<'a> {
             }
             Err(failure) => vec![Err(failure); items.len()],
         };
+
         for (item, result) in items.into_iter().zip(results) {
             match result {
                 Ok(()) => self.answers.set(item.index, Outcome::Done(None)),
@@ -93,28 +99,30 @@ impl<'a> Progress<'a> {
 
     fn fail(&mut self, item: Item<'a>, failure: Failure) {
         let cause = match failure.cause {
-            // Nothing can be written, and writing should resume soon after that is fixed.
+            // No event can be sent, so this counts as an outage, which ends soon after the
+            // permission is granted.
             Cause::Denied if self.has_one_destination => Cause::Outage,
             cause => cause,
         };
+
         match cause {
             Cause::Outage | Cause::Login => self.outage = Some(failure),
             Cause::Permanent => self.answers.set(item.index, Outcome::Discard(failure.text)),
             Cause::Denied | Cause::Missing => {
-                self.hold_back(&failure.text, |other| other.destination == item.destination);
+                self.give_up_waiting(&failure.text, |other| other.destination == item.destination);
                 self.answers.unreachable(item.index, failure.text);
             }
             Cause::Other => {
                 let reason = format!("an earlier event with its key failed: {}", failure.text);
                 let lane = (item.destination, item.key);
-                self.hold_back(&reason, |other| (other.destination, other.key) == lane);
+                self.give_up_waiting(&reason, |other| (other.destination, other.key) == lane);
                 self.answers.set(item.index, Outcome::Retry(failure.text));
             }
         }
     }
 
     /// Gives up on some waiting messages, without using their attempts.
-    fn hold_back(&mut self, reason: &str, is_affected: impl Fn(&Item<'a>) -> bool) {
+    fn give_up_waiting(&mut self, reason: &str, is_affected: impl Fn(&Item<'a>) -> bool) {
         for item in self.waiting.extract_if(.., |item| is_affected(item)) {
             self.answers.unreachable(item.index, reason);
         }

@@ -40,6 +40,7 @@ impl Endpoint {
         let configured = variables.iter().find_map(|name| {
             std::env::var(name).ok().filter(|url| !url.is_empty()).map(|url| (name, url))
         });
+
         let (url, is_trusted) = match (settings.text("url"), configured, default) {
             ("", Some((name, url)), _) => {
                 let blame = |invalid: Invalid| {
@@ -59,6 +60,7 @@ impl Endpoint {
                 (url, is_trusted)
             }
         };
+
         let ca_file = CaFile::of(settings, url.scheme() == "https")?;
         let origin = url.origin().ascii_serialization();
         Ok(Self { origin, is_trusted, ca_file, client: Mutex::new(None) })

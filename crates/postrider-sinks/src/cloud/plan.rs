@@ -55,6 +55,7 @@ pub(super) fn round<'a>(waiting: &mut Vec<Item<'a>>, rules: Rules) -> Vec<Vec<It
             let has_room = request.len() < rules.messages_max && bytes <= rules.bytes_max;
             may_share && has_room && request[0].destination == item.destination
         };
+
         let chosen = match (latest.get(&(item.destination, item.key)), rules.packing) {
             (Some(_), Packing::DistinctKeys) => None,
             (Some(at), _) => at.filter(|at| fits(&requests[*at])),
@@ -63,6 +64,7 @@ pub(super) fn round<'a>(waiting: &mut Vec<Item<'a>>, rules: Rules) -> Vec<Vec<It
                 shared.or((requests.len() < REQUESTS_MAX).then_some(requests.len()))
             }
         };
+
         latest.insert((item.destination, item.key), chosen);
         match chosen {
             Some(at) if at < requests.len() => requests[at].push(*item),

@@ -55,6 +55,7 @@ impl Clients {
     /// Returns the shared client, creating it if necessary.
     pub(super) async fn producer(&self) -> Result<Arc<KafkaClient>, HandlerError> {
         let _opening = self.opening.lock().await;
+
         let files = self.certificate.files.as_ref();
         let changed_at = files.and_then(|files| files.certificate.metadata().ok()?.modified().ok());
         if let Some(producer) = &*lock(&self.cache)
@@ -62,6 +63,7 @@ impl Clients {
         {
             return Ok(Arc::clone(&producer.client));
         }
+
         let client = Arc::new(self.open(server::config(&self.settings)?).await?);
         let mut cached = lock(&self.cache);
         let mut renewal = JoinSet::new();
@@ -93,11 +95,13 @@ impl Clients {
         if let Some(loaded) = self.certificate.load()? {
             server::present(&mut config, &loaded);
         }
+
         let diagnosis = |advice| Diagnosis::new(self.certificate.clone(), advice);
         let Some(tokens) = &self.tokens else {
             let advice = format!("{CHECK_LOGIN} or `password`, and `mechanism`");
             return Ok(KafkaClient::open(&config, diagnosis(advice))?);
         };
+
         let token = tokens.get().await?;
         let client = KafkaClient::open(&config, diagnosis(tokens.advice(&token)))?;
         client.set_token(&token.credential, tokens.extensions())?;

@@ -50,6 +50,7 @@ impl Diagnosis {
             }
             _ => (Kind::Other, self.certificate.with_advice(reason)),
         };
+
         let mut found = self.found();
         if found.as_ref().is_none_or(|(known, _)| *known <= kind) {
             *found = Some((kind, text));

@@ -53,6 +53,7 @@ impl Signer {
             let problem = "must be set to the cluster's region, such as eu-west-1";
             return Err(Invalid::new(REGION.name, problem));
         }
+
         let source = Source::of(settings)?;
         let listed = std::env::var(HOSTS_VARIABLE).unwrap_or_default().to_lowercase();
         let is_trusted = |host: &str| {
@@ -68,6 +69,7 @@ impl Signer {
             );
             return Err(Invalid::new("url", problem));
         }
+
         Ok(Self { region: region.to_owned(), source, login: Login::new() })
     }
 
@@ -111,6 +113,7 @@ fn presign(credential: &Credential, region: &str, now: Timestamp) -> reqsign_cor
     let host = format!("kafka.{region}.amazonaws.com");
     let time = now.format_iso8601();
     let scope = format!("{}/{region}/kafka-cluster/aws4_request", now.format_date());
+
     let sorted = [
         ("Action", "kafka-cluster:Connect"),
         ("X-Amz-Algorithm", ALGORITHM),
@@ -120,11 +123,14 @@ fn presign(credential: &Credential, region: &str, now: Timestamp) -> reqsign_cor
         ("X-Amz-Security-Token", credential.session_token.as_deref().unwrap_or_default()),
         ("X-Amz-SignedHeaders", "host"),
     ];
+
     let pairs = sorted.iter().filter(|(_, value)| !value.is_empty());
     let pairs = pairs.map(|(name, text)| format!("{name}={}", utf8_percent_encode(text, RESERVED)));
     let query = pairs.collect::<Vec<_>>().join("&");
+
     let request = format!("GET\n/\n{query}\nhost:{host}\n\nhost\n{EMPTY_STRING_SHA256}");
     let text = format!("{ALGORITHM}\n{time}\n{scope}\n{}", hex_sha256(&Ring, request.as_bytes())?);
+
     let mut key = format!("AWS4{}", credential.secret_access_key).into_bytes();
     for part in scope.split('/') {
         key = hmac_sha256(&Ring, &key, part.as_bytes())?.into();

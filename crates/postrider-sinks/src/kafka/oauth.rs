@@ -86,6 +86,7 @@ impl Provider {
 
     pub(super) async fn token(&self) -> Result<Found<Token>, String> {
         let http = Client::new(self.ca_file.client_config().map_err(|error| error.to_string())?);
+
         let mut response = self.request(&http, AuthType::BasicAuth).await;
         // Some providers take the secret only in the body.
         if let Err(RequestTokenError::ServerResponse(first)) = &response {
@@ -93,6 +94,7 @@ impl Provider {
             let second = self.request(&http, AuthType::RequestBody).await;
             response = if was_unknown { second } else { second.or(response) };
         }
+
         let response = response.map_err(|failure| self.describe(failure))?;
         let lifetime = response.expires_in().unwrap_or(DEFAULT_LIFETIME);
         let token = Token::new(response.access_token().secret(), Timestamp::now(), lifetime);
@@ -160,6 +162,7 @@ fn standard_response(status: http::StatusCode, body: &[u8]) -> io::Result<HttpRe
         401 => drop(fields.insert("error".into(), "invalid_client".into())),
         _ => return Err(io::Error::other(format!("it answered with status {status}"))),
     }
+
     if let Some(lifetime) = fields.get_mut("expires_in") {
         let seconds = lifetime.as_f64().or_else(|| lifetime.as_str()?.parse().ok());
         *lifetime = seconds.map(|seconds| seconds as u64).into();

@@ -65,8 +65,8 @@ pub(super) struct KafkaClient(Option<ThreadedProducer<Callbacks>>);
 impl KafkaClient {
     /// Creates a client, which connects and reconnects automatically.
     pub(super) fn open(config: &ClientConfig, diagnosis: Diagnosis) -> Result<Self, KafkaError> {
-        // Left to itself, OpenSSL frees its state at exit, while a closing client's threads free
-        // theirs. That corrupts the heap, and the process aborts.
+        // Initializes OpenSSL so that it does not free its state at exit while a closing client's
+        // threads free theirs. That would corrupt the heap, and abort the process.
         openssl_sys::init();
         ThreadedProducer::from_config_and_context(config, Callbacks(diagnosis))
             .map(|kafka| Self(Some(kafka)))
@@ -95,6 +95,7 @@ impl KafkaClient {
                 error.len(),
             )
         };
+
         if code == RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
             return Ok(());
         }

@@ -31,6 +31,7 @@ pub(super) fn config(settings: &Settings) -> Result<ClientConfig, Invalid> {
         0 => RESPONSE_TIMEOUT_MS,
         given => given,
     };
+
     config
         // A connection that the broker closes is reported only in the log, at this level.
         .set_log_level(RDKafkaLogLevel::Info)
@@ -86,12 +87,14 @@ pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Inv
     if !brokers.iter().all(|broker| is_alike(broker) || broker.login.is_none()) {
         return Err(Invalid::new("url", "lists brokers with different users or schemes"));
     }
+
     let uses_tls = uses_tls(&brokers);
     let mechanism = settings.text("mechanism");
     let uses_token = [oauth::MECHANISM, msk::MECHANISM].contains(&mechanism);
     if uses_token && first.login.is_some() {
         return Err(Invalid::new("url", format!("has a login, which {mechanism} does not use")));
     }
+
     let protocol = match (first.login.is_some() || uses_token, uses_tls) {
         (false, false) => "plaintext",
         (false, true) => "ssl",
@@ -101,16 +104,8 @@ pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Inv
     let servers: Vec<String> = brokers.iter().map(host_port).collect();
     let mut config = ClientConfig::new();
     config.set("bootstrap.servers", servers.join(",")).set("security.protocol", protocol);
-    let separate = settings.text(PASSWORD.name).trim_end_matches(['\r', '\n']);
-    if !separate.is_empty() && !first.login.as_ref().is_some_and(|(_, inline)| inline.is_empty()) {
-        let problem = "needs a `url` with a user and no password, such as kafkas://app@host";
-        return Err(Invalid::new(PASSWORD.name, problem));
-    }
-    if separate.contains('\0') {
-        return Err(Invalid::new(PASSWORD.name, "contains NUL"));
-    }
-    if let Some((user, inline)) = &first.login {
-        let password = if separate.is_empty() { inline } else { separate };
+
+    if let Some((user, password)) = login(settings, first)? {
         config
             .set("sasl.mechanism", mechanism)
             .set("sasl.username", user)
@@ -119,6 +114,7 @@ pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Inv
     if uses_token {
         config.set("sasl.mechanism", oauth::MECHANISM);
     }
+
     // An OAuth provider is always reached over TLS.
     let ca_file = CaFile::of(settings, uses_tls || uses_token)?;
     if uses_tls {
@@ -127,13 +123,33 @@ pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Inv
     Ok(config)
 }
 
+/// Returns the user of the broker's URL, with the password from the URL or from `password`.
+fn login<'a>(
+    settings: &'a Settings,
+    broker: &'a BrokerUrl,
+) -> Result<Option<(&'a str, &'a str)>, Invalid> {
+    let separate = settings.text(PASSWORD.name).trim_end_matches(['\r', '\n']);
+    if !separate.is_empty() && !broker.login.as_ref().is_some_and(|(_, inline)| inline.is_empty()) {
+        let problem = "needs a `url` with a user and no password, such as kafkas://app@host";
+        return Err(Invalid::new(PASSWORD.name, problem));
+    }
+    if separate.contains('\0') {
+        return Err(Invalid::new(PASSWORD.name, "contains NUL"));
+    }
+
+    let Some((user, inline)) = &broker.login else { return Ok(None) };
+    let password = if separate.is_empty() { inline.as_str() } else { separate };
+    Ok(Some((user.as_str(), password)))
+}
+
 /// Returns every trusted certificate as PEM. The client's own default would be the directory that
 /// OpenSSL was compiled with, which for the packages exists on no system.
 fn trusted(ca_file: &CaFile) -> Result<String, Invalid> {
     let named = ca_file.read()?;
-    let (public, system) = match ca_file.is_exclusive {
-        true => (&[][..], &[][..]),
-        false => (TLS_SERVER_ROOT_CERTS, &SystemStore::get().certificates[..]),
+    let (public, system) = if ca_file.is_exclusive {
+        (&[][..], &[][..])
+    } else {
+        (TLS_SERVER_ROOT_CERTS, &SystemStore::get().certificates[..])
     };
     Ok(named.iter().chain(public).chain(system).map(|der| pem(der)).collect())
 }

@@ -87,10 +87,12 @@ impl Kafka {
         let topic = self.topic.render(event, topic::ESCAPE);
         topic::check(&topic)
             .map_err(|problem| Outcome::Discard(format!("the topic `{topic}` {problem}")))?;
+
         let message = self.envelope.message(event, outgoing.is_replay);
         let headers = message.attributes.len() + message.headers.len() + 1;
         let mut headers = OwnedHeaders::new_with_capacity(headers)
             .insert(Header { key: "content-type", value: Some(message.content_type) });
+
         for (name, value) in &message.attributes {
             headers = headers.insert(Header { key: &format!("ce_{name}"), value: Some(value) });
         }
@@ -100,10 +102,12 @@ impl Kafka {
             headers =
                 headers.insert(Header { key: &format!("{prefix}{name}"), value: Some(value) });
         }
+
         let record = BaseRecord::with_opaque_to(&topic, Box::new(report))
             .key(event.key.as_bytes())
             .payload(&message.body)
             .headers(headers);
+
         let Err((error, record)) = kafka.send(record) else { return Ok(()) };
         match error.rdkafka_error_code() {
             Some(code) if is_too_large(code) => Err(too_large(&topic, code)),
@@ -128,6 +132,7 @@ impl Kafka {
         use RDKafkaErrorCode::{TopicAuthorizationFailed, UnknownTopic, UnknownTopicOrPartition};
         let are_several = indexes.len() > 1;
         let mut published = Published { is_reusable: true, rejected: Vec::new(), outage: None };
+
         let (to, mut reported) = mpsc::unbounded_channel();
         for index in indexes {
             let report = Report { index, to: to.clone() };
@@ -136,6 +141,7 @@ impl Kafka {
             }
         }
         drop(to);
+
         while let Some((index, result)) = reported.recv().await {
             let topic = || self.topic.render(&batch[index].event, topic::ESCAPE);
             match result {
@@ -161,13 +167,15 @@ impl Kafka {
                         "" => code.to_string(),
                         last_error => format!("{code}: {last_error}"),
                     };
-                    match is_outage(code) {
-                        true => published.outage = Some(text),
-                        false => answers.set(index, Outcome::Retry(text)),
+                    if is_outage(code) {
+                        published.outage = Some(text);
+                    } else {
+                        answers.set(index, Outcome::Retry(text));
                     }
                 }
             }
         }
+
         published.rejected.sort_unstable();
         published
     }
@@ -179,6 +187,7 @@ impl Sink for Kafka {
             let Some(kafka) = answers.connected(self.clients.producer()).await else { return };
             let mut in_flight = InFlight { sink: self, kafka, answers, succeeded: false };
             let kafka = &in_flight.kafka;
+
             let Published { mut is_reusable, rejected, mut outage } =
                 self.publish(kafka, batch, 0..batch.len(), answers).await;
             // Brokers reject a request as a whole, so resend its records individually.
@@ -187,6 +196,7 @@ impl Sink for Kafka {
                 is_reusable &= alone.is_reusable;
                 outage = outage.or(alone.outage);
             }
+
             if let Some(error) = outage {
                 answers.unreachable_all(error);
             }
@@ -200,6 +210,7 @@ impl Sink for Kafka {
             let kafka = tokio::time::timeout(CHECK_MAX, Box::pin(self.clients.for_check())).await;
             let kafka = kafka.or(Err(NO_TOKEN))??;
             let left = CHECK_MAX.saturating_sub(begin.elapsed());
+
             let topic = self.topic.fixed().map(str::to_owned);
             let found = tokio::task::spawn_blocking(move || {
                 describe_cluster(&kafka, topic.as_deref(), left)
@@ -220,6 +231,7 @@ fn describe_cluster(
         .fetch_metadata(topic, timeout)
         .map_err(|error| HandlerError::retry(format!("{error}; {}", kafka.diagnosis().text())))?;
     let cluster = format!("Kafka with {} brokers", found.brokers().len());
+
     let Some(topic) = topic else { return Ok(cluster) };
     let found = found.topics().iter().find(|found| found.name() == topic);
     let problem = match found {

@@ -64,6 +64,7 @@ impl Tokens {
                 return Err(Invalid::new(setting.name, format!("needs `mechanism={mechanism}`")));
             }
         }
+
         let issuer = match chosen {
             oauth::MECHANISM => Issuer::Provider(Provider::of(settings)?),
             msk::MECHANISM if uses_tls => Issuer::Signer(Signer::of(settings, brokers)?),

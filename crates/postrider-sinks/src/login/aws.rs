@@ -75,6 +75,7 @@ impl Source {
             Self::Machine if chosen.is_some() => local().into(),
             Self::Machine => local().into_iter().chain(roles(context, region)).collect::<Vec<_>>(),
         };
+
         for (source, provider) in providers {
             match provider.provide_credential_dyn(context).await {
                 // Empty variables count as unset.
@@ -90,6 +91,7 @@ impl Source {
                 Err(error) => return Err(explain(source, &error)),
             }
         }
+
         Err(match (self, &chosen) {
             (Self::Profile(name), _) => format!("the AWS profile `{name}` has no credentials here"),
             (_, Some(name)) => format!(
@@ -115,6 +117,7 @@ fn roles(context: &Context, region: &str) -> [Provider; 3] {
     let variable = |name: &str, default: &str| {
         context.env_var(name).filter(|value| !value.is_empty()).unwrap_or(default.to_owned())
     };
+
     let web_identity = AssumeRoleWithWebIdentityCredentialProvider::new()
         .with_role_session_name(variable("AWS_ROLE_SESSION_NAME", "postrider"))
         .with_region(variable("AWS_REGION", region))

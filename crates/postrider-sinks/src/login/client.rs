@@ -33,6 +33,7 @@ impl Client {
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
         tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
+
         let mut builder = legacy::Client::builder(TokioExecutor::new());
         builder.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_TIMEOUT);
         Self(builder.build(HttpsConnector::from((tcp, tls))))
@@ -43,6 +44,7 @@ impl Client {
         let host = request.uri().host().unwrap_or_default();
         let port = request.uri().port();
         let server = port.map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
+
         let exchange = async {
             let (head, body) = self.0.request(request.map(Full::new)).await?.into_parts();
             let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await?;

@@ -41,6 +41,7 @@ impl Address {
         if !matches!(broker.url.path(), "" | "/") {
             return Err(Invalid::new("url", "has a path; the topic belongs in `topic`"));
         }
+
         let uses_tls = broker.url.scheme() == "mqtts";
         Ok(Self {
             broker,
@@ -56,6 +57,7 @@ impl Address {
         let port = self.broker.url.port().unwrap_or(if self.uses_tls { 8883 } else { 1883 });
         let mut options = MqttOptions::new(name, self.broker.host(), port);
         options.set_keep_alive(KEEP_ALIVE);
+
         if self.uses_tls {
             let config = self.certificate.client_config(&self.ca_file)?;
             options.set_transport(Transport::Tls(TlsConfiguration::Rustls(Arc::new(config))));
@@ -102,6 +104,7 @@ impl Link {
             Ok(Err(error)) => return Err(address.describe(&error).into()),
             Err(_) => return Err("timed out connecting to the broker".into()),
         };
+
         let limit = accepted.properties.and_then(|properties| properties.max_packet_size);
         let packet_bytes_max = limit.map_or(PACKET_BYTES_MAX, |limit| limit as usize);
         Ok(Self {
@@ -135,6 +138,7 @@ impl Link {
             self.client.try_publish_with_properties(topic, qos, false, payload, properties)?;
             unsent.push_back(index);
         }
+
         let mut waiting = HashMap::new();
         while !unsent.is_empty() || !waiting.is_empty() {
             let Ok(event) = timeout(RESPONSE_TIMEOUT, self.events.poll()).await else {
@@ -155,6 +159,7 @@ impl Link {
                 _ => {}
             }
         }
+
         self.used_at = Instant::now();
         Ok(())
     }

@@ -66,6 +66,7 @@ impl Mqtt {
     fn message(&self, outgoing: &Outgoing, packet_bytes_max: usize) -> Result<Publish, String> {
         let topic = self.topic.render(&outgoing.event, topic::ESCAPE);
         topic::check(&topic).map_err(|problem| format!("the topic {problem}"))?;
+
         let message = self.envelope.message(&outgoing.event, outgoing.is_replay);
         let mut user_properties: Vec<(String, String)> =
             message.attributes.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
@@ -76,6 +77,7 @@ impl Mqtt {
                 user_properties.push((name.clone(), value.clone()));
             }
         }
+
         let user_properties =
             user_properties.into_iter().map(|(name, value)| (name, topic::property(value)));
         let properties = PublishProperties {
@@ -83,14 +85,16 @@ impl Mqtt {
             user_properties: user_properties.collect(),
             ..PublishProperties::default()
         };
+
         let publish = Publish::new(topic, QoS::AtLeastOnce, message.body, Some(properties));
-        // Add two bytes for the packet id, which is not assigned yet.
+        // Adds two bytes for the packet id, which is not assigned yet.
         let bytes = publish.size() + 2;
-        match bytes <= packet_bytes_max {
-            true => Ok(publish),
-            false => Err(format!(
+        if bytes <= packet_bytes_max {
+            Ok(publish)
+        } else {
+            Err(format!(
                 "the message is {bytes} bytes long; the broker's limit is {packet_bytes_max}"
-            )),
+            ))
         }
     }
 
@@ -124,6 +128,7 @@ impl Sink for Mqtt {
             let Some(mut link) = answers.connected(self.take_link(&mut cached)).await else {
                 return;
             };
+
             let mut messages = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
                 match self.message(outgoing, link.packet_bytes_max) {
@@ -131,6 +136,7 @@ impl Sink for Mqtt {
                     Err(problem) => answers.set(index, Outcome::Discard(problem)),
                 }
             }
+
             let sent: Vec<usize> = messages.iter().map(|(index, _)| *index).collect();
             let published =
                 link.publish(messages, |index, reason| self.record_outcome(answers, index, reason));

@@ -48,6 +48,7 @@ impl Server {
             let address = ServerAddr::from_url(broker.url);
             addresses.push(address.map_err(|error| Invalid::new("url", error.to_string()))?);
         }
+
         let credentials = settings.text("credentials").trim();
         let login = match login {
             // The parser needs the last line break, which `$(cat FILE)` removes.
@@ -56,9 +57,11 @@ impl Server {
             Some((token, empty) | (empty, token)) if empty.is_empty() => Login::Token(token),
             Some((user, password)) => Login::User(user, password),
         };
+
         // Whatever the URL says, the server may ask for TLS.
         let ca_file = CaFile::of(settings, true)?;
         let certificate = ClientCertificate::of(settings, true)?;
+
         let server = Self { addresses, login, ca_file, certificate };
         let problem = "must be the content of a .creds file, with a user JWT and an NKey seed";
         server.options().map_err(|_| Invalid::new("credentials", problem))?;
@@ -74,6 +77,7 @@ impl Server {
             }
             Login::Credentials(text) => ConnectOptions::with_credentials(text)?,
         };
+
         let wait = |attempt: usize| {
             let doubled = 2_u32.saturating_pow(u32::try_from(attempt).unwrap_or(u32::MAX).min(9));
             (Duration::from_millis(10) * doubled).min(RECONNECT_MAX)
@@ -86,6 +90,7 @@ impl Server {
 
     fn with_tls(&self, options: ConnectOptions) -> Result<ConnectOptions, Invalid> {
         let config = self.certificate.client_config(&self.ca_file)?;
+
         // Given our configuration, the client still reads the system's store, and fails if a part
         // of the store is unreadable. Given only a file, it does not.
         if let Some(path) = &self.ca_file.path
@@ -97,6 +102,7 @@ impl Server {
                 None => options,
             });
         }
+
         let options = options.tls_client_config(config);
         let is_required = self.ca_file.path.is_some()
             || self.certificate.files.is_some()

@@ -77,6 +77,7 @@ impl Nats {
         let event = &outgoing.event;
         let subject = self.subject.render(event, subject::ESCAPE);
         subject::check(&subject).map_err(|problem| format!("the subject `{subject}` {problem}"))?;
+
         let message = self.envelope.message(event, outgoing.is_replay);
         let mut headers = HeaderMap::new();
         for (name, value) in message.headers.iter().filter(|(name, _)| !is_control_header(name)) {
@@ -90,12 +91,13 @@ impl Nats {
             // The header defined by the CloudEvents NATS binding.
             headers.insert("ce-datacontenttype", message.content_type);
         }
+
         let publish = PublishMessage::build().headers(headers).payload(message.body.into());
         let publish = match (outgoing.is_replay, self.is_plain) {
             (true, _) if outgoing.replay_id().is_some() => {
                 publish.message_id(delivery_id(outgoing))
             }
-            // With its usual id, the stream would drop the redelivery as a duplicate.
+            // A redelivery gets no id: with its usual one, the stream would drop it as a duplicate.
             (true, _) => publish,
             (false, true) => publish.message_id(event.id.to_string()),
             (false, false) => publish.message_id(delivery_id(outgoing)),
@@ -117,6 +119,7 @@ impl Nats {
             let stream = context.get_stream_no_info(&ack.stream).await.ok()?;
             stream.get_raw_message(ack.sequence).await.ok()
         };
+
         let is_ours = match stored.await {
             Some(stored) => stored.subject.as_str() == subject,
             // The stream is not readable. The copy can only be ours if this is a retry.
@@ -125,6 +128,7 @@ impl Nats {
         if is_ours {
             return Ok(ack);
         }
+
         let message = message.message_id(delivery_id(outgoing));
         context.send_publish(subject, message).await?.await
     }
@@ -134,6 +138,7 @@ impl Sink for Nats {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             let Some(context) = answers.connected(self.context()).await else { return };
+
             let mut waiting = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
                 let (subject, message) = match self.message(outgoing) {
@@ -160,6 +165,7 @@ impl Sink for Nats {
                     record_outcome(answers, index, &subject, response)
                 });
             }
+
             let silence = join_all(waiting).await.into_iter().flatten().next();
             if let Some(reason) = silence {
                 *self.context.lock().await = answers.lost(&reason, self.server.connect()).await;
@@ -172,6 +178,7 @@ impl Sink for Nats {
             let context = self.context().await?;
             let server = context.client().server_info();
             let server = format!("NATS {} at {}:{}", server.version, server.host, server.port);
+
             let Some(subject) = self.subject.fixed() else {
                 // The subject depends on the event, so only check that some stream exists.
                 return match context.stream_names().next().await.transpose()? {
@@ -234,11 +241,13 @@ fn record_outcome(
         }
         Err(error) => error,
     };
+
     let refused = std::error::Error::source(&error)
         .and_then(|cause| cause.downcast_ref::<async_nats::jetstream::Error>())
         .map(|refused| (refused.code(), refused.error_code().0));
     let kind = error.kind();
     let text = HandlerError::retry(error).to_string();
+
     match (kind, refused) {
         (PublishErrorKind::TimedOut | PublishErrorKind::BrokenPipe, _) => return Some(text),
         (PublishErrorKind::StreamNotFound, _) => {

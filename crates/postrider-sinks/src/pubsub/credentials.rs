@@ -50,6 +50,7 @@ impl Source {
         if let Self::Key(key) = self {
             return token("`credentials`", key.provide_credential(context).await);
         }
+
         if let Some((source, text)) = machine_file(context).await? {
             if file_type(&text).is_some_and(|kind| kind == "service_account") {
                 let key = key(&text).map_err(|why| format!("the file from {source} {why}"))?;
@@ -60,6 +61,7 @@ impl Source {
                 StaticCredentialProvider::new(text).provide_credential(context).await,
             );
         }
+
         let metadata = VmMetadataCredentialProvider::new().with_scope(SCOPE);
         token("the metadata server", metadata.provide_credential(context).await).map_err(|error| {
             format!("{error}; give the machine a service account, or set `credentials`")
@@ -93,10 +95,12 @@ fn key(text: &str) -> Result<ServiceAccountTokenCredentialProvider, &'static str
         return Err("is not a service account's key; name other credential files in \
                     GOOGLE_APPLICATION_CREDENTIALS on the machine that sends");
     }
+
     let field = |name: &str| json[name].as_str().filter(|value| !value.is_empty());
     let client_email = field("client_email").ok_or("has no `client_email`")?.to_owned();
     let private_key = field("private_key").filter(|pem| rsa_key(pem.as_bytes()).is_some());
     let private_key = private_key.ok_or("has no RSA key in `private_key`")?.to_owned();
+
     let account = ServiceAccount { private_key, client_email };
     let provider = ServiceAccountTokenCredentialProvider::new(account).with_scope(SCOPE);
     match field("token_uri") {
@@ -113,6 +117,7 @@ async fn machine_file(context: &Context) -> Result<Option<(&'static str, String)
         (None, Some(home)) => ("gcloud", home.join(GCLOUD_FILE)),
         (None, None) => return Ok(None),
     };
+
     // A service often has no home directory, or may not enter it.
     let is_absent = |kind| {
         matches!(kind, ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::PermissionDenied)

@@ -29,6 +29,7 @@ pub(super) fn of(
     wanted.extend(message.attributes.iter().map(|(name, value)| (format!("ce-{name}"), &**value)));
     let mut headers: Vec<_> = message.headers.iter().collect();
     headers.sort_by_key(|(name, _)| *name != REPLAY_ID_HEADER);
+
     for (name, value) in headers {
         // Prefix headers that Google reserves, or that could be mistaken for attributes.
         let lower = name.to_ascii_lowercase();
@@ -36,6 +37,7 @@ pub(super) fn of(
             lower.starts_with("goog") || lower.starts_with("ce-") || lower == "content-type";
         wanted.push((format!("{}{name}", if is_taken { "header-" } else { "" }), value));
     }
+
     let count = wanted.len();
     wanted.retain(|(name, value)| {
         (1..=NAME_BYTES_MAX).contains(&name.len()) && value.len() <= VALUE_BYTES_MAX
@@ -43,6 +45,7 @@ pub(super) fn of(
     wanted.truncate(ATTRIBUTES_MAX);
     let omitted = (wanted.len() < count).then(|| (count - wanted.len()).to_string());
     wanted.extend(omitted.as_deref().map(|count| (OMITTED.to_owned(), count)));
+
     let json = serde_json::json!({
         "data": BASE64_STANDARD.encode(&message.body),
         "attributes": BTreeMap::from_iter(wanted),

@@ -48,12 +48,15 @@ impl PubSub {
         if !emulator.is_empty() && settings.text("url").is_empty() {
             settings.set("url", format!("http://{}", emulator.trim_start_matches("http://")));
         }
+
         let default = Some(DEFAULT_ENDPOINT.to_owned());
         let endpoint = Endpoint::of(settings, &[ENDPOINT_VARIABLE], default, is_official)?;
+
         if settings.text(SOURCE_SETTING.name).len() > message::VALUE_BYTES_MAX {
             let problem = format!("is longer than {} bytes", message::VALUE_BYTES_MAX);
             return Err(Invalid::new(SOURCE_SETTING.name, problem));
         }
+
         let source = Some(Source::of(settings)?);
         Ok(Self {
             topic,
@@ -77,6 +80,7 @@ impl PubSub {
             Some((method, body)) => (Method::POST, format!("{url}:{method}"), body),
             None => (Method::GET, url, String::new()),
         };
+
         let mut request = Request::builder()
             .method(verb)
             .uri(url)
@@ -86,8 +90,10 @@ impl PubSub {
             let value = HeaderValue::try_from(format!("Bearer {}", credential.access_token));
             request = request.header(header::AUTHORIZATION, value.map_err(invalid)?);
         }
+
         let request = request.body(Bytes::from(body));
         let request = request.map_err(|error| Failure::new(Cause::Other, error.to_string()))?;
+
         let response = self.endpoint.send(request).await?;
         let status = response.status().as_u16();
         match serde_json::from_slice::<Value>(response.body()) {
@@ -200,8 +206,10 @@ fn refusal(error: &Value, id: &str, found: Option<&Found<Token>>) -> Failure {
     if let Some(found) = found {
         said = said.replace(&found.credential.access_token, postrider_core::settings::HIDDEN);
     }
+
     let said = first_line(&said);
     let caller = caller(found);
+
     let (cause, text) = match status {
         "UNAUTHENTICATED" | "PERMISSION_DENIED" if found.is_none() => (
             Cause::Login,

@@ -90,8 +90,10 @@ impl Confirms {
     fn answer(&self, count: u64, all_before: bool, accepted: bool) {
         let mut state = self.state();
         let first = if all_before { 0 } else { count };
+
         let counts: Vec<u64> =
             state.waiting.range(first..=count).map(|(count, _)| *count).collect();
+
         for count in counts {
             let Some((id, answer)) = state.waiting.remove(&count) else { continue };
             let result = match (state.returned.remove(&id), accepted) {
@@ -185,12 +187,14 @@ mod tests {
         confirms.returned("b", "no route".to_owned());
         confirms.answer(3, false, false);
         confirms.answer(2, true, true);
+
         let mut result = |index: usize| waits[index].try_recv().ok();
         assert_eq!(result(0), Some(Ok(())));
         let no_route = Failure::Undeliverable("no route".to_owned());
         assert_eq!(result(1), Some(Err(no_route)), "confirmed, and yet returned");
         assert!(matches!(result(2), Some(Err(_))));
         assert_eq!(result(3), None);
+
         let gone = Failure::Rejected("gone".to_owned());
         confirms.end(gone.clone());
         confirms.end(Failure::Transient("later".to_owned()));

@@ -58,6 +58,7 @@ impl Server {
         if virtual_host.len() > usize::from(u8::MAX) {
             return Err(Invalid::new("url", "has a virtual host of more than 255 bytes"));
         }
+
         let uses_tls = broker.url.scheme() == "amqps";
         Ok(Self {
             broker,
@@ -133,11 +134,13 @@ impl Server {
             Some((user, password)) => (user.as_str(), password.as_str()),
             None => ("guest", "guest"),
         };
+
         let mut arguments = OpenConnectionArguments::new(host, self.port(), user, password);
         arguments.connection_name("postrider").heartbeat(10).virtual_host(&self.virtual_host);
         if self.broker.login.is_none() && self.certificate.files.is_some() {
             arguments.credentials(SecurityCredentials::new_external());
         }
+
         if self.uses_tls {
             let config = Arc::new(self.certificate.client_config(&self.ca_file)?);
             arguments.tls_adaptor(TlsAdaptor::new(config.into(), self.broker.host().to_owned()));

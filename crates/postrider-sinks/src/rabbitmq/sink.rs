@@ -95,12 +95,14 @@ impl RabbitMq {
         let event = &outgoing.event;
         let key = self.routing_key.render(event, ESCAPE);
         check_name(&key).map_err(|problem| format!("the routing key `{key}` {problem}"))?;
+
         let message = self.envelope.message(event, outgoing.is_replay);
         let size = message.body.len();
         let most = self.message_bytes_max;
         if size > most {
             return Err(format!("the message is {size} bytes long; `message_bytes_max` is {most}"));
         }
+
         let mut headers = FieldTable::new();
         let mut put = |name: String, value: &str| {
             // Event header names are always short enough for AMQP.
@@ -109,14 +111,16 @@ impl RabbitMq {
             }
         };
         for (name, value) in message.headers {
-            match COPY_HEADERS.contains(&name.as_str()) {
-                true => put(format!("header-{name}"), value),
-                false => put(name.clone(), value),
+            if COPY_HEADERS.contains(&name.as_str()) {
+                put(format!("header-{name}"), value);
+            } else {
+                put(name.clone(), value);
             }
         }
         for (name, value) in &message.attributes {
             put(format!("cloudEvents_{name}"), value);
         }
+
         let id = event.id.to_string();
         let properties = BasicProperties::default()
             .with_content_type(message.content_type)
@@ -147,24 +151,27 @@ impl RabbitMq {
     ) {
         let Some(link) = answers.connected(self.server.connect()).await else { return };
         let connection = &link.connection;
+
         let mut by_key: HashMap<&str, Vec<usize>> = HashMap::new();
         for index in indexes {
             by_key.entry(&batch[index].event.key).or_default().push(index);
         }
+
         let keys: Vec<Vec<usize>> = by_key.into_values().collect();
         let publish = |of_key: Vec<usize>| async move {
             let mut open = None;
             let mut is_silent = false;
             for index in of_key {
                 // The timeout is per message, so that a key with many events can finish.
-                let answer = match is_silent {
-                    true => Err(()),
-                    false => timeout(
+                let answer = if is_silent {
+                    Err(())
+                } else {
+                    timeout(
                         RESPONSE_TIMEOUT,
                         self.publish_one(connection, &mut open, &batch[index]),
                     )
                     .await
-                    .map_err(drop),
+                    .map_err(drop)
                 };
                 is_silent = answer.is_err();
                 match answer {
@@ -173,6 +180,7 @@ impl RabbitMq {
                 }
             }
         };
+
         stream::iter(keys).for_each_concurrent(CHANNELS_MAX, publish).await;
     }
 
@@ -191,6 +199,7 @@ impl RabbitMq {
                 .await
                 .map_err(|error| Failure::Transient(error.to_string()))?,
         };
+
         let answer = message.publish(&channel, &confirms).await.await;
         if !confirms.has_ended() {
             *open = Some((channel, confirms));
@@ -202,11 +211,13 @@ impl RabbitMq {
     /// accepts connections but does not read from publishers.
     async fn reconnect(&self) -> Result<Link, HandlerError> {
         let link = self.server.connect().await?;
+
         let properties = BasicProperties::default();
         // No queue has this name, so the message is dropped but still confirmed.
         let to = BasicPublishArguments::new("", "postrider/nobody");
         let probe = Message { id: String::new(), properties, body: b"probe".to_vec(), to };
         let answer = probe.publish(&link.channel, &link.confirms).await;
+
         match timeout(PROBE_MAX, answer).await {
             Ok(_) if link.is_open() => Ok(link),
             // A permission error closed the channel, but the server did read the probe.
@@ -221,6 +232,7 @@ impl Sink for RabbitMq {
         Box::pin(async move {
             let mut cached = self.link.lock().await;
             let Some(link) = answers.connected(self.link(&mut cached)).await else { return };
+
             let mut waiting = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
                 let message = match self.message(outgoing) {
@@ -243,6 +255,7 @@ impl Sink for RabbitMq {
                     }
                 });
             }
+
             let unanswered = timeout(RESPONSE_TIMEOUT, join_all(waiting)).await;
             let unanswered: Vec<(usize, Failure)> = match unanswered {
                 Ok(unanswered) => unanswered.into_iter().flatten().collect(),
@@ -252,6 +265,7 @@ impl Sink for RabbitMq {
                     return;
                 }
             };
+
             let lost = unanswered.iter().find_map(|(_, reason)| match reason {
                 Failure::Lost(reason) => Some(reason),
                 _ => None,
@@ -276,6 +290,7 @@ impl Sink for RabbitMq {
             let at = self.server.address();
             let server = format!("{} {} at {at}", server.product(), server.version());
             let confirms = &link.confirms;
+
             if !self.exchange.is_empty() {
                 let mut exchange = ExchangeDeclareArguments::new(&self.exchange, "topic");
                 let found = link.channel.exchange_declare(exchange.passive(true).finish()).await;
@@ -288,6 +303,7 @@ impl Sink for RabbitMq {
                 )
                 .await;
             }
+
             let Some(queue) = self.routing_key.fixed() else { return Ok(server) };
             let mut arguments = QueueDeclareArguments::new(queue);
             let found = link.channel.queue_declare(arguments.passive(true).finish()).await;

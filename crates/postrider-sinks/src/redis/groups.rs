@@ -27,6 +27,7 @@ pub(super) async fn describe_stream(
         }
         stream => stream?,
     };
+
     let groups: Vec<Fields> = cmd("XINFO").arg("GROUPS").arg(key).query_async(connection).await?;
     let length: i64 = field(&stream, "length").unwrap_or(0);
     let mut report = format!("the stream `{key}` has {length} entries");
@@ -48,12 +49,14 @@ fn lost(stream: &Fields, group: &Fields) -> Option<i64> {
     let length: i64 = field(stream, "length")?;
     let added: i64 = field(stream, "entries-added")?;
     let last_read = id(&field::<String>(group, "last-delivered-id")?)?;
+
     let first: Option<Vec<Value>> = field(stream, "first-entry");
     let first =
         first.and_then(|entry| id(&from_redis_value::<String>(entry.first()?.clone()).ok()?));
     if first.is_some_and(|first| last_read >= first) {
         return Some(0);
     }
+
     // A group at the start of the stream has no count until its first read.
     let read = if last_read == (0, 0) { 0 } else { field::<i64>(group, "entries-read")? };
     Some(added - length - read)

@@ -45,9 +45,11 @@ impl Server {
             let problem = "cannot disable certificate verification; set `ca_file` instead";
             return Err(Invalid::new("url", problem));
         }
+
         let info = broker.url.as_str().into_connection_info().map_err(|error| {
             Invalid::new("url", format!("is not a URL such as redis://host:6379/0: {error}"))
         })?;
+
         let mut session = info.redis_settings().clone();
         if let Some((user, password)) = &broker.login {
             if !user.is_empty() {
@@ -57,6 +59,7 @@ impl Server {
                 session = session.set_password(password);
             }
         }
+
         let host = broker.host().to_owned();
         let port = broker.url.port().unwrap_or(6379);
         Ok(Self {
@@ -85,11 +88,13 @@ impl Server {
         if attempts.is_empty() {
             return Err("the host has no address".into());
         }
+
         let (socket, _) = futures_util::future::select_ok(attempts).await?;
         socket.set_nodelay(true)?;
         if !self.uses_tls {
             return self.log_in(socket).await;
         }
+
         let tls = TlsConnector::from(Arc::new(self.certificate.client_config(&self.ca_file)?));
         let name = self.host.clone().try_into()?;
         self.log_in(Box::new(tls.connect(name, socket).await?)).await
@@ -102,6 +107,7 @@ impl Server {
         let config = AsyncConnectionConfig::new().set_response_timeout(Some(RESPONSE_TIMEOUT));
         let opened = MultiplexedConnection::new_with_config(&self.session, stream, config).await;
         let (commands, driver) = opened.map_err(|error| describe(&error))?;
+
         let mut tasks = JoinSet::new();
         tasks.spawn(driver);
         Ok(Connection { commands, _driver: Arc::new(tasks) })

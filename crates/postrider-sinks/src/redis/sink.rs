@@ -52,6 +52,7 @@ impl Redis {
         if let Some(link) = &*cached {
             return Ok(link.clone());
         }
+
         let mut connection = self.server.connect().await?;
         // If CONFIG is unavailable, assume the default; the server still enforces its limit.
         let limit: RedisResult<Vec<String>> = cmd("CONFIG")
@@ -64,6 +65,7 @@ impl Redis {
         {
             return Err(describe(error).into());
         }
+
         let limit = limit.ok().and_then(|answer| answer.get(1)?.parse().ok());
         let link = Link { connection, value_bytes_max: limit.unwrap_or(VALUE_BYTES_MAX) };
         *cached = Some(link.clone());
@@ -76,7 +78,7 @@ impl Redis {
 
     /// Rejects a cluster, in which the streams of a template belong to different nodes.
     async fn check_cluster(link: &mut Link) -> Result<(), HandlerError> {
-        // A server without a cluster refuses this.
+        // A server that is not in a cluster refuses this command.
         let info: RedisResult<String> =
             cmd("CLUSTER").arg("INFO").query_async(&mut link.connection.commands).await;
         let info = info.unwrap_or_default();
@@ -99,12 +101,14 @@ impl Redis {
                 "the payload is {bytes} bytes long; the server's limit is {value_bytes_max}"
             ));
         }
+
         let mut entry = cmd("XADD");
         entry.arg(self.stream.render(&outgoing.event, ESCAPE));
         if self.length_max > 0 {
             entry.arg("MAXLEN").arg("~").arg(self.length_max);
         }
         entry.arg("*").arg("data").arg(message.body).arg("content-type").arg(message.content_type);
+
         for (name, value) in message.attributes {
             entry.arg(format!("ce-{name}")).arg(value);
         }
@@ -119,6 +123,7 @@ impl Sink for Redis {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             let Some(mut link) = answers.connected(self.link()).await else { return };
+
             let mut pipeline = pipe();
             let mut sent = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
@@ -133,6 +138,7 @@ impl Sink for Redis {
             if sent.is_empty() {
                 return;
             }
+
             let ids: RedisResult<Vec<RedisResult<String>>> =
                 pipeline.ignore_errors().query_async(&mut link.connection.commands).await;
             let ids = match ids {
@@ -143,6 +149,7 @@ impl Sink for Redis {
                     return;
                 }
             };
+
             let mut outage = None;
             for (index, id) in sent.into_iter().zip(ids) {
                 match id {
@@ -151,6 +158,7 @@ impl Sink for Redis {
                     Err(error) => answers.set(index, Outcome::Retry(error.to_string())),
                 }
             }
+
             if let Some(error) = outage {
                 answers.unreachable_all(describe(&error));
                 self.drop_link().await;
@@ -170,6 +178,7 @@ impl Sink for Redis {
             if found.is_err() {
                 self.drop_link().await;
             }
+
             Ok(match self.stream.fixed() {
                 Some(_) => found?,
                 None => {

@@ -35,12 +35,14 @@ impl Topic {
         let mut config = server::connection_config(&settings)?;
         // The client requires a group id, although it is unused.
         config.set("group.id", name).set("enable.partition.eof", "true");
+
         let admin: AdminClient<DefaultClientContext> = config.create()?;
         let topic = NewTopic::new(name, 1, TopicReplication::Fixed(1));
         let options = AdminOptions::new().operation_timeout(Some(RESPONSE_TIMEOUT));
         for created in admin.create_topics([&topic], &options).await? {
             created.map_err(|(_, problem)| problem.to_string())?;
         }
+
         let reader = Arc::new(Reader { config, next: Mutex::new(0) });
         Ok(Self { url: url.to_owned(), name: name.to_owned(), reader })
     }
@@ -50,11 +52,13 @@ impl Reader {
     /// Reads to the end of the topic. Blocks the thread.
     fn read(&self, topic: &str) -> Result<Vec<Uuid>, HandlerError> {
         let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
+
         // A consumer reports the end of a partition only once, so each read uses a new one.
         let consumer: BaseConsumer = self.config.create()?;
         let mut partitions = TopicPartitionList::new();
         partitions.add_partition_offset(topic, 0, Offset::Offset(*next))?;
         consumer.assign(&partitions)?;
+
         let mut ids = Vec::new();
         loop {
             let record =

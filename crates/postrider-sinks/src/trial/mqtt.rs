@@ -28,6 +28,7 @@ impl Subscriber {
         let (client, mut events) = AsyncClient::new(options, 10);
         client.subscribe(format!("{name}/#"), QoS::AtLeastOnce).await?;
         while !matches!(events.poll().await?, Event::Incoming(Packet::SubAck(_))) {}
+
         let arrived: Arc<Mutex<Vec<_>>> = Arc::default();
         let into = Arc::clone(&arrived);
         let listening = tokio::spawn(async move {

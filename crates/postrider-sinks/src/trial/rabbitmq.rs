@@ -24,6 +24,7 @@ impl Queue {
         let connection = Server::of(&Settings::from([("url", url)]))?.open().await?;
         let channel = connection.open_channel(None).await?;
         channel.register_callback(DefaultChannelCallback).await?;
+
         let mut expiry = FieldTable::new();
         expiry.insert("x-expires".try_into()?, FieldValue::I(KEPT_MS));
         let mut queue = QueueDeclareArguments::new(name);

@@ -38,6 +38,7 @@ impl Trial for Stream {
                 if entries.ids.is_empty() {
                     return Ok(ids);
                 }
+
                 for entry in &entries.ids {
                     ids.push(id(entry.get::<String>("ce-id").as_deref())?);
                 }
