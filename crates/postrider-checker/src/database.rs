@@ -41,6 +41,7 @@ impl<'a> Database<'a> {
         let identifier = format!("\"{}\"", self.schema.replace('"', "\"\""));
         let name = literal(&self.schema);
         let values = [values, &[("schema", &identifier), ("schema_name", &name)]].concat();
+
         let messages = self.client.simple_query(&fill(template, &values)).await?;
         let row = |message| match message {
             SimpleQueryMessage::Row(row) => Some(row),

@@ -98,7 +98,7 @@ pub enum Fact {
     Note(String),
     /// Changes that one transaction committed, written by the [`Witness`](crate::Witness).
     Wal(Vec<Change>),
-    /// Items that the database holds at the end, written by
+    /// Items that the database stores at the end, written by
     /// [`Database::record_state`](crate::Database::record_state).
     Stored(Vec<String>),
     /// Ends the `Stored` entries. The entry's time is when the database was read.
@@ -265,7 +265,7 @@ pub struct Fault {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Effect {
-    /// Nothing but delay: a held snapshot, an open writer, a replication slot.
+    /// Nothing but delay: an open snapshot, an open writer, a replication slot.
     Delay,
     /// Results may be lost, so deliveries repeat: a kill, a cut connection, an outage, a full disk.
     #[default]

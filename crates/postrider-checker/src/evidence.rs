@@ -260,6 +260,7 @@ impl Evidence {
             number: self.runs.len() as u32,
             kind,
         };
+
         let key = id(&(run.delivery(), run.process, run.attempt));
         if kind == Kind::Open {
             self.open.entry(key).or_default().push(self.runs.len());
@@ -274,6 +275,7 @@ impl Evidence {
             }
             return;
         }
+
         self.runs.push(run);
     }
 
@@ -282,20 +284,32 @@ impl Evidence {
         for period in &mut self.faults {
             period.ended = self.fault_ends.get(&period.fault.id).copied().unwrap_or(TIME_MAX);
         }
+
         self.runs.sort_unstable_by_key(|run| (run.delivery(), run.start, run.number));
         self.stored.sort_unstable();
         self.logged.sort_unstable();
         self.replayed.sort_unstable();
+
+        let mut produced = std::mem::take(&mut self.produced);
+        self.decide_fates(&mut produced, margin);
+        merge_repeats(&mut produced);
+        self.confirm_commits(&mut produced);
+        self.produced = produced;
+    }
+
+    /// Gives each item the fate that follows from its transaction's outcome and from rewinds.
+    fn decide_fates(&mut self, produced: &mut [Produced], margin: Micros) {
         let rewind = |period: &Period| match period.fault.effect {
             Effect::Rewind { to } => Some((to, period.ended + margin)),
             _ => None,
         };
         let rewinds: Vec<_> = self.faults.iter().filter_map(rewind).collect();
         let outcomes = std::mem::take(&mut self.outcomes);
-        let mut produced = std::mem::take(&mut self.produced);
-        for item in &mut produced {
+
+        for item in produced {
             let known = outcomes.get(&item.transaction).filter(|known| known.0 != Outcome::Unknown);
             let (outcome, ended) = known.copied().unwrap_or((Outcome::Unknown, TIME_MAX));
+
             // A commit that was confirmed after a rewind has survived it.
             let since = if outcome == Outcome::Unknown { item.at } else { ended };
             item.ended = ended;
@@ -309,15 +323,11 @@ impl Evidence {
                 Outcome::Unknown => Fate::Unknown,
             };
         }
-        produced.sort_unstable_by_key(|item| (item.item, item.fate, item.at));
-        // The item has existed since its first attempt, even if only a later one was confirmed.
-        produced.dedup_by(|other, kept| {
-            if other.item == kept.item {
-                kept.at = kept.at.min(other.at);
-            }
-            other.item == kept.item
-        });
-        for item in &mut produced {
+    }
+
+    /// Marks an item with a doubtful commit as committed if other evidence shows that it exists.
+    fn confirm_commits(&self, produced: &mut [Produced]) {
+        for item in produced {
             let is_proven = match item.fate {
                 Fate::MaybeUndone => self.is_stored(item.item),
                 Fate::Unknown => {
@@ -331,7 +341,6 @@ impl Evidence {
                 item.fate = Fate::Committed;
             }
         }
-        self.produced = produced;
     }
 
     pub(crate) fn item(&self, item: Id) -> Option<&Produced> {
@@ -367,4 +376,17 @@ impl Evidence {
     pub(crate) fn is(&self, recipient: Name, property: fn(&Recipient) -> bool) -> bool {
         self.recipients.get(&recipient).is_some_and(property)
     }
+}
+
+/// Sorts the items, and keeps one record of each that several transactions produced.
+fn merge_repeats(produced: &mut Vec<Produced>) {
+    produced.sort_unstable_by_key(|item| (item.item, item.fate, item.at));
+
+    // The item has existed since its first attempt, even if only a later one was confirmed.
+    produced.dedup_by(|other, kept| {
+        if other.item == kept.item {
+            kept.at = kept.at.min(other.at);
+        }
+        other.item == kept.item
+    });
 }

@@ -43,6 +43,7 @@ impl Writer {
     pub fn open(path: &Path, by: &str) -> Result<Self, Error> {
         let file = File::options().create(true).append(true).open(path);
         let file = file.map_err(Error::file(path))?;
+
         let may_end_mid_line = file.metadata().map_err(Error::file(path))?.len() > 0;
         let open = OpenFile { file, path: path.to_owned(), by: by.to_owned(), may_end_mid_line };
         Ok(Self(Arc::new(Mutex::new(open))))
@@ -56,6 +57,7 @@ impl Writer {
     /// Appends a fact that was observed at another time.
     pub fn write_at(&self, at: Micros, fact: Fact) -> Result<(), Error> {
         let mut open = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+
         let mut line = if open.may_end_mid_line { vec![b'\n'] } else { Vec::new() };
         let encoded = serde_json::to_writer(&mut line, &Entry { at, by: open.by.clone(), fact });
         line.push(b'\n');
@@ -87,6 +89,7 @@ impl History {
                 files.push(path);
                 continue;
             }
+
             for child in fs::read_dir(&path).map_err(Error::file(given))? {
                 let child = child.map_err(Error::file(given))?.path();
                 if child.extension().is_some_and(|extension| extension == "jsonl") {
@@ -94,6 +97,7 @@ impl History {
                 }
             }
         }
+
         // A file that is read twice would show every delivery as repeated.
         files.sort();
         files.dedup();
@@ -110,6 +114,7 @@ impl History {
                 bytes.clear();
                 let read = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut bytes);
                 let invalid = |problem| Error::Line { path: path.clone(), line, problem };
+
                 match read.map_err(Error::file(&path))? as u64 {
                     0 => break,
                     LINE_BYTES_MAX => return Err(invalid("it exceeds 256 MiB".to_owned())),

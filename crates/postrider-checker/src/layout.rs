@@ -1,4 +1,4 @@
-//! Lets one query read the jobs of schemas with and without batches, and knows which have
+//! Lets one query read the jobs of schemas with and without batches, and tells whether a schema has
 //! steps.
 
 use crate::database::fill;
@@ -10,7 +10,8 @@ const GROUP_EVENTS: &str = include_str!("../sql/group_events.sql");
 const EACH_JOB: &str = include_str!("../sql/each_job.sql");
 const EACH_ROW: &str = "(select id as row_id, * from {schema}.{table})";
 
-/// The columns of both tables that hold for all jobs of a batch, as far as queries need them.
+/// The columns of both tables that are the same for all jobs of a batch, as far as queries need
+/// them.
 const SHARED: &str = "subscription_id, state, origin, key, arguments, attempt, created_at";
 
 /// How a schema stores its jobs.
@@ -37,6 +38,7 @@ impl Layout {
             fill(query, &[("table", table), ("columns", &format!("{SHARED}, {columns}"))])
         };
         let column = |name| (name, if self.has_batches { name } else { "null::integer" });
+
         let values = [
             column("batch_max"),
             column("batch_size"),

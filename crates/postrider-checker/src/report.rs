@@ -24,7 +24,7 @@ pub enum Rule {
     Repeat,
     /// The deliveries of an ordered key run in order, one at a time.
     Order,
-    /// Only a job's current holder can settle it.
+    /// Only the session that has a job's current lease can settle it.
     Stale,
     /// Concurrency and rate limits hold.
     Limit,
@@ -157,11 +157,13 @@ impl fmt::Display for Report {
         for finding in &self.findings {
             writeln!(f, "{finding}")?;
         }
+
         writeln!(
             f,
             "{:<10}{:<32}{:>10}{:>10}{:>10}",
             "", "cases checked in", "tables", "WAL", "history"
         )?;
+
         for totals in self.checked.chunk_by(|a, b| a.rule == b.rule) {
             let verdict = if totals.iter().any(|total| total.violations > 0) {
                 "violated"
@@ -179,12 +181,14 @@ impl fmt::Display for Report {
             }
             writeln!(f)?;
         }
+
         if !self.not_checked.is_empty() {
             writeln!(f, "\nnot checked:")?;
         }
         for gap in &self.not_checked {
             writeln!(f, "  {}", printable(gap))?;
         }
+
         let shown = self.findings.len() as u64;
         match self.checked.iter().map(|total| total.violations).sum::<u64>().max(shown) {
             0 if self.failed_checks > 0 => {

@@ -37,10 +37,12 @@ pub fn check(history: &History, options: &Options) -> Result<Report, Error> {
     let mut evidence = Evidence::default();
     let mut tally = Tally::default();
     let mut tables = transactions::Tables::default();
+
     let began = now();
     let mut later = 0;
     let incomplete = history.read(&mut |entry| {
-        // The cause of such a delivery may be appended to a file that has already been read.
+        // Skips deliveries that began after this check, because their cause may be appended to a
+        // file that has already been read.
         if entry.at > began && timeline::delivery(&entry.fact).is_some() {
             later += 1;
             return;
@@ -50,17 +52,21 @@ pub fn check(history: &History, options: &Options) -> Result<Report, Error> {
         }
         evidence.add(entry);
     })?;
+
     drop(tables);
     tally.gap(incomplete, "history lines that were cut off");
     tally.gap(later, "receivers' entries from after the start of this check");
+
     let skew = micros(options.clock_skew);
     let margin = micros(options.fault_margin) + skew;
     evidence.finish(margin);
+
     let mut judge = Judge { evidence: &evidence, margin, skew, tally };
     judge.check_completion();
     judge.check_arrivals();
     judge.check_order();
     judge.check_limits();
+
     let Tally { mut report, violations } = judge.tally;
     report.findings = timeline::findings(history, &evidence, violations, margin)?;
     Ok(report)
@@ -152,7 +158,7 @@ impl Judge<'_> {
 
     /// Whether a fault of at least this severity was in effect in a period. If `runs` are given, it
     /// must be able to affect one of their processes.
-    fn had_fault(&self, least: Severity, (from, to): (Micros, Micros), runs: &[&Run]) -> bool {
+    fn had_fault(&self, least: Severity, from: Micros, to: Micros, runs: &[&Run]) -> bool {
         let is_affected = |process: &str| {
             runs.is_empty()
                 || runs.iter().any(|run| self.evidence.names.text(run.process) == process)
@@ -171,7 +177,8 @@ impl Judge<'_> {
         wanted: Action,
         item: Id,
         recipient: Name,
-        (from, to): (Micros, Micros),
+        from: Micros,
+        to: Micros,
     ) -> bool {
         let lists = [Some(item), None].map(|item| self.evidence.actions.get(&item));
         lists.into_iter().flatten().flatten().any(|&(action, target, at)| {

@@ -61,6 +61,7 @@ impl Database<'_> {
         let read_at = now();
         history.read(&mut |entry| questions.add(entry))?;
         let Some(first_at) = questions.first_at else { return Ok(()) };
+
         self.resolve(&questions, read_at, writer).await?;
         let retention = self.list(&questions.items, first_at, writer).await;
         self.query("rollback", &[]).await?;
@@ -77,10 +78,11 @@ impl Database<'_> {
         let last_crash = questions.crashes.iter().map(end).max().unwrap_or(0);
         let open: Vec<_> =
             questions.ambiguous.values().filter(|open| open.2 > last_crash).collect();
-        for batch in open.chunks(1000) {
-            let xids: Vec<String> = batch.iter().map(|open| open.1.to_string()).collect();
+
+        for chunk in open.chunks(1000) {
+            let xids: Vec<String> = chunk.iter().map(|open| open.1.to_string()).collect();
             let rows = self.read(STATUS, &[("xids", &xids.join(","))]).await?;
-            for (row, (transaction, _, produced_at)) in rows.iter().zip(batch) {
+            for (row, (transaction, _, produced_at)) in rows.iter().zip(chunk) {
                 let outcome = match text(row, 0) {
                     _ if *produced_at < number(row, 1)? => continue,
                     "committed" => Outcome::Committed,
@@ -104,6 +106,7 @@ impl Database<'_> {
             let field = serde_json::Value::from(field);
             literal(&format!("strict $.**.{field} ? (@.type() == \"string\")"))
         });
+
         let values = [("path", path.as_str()), ("since", &since.to_string())];
         let state = Layout::of(self).await?.fill(STATE);
         let settings = self.query(&[BEGIN, &state].concat(), &values).await?;
@@ -112,9 +115,12 @@ impl Database<'_> {
             if rows.is_empty() {
                 return settings.first().map_or(Ok(0), |row| number(row, 0));
             }
+
             let mut stored = Vec::new();
             for row in rows.iter().filter(|row| items.contains(&id(text(row, 0)))) {
-                let [item, recipient, state] = [0, 1, 2].map(|column| text(row, column).to_owned());
+                let item = text(row, 0).to_owned();
+                let recipient = text(row, 1).to_owned();
+                let state = text(row, 2).to_owned();
                 if state.is_empty() {
                     stored.push(item);
                 } else {

@@ -83,10 +83,12 @@ impl Database<'_> {
         let mut report = Report::default();
         let rows = self.read(BOUNDS, &[("latest", &scope.latest.to_string())]).await?;
         let bounds = rows.first().ok_or_else(|| Error::Answer("no row".to_owned()))?;
+
         if text(bounds, 2) == "t" {
             let gap = format!("events and finished jobs before the latest {}", scope.latest);
             report.not_checked.push(gap);
         }
+
         let deadline =
             format!("(now() - interval '{} seconds')", micros(scope.stuck_after) as f64 / 1e6);
         let values = [
@@ -95,9 +97,11 @@ impl Database<'_> {
             ("deadline", &deadline),
             ("shown", &FINDINGS_MAX.to_string()),
         ];
+
         let layout = Layout::of(self).await?;
         let further = BATCH_CHECKS.into_iter().filter(|_| layout.has_batches);
         let further = further.chain(STEP_CHECKS.into_iter().filter(|_| layout.has_steps));
+
         for (rule, subject, cases) in CHECKS.into_iter().chain(further) {
             match self.check_table(layout, rule, cases, &values, &mut report).await {
                 Err(Error::Database(error)) if error.as_db_error().is_some() => {
@@ -124,6 +128,7 @@ impl Database<'_> {
             total.cases += number(row, 0)?.unsigned_abs();
             total.violations += number(row, 1)?.unsigned_abs();
         }
+
         for row in rows.iter().filter(|row| !text(row, 4).is_empty()) {
             // The finding stands even if its timeline cannot be read.
             let timeline =
@@ -135,6 +140,7 @@ impl Database<'_> {
 
     async fn timeline(&self, layout: Layout, event: &str, job: &str) -> Result<Vec<Moment>, Error> {
         let rows = self.read(&layout.fill(TIMELINE), &[("event", event), ("job", job)]).await?;
+
         let moment = |row| {
             Ok(Moment {
                 at: number(row, 0)?,

@@ -104,6 +104,7 @@ impl<'a> Draft<'a> {
                 text,
             }));
         }
+
         if self.moments.len() > 100 * END_LENGTH {
             self.shorten();
         }
@@ -114,19 +115,20 @@ impl<'a> Draft<'a> {
         own == NONE || recipient.is_none_or(|name| name == self.evidence.names.text(own))
     }
 
-    /// Describes the element at `index` of a fact, which concerns the violation's item `slot`.
+    /// Describes the element at `index` of a fact, which concerns the violation's item number
+    /// `slot`.
     fn fact(&mut self, fact: &Fact, index: usize, slot: usize) -> Option<String> {
         let (name, recipient, text) = match fact {
             Fact::Produced { transaction, items, .. } => {
                 self.transactions.push(id(transaction));
                 let Item { item, key, position, .. } = &items[index];
-                let place = position.map(|position| format!(", position {position} of key {key}"));
+                let in_key = position.map(|position| format!(", position {position} of key {key}"));
                 (
                     item,
                     None,
                     format!(
                         "produced {item} in transaction {transaction}{}",
-                        place.unwrap_or_default()
+                        in_key.unwrap_or_default()
                     ),
                 )
             }
@@ -154,6 +156,7 @@ impl<'a> Draft<'a> {
                 (item, Some(recipient), text)
             }
         };
+
         self.names[slot].clone_from(name);
         self.is_for(recipient.map(String::as_str)).then_some(text)
     }
@@ -243,6 +246,7 @@ impl<'a> Draft<'a> {
         let (Some(first), Some(last)) = (times.clone().min(), times.max()) else { return };
         let from = first - margin;
         let to = last + margin;
+
         let faults = evidence.faults.iter().filter(|it| it.began <= to && it.ended >= from);
         for period in faults.take(CIRCUMSTANCES_MAX) {
             self.add(period.began, "fault", format!("began: {}", period.fault.name));
@@ -250,6 +254,7 @@ impl<'a> Draft<'a> {
                 self.add(period.ended, "fault", format!("ended: {}", period.fault.name));
             }
         }
+
         let own = self.violation.subject.recipient;
         let actions = evidence.actions.get(&None).into_iter().flatten();
         let actions = actions
@@ -264,6 +269,7 @@ impl<'a> Draft<'a> {
         if self.omitted > 0 {
             self.add(self.moments[END_LENGTH - 1].at, "", format!("({} more)", self.omitted));
         }
+
         self.add_circumstances(margin);
         self.sort();
         let names: Vec<_> =

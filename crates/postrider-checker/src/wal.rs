@@ -56,7 +56,7 @@ pub enum Change {
     Lease {
         /// Its token.
         token: i64,
-        /// The holder.
+        /// The session that has it.
         session: String,
     },
     /// The lease with this token was released.

@@ -38,6 +38,7 @@ impl<'de> Visitor<'de> for EntryVisitor {
                 }
             }
         }
+
         Ok(Entry {
             at: at.ok_or_else(|| A::Error::missing_field("at"))?,
             by: by.ok_or_else(|| A::Error::missing_field("by"))?,

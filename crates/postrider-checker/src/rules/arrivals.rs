@@ -17,9 +17,11 @@ impl Judge<'_> {
             self.check_repeats(runs);
             self.check_results(runs);
         }
+
         if evidence.produced.is_empty() {
             self.tally.gap(deliveries, "the origin of deliveries, as no producer wrote a history");
         }
+
         for item in evidence.produced.iter().filter(|item| item.fate >= Fate::Undone) {
             self.case(Rule::Phantom);
             if evidence.is_stored(item.item) {
@@ -60,10 +62,12 @@ impl Judge<'_> {
         if applied > 0 || with_job().next().is_some() {
             self.case(Rule::Duplicate);
         }
+
         if applied > 1 {
             let summary = format!("{{to}} applied {{0}} {applied} times");
             self.flag(Rule::Duplicate, &[item], recipient, &summary);
         }
+
         let pair = with_job()
             .zip(with_job().skip(1))
             .find(|(a, b)| a.job != b.job && !self.was_rewound(b));
@@ -75,7 +79,7 @@ impl Judge<'_> {
 
     /// Whether the database may have forgotten what happened to an item before this run.
     fn was_rewound(&self, run: &Run) -> bool {
-        self.had_fault(Severity::Rewind, (self.evidence.produced_at(run.item), run.start), &[])
+        self.had_fault(Severity::Rewind, self.evidence.produced_at(run.item), run.start, &[])
     }
 
     fn check_repeats(&mut self, runs: &[Run]) {
@@ -83,12 +87,13 @@ impl Judge<'_> {
         if replay != NONE {
             self.case(Rule::Repeat);
             if self.evidence.replayed.binary_search(&runs[0].delivery()).is_err()
-                && !self.had_action(Action::Replay, item, recipient, (0, runs[0].start))
+                && !self.had_action(Action::Replay, item, recipient, 0, runs[0].start)
             {
                 let summary = "{to} received {0} in a replay that nobody asked for";
                 self.flag(Rule::Repeat, &[item], recipient, summary);
             }
         }
+
         let arrivals = || runs.iter().filter(|run| run.is_arrival());
         for (first, next) in arrivals().zip(arrivals().skip(1)) {
             self.case(Rule::Repeat);
@@ -97,11 +102,13 @@ impl Judge<'_> {
                 Kind::Received => self.evidence.produced_at(item),
                 _ => first.start,
             };
+
             let may_be_swapped = next.start - first.start < self.skew;
             let is_explained = first.kind == Kind::Failed
                 || (next.kind == Kind::Failed && may_be_swapped)
-                || self.had_fault(Severity::Interrupt, (since, next.start), &[first, next])
-                || self.had_action(Action::Retry, item, recipient, (since, next.start));
+                || self.had_fault(Severity::Interrupt, since, next.start, &[first, next])
+                || self.had_action(Action::Retry, item, recipient, since, next.start);
+
             if !is_explained {
                 let summary =
                     "{to} received {0} again, with no failure, fault or retry to cause it";
@@ -110,7 +117,8 @@ impl Judge<'_> {
         }
     }
 
-    /// A completed job never runs again, so the attempt that completed it is its last.
+    /// Checks that the attempt which completed a job is its last, because a completed job never
+    /// runs again.
     fn check_results(&mut self, runs: &[Run]) {
         for accepted in runs.iter().filter(|run| run.kind == Kind::Accepted && run.attempt > 0) {
             self.case(Rule::Stale);

@@ -18,6 +18,7 @@ impl Judge<'_> {
         let mut undone = 0;
         let mut unaddressed = 0;
         let mut under_way = 0;
+
         for item in &evidence.produced {
             match item.fate {
                 Fate::Committed if self.check_stored(item) => {
@@ -31,18 +32,20 @@ impl Judge<'_> {
                 }
                 Fate::Unknown => ambiguous += 1,
                 Fate::MaybeUndone => undone += 1,
-                Fate::Undone if !self.had_fault(Severity::Rewind, (item.at, TIME_MAX), &[]) => {
+                Fate::Undone if !self.had_fault(Severity::Rewind, item.at, TIME_MAX, &[]) => {
                     let summary = "the commit of {0} was undone without a failover or restore";
                     self.flag(Rule::Lost, &[item.item], NONE, summary);
                 }
                 _ => {}
             }
         }
+
         for &(item, recipient, replay) in &evidence.replayed {
             if let Some(item) = evidence.item(item).filter(|item| item.fate == Fate::Committed) {
                 under_way += u64::from(!self.check_delivered(item, recipient, replay, &latest));
             }
         }
+
         self.check_stuck();
         self.tally.gap(ambiguous, "items whose commit is still ambiguous");
         self.tally.gap(undone, "items that a failover or restore may have undone");
@@ -56,6 +59,7 @@ impl Judge<'_> {
         let delivered = runs.map(|run| (run.item, run.recipient, run.start));
         // An incomplete job stands for the items that it replaced, and is judged by itself.
         let incomplete = evidence.incomplete.keys().map(|&(item, to)| (item, to, TIME_MAX));
+
         let mut latest = Latest::new();
         for (item, recipient, at) in delivered.chain(incomplete) {
             if evidence.is(recipient, |it| it.coalesces)
@@ -78,10 +82,11 @@ impl Judge<'_> {
         if is_optional || !evidence.stored_period.is_some_and(covers) {
             return true;
         }
+
         self.case(Rule::Lost);
         let is_known = evidence.is_stored(item.item)
             || !evidence.runs_of(item.item).is_empty()
-            || self.had_action(Action::Remove, item.item, NONE, (item.at, TIME_MAX));
+            || self.had_action(Action::Remove, item.item, NONE, item.at, TIME_MAX);
         if !is_known {
             let summary = "{0} was committed, but the database has no event or job of that name";
             self.flag(Rule::Lost, &[item.item], NONE, summary);
@@ -108,23 +113,25 @@ impl Judge<'_> {
             });
         let is_done = is_replaced
             || runs().any(|run| run.kind == Kind::Applied || (run.is_success() && !needs_effect));
+
         if !is_done && !self.came_to_rest(item) {
             return false;
         }
+
         self.case(Rule::Lost);
-        let life = (item.at, TIME_MAX);
-        if is_done || self.had_action(Action::Remove, item.item, to, life) {
+        if is_done || self.had_action(Action::Remove, item.item, to, item.at, TIME_MAX) {
             return true;
         }
+
         let has_failed = runs().any(|run| run.kind == Kind::Failed);
         let summary = match evidence.state(item.item, to) {
             Some("cancelled" | "skipped")
-                if !self.had_action(Action::Cancel, item.item, to, life) =>
+                if !self.had_action(Action::Cancel, item.item, to, item.at, TIME_MAX) =>
             {
                 "{0} was cancelled for {to}, although no operator asked for that"
             }
             Some("discarded" | "poisoned")
-                if !has_failed && !self.had_fault(Severity::Interrupt, life, &[]) =>
+                if !has_failed && !self.had_fault(Severity::Interrupt, item.at, TIME_MAX, &[]) =>
             {
                 "{0} was given up for {to}, with no failure or fault to cause it"
             }

@@ -23,6 +23,7 @@ impl Judge<'_> {
                 Per::Tenant => evidence.item(run.item).map(|item| item.tenant),
                 Per::Key => evidence.item(run.item).map(|item| item.key),
             };
+
             let mut runs: Vec<(Id, &Run)> = evidence
                 .runs
                 .iter()
@@ -31,6 +32,7 @@ impl Judge<'_> {
                 .filter_map(|run| Some((lane(run)?, run)))
                 .collect();
             runs.sort_unstable_by_key(|(lane, run)| (*lane, run.start));
+
             for lane in runs.chunk_by(|a, b| a.0 == b.0) {
                 self.check_concurrency(limit, lane);
                 self.check_rate(limit, lane);
@@ -43,10 +45,11 @@ impl Judge<'_> {
         let mut running: Vec<&Run> = Vec::new();
         for &(_, run) in lane {
             if run.kind != Kind::Succeeded
-                || self.had_fault(Severity::Freeze, (run.start, run.end), &[run])
+                || self.had_fault(Severity::Freeze, run.start, run.end, &[run])
             {
                 continue;
             }
+
             self.case(Rule::Limit);
             running.push(run);
             running.retain(|other| other.end - self.skew > run.start);
@@ -68,10 +71,12 @@ impl Judge<'_> {
         let Some((burst, per_ms)) = limit.rate else { return };
         let period = i128::from(per_ms) * 1000;
         let mut full_at = 0;
+
         for (index, &(_, run)) in lane.iter().enumerate() {
-            if self.had_fault(Severity::Delay, (run.start, run.start), &[run]) {
+            if self.had_fault(Severity::Delay, run.start, run.start, &[run]) {
                 continue;
             }
+
             self.case(Rule::Limit);
             full_at = full_at.max(i128::from(run.start)) + period / i128::from(burst.max(1));
             if full_at > i128::from(run.start + START_DELAY + self.skew) + period {

@@ -31,7 +31,9 @@ impl Judge<'_> {
                 None => unplaced += 1,
             }
         }
+
         self.tally.gap(unplaced, "the order of deliveries whose item has no position");
+
         steps.sort_unstable_by_key(|step| (step.sequence, step.run.start, step.run.number));
         for sequence in steps.chunk_by(|a, b| a.sequence == b.sequence) {
             self.check_sequence(sequence);
@@ -46,11 +48,12 @@ impl Judge<'_> {
             let run = step.run;
             let skew = if before.process == run.process { 0 } else { self.skew };
             let items = [run.item, before.item];
+
             if step.position >= furthest.position {
                 let overlaps = before.kind == Kind::Succeeded && run.start + skew < before.end;
                 if overlaps
                     && before.item != run.item
-                    && !self.had_fault(Severity::Freeze, (before.start, before.end), &[before])
+                    && !self.had_fault(Severity::Freeze, before.start, before.end, &[before])
                 {
                     let summary = "{to} started {0} while {1} of the same key was running";
                     self.flag(Rule::Order, &items, run.recipient, summary);
@@ -68,27 +71,28 @@ impl Judge<'_> {
         }
     }
 
-    /// Effects are rewound along with the jobs, so their order holds in any case.
+    /// Whether a rewind excuses the order of two runs. It never excuses that of applied effects,
+    /// because they are rewound along with the jobs.
     fn was_rewound_between(&self, before: &Run, run: &Run) -> bool {
-        let period = (self.evidence.produced_at(before.item), run.start);
-        run.kind != Kind::Applied && self.had_fault(Severity::Rewind, period, &[])
+        let produced_at = self.evidence.produced_at(before.item);
+        run.kind != Kind::Applied && self.had_fault(Severity::Rewind, produced_at, run.start, &[])
     }
 
     fn may_be_late(&self, run: &Run) -> bool {
         let evidence = self.evidence;
-        let life = (evidence.produced_at(run.item), run.start);
+        let produced_at = evidence.produced_at(run.item);
         let is_repeat = evidence.runs_of(run.item).iter().any(|other| {
             other.delivery() == run.delivery()
                 && (other.start, other.number) < (run.start, run.number)
         });
         let was_taken_over = is_repeat || evidence.state(run.item, run.recipient).is_some();
-        self.had_action(Action::Retry, run.item, run.recipient, life)
+
+        self.had_action(Action::Retry, run.item, run.recipient, produced_at, run.start)
             || match run.kind {
                 Kind::Applied => false,
                 Kind::Received => was_taken_over,
                 _ => {
-                    was_taken_over
-                        && self.had_fault(Severity::Freeze, (run.start, run.start), &[run])
+                    was_taken_over && self.had_fault(Severity::Freeze, run.start, run.start, &[run])
                 }
             }
     }

@@ -10,7 +10,8 @@ use super::{Subject, Tally};
 use crate::evidence::{Id, id};
 use crate::{Change, JobRow, Rule, Source};
 
-/// More than the jobs that one claim takes of an ordered key.
+/// The most predecessors that are examined. It exceeds the jobs that one claim takes of an ordered
+/// key.
 const PREDECESSORS_MAX: usize = 32;
 
 /// The tables as the log has shown them so far.
@@ -56,8 +57,9 @@ struct Written {
     retried: HashSet<i64>,
     lane_limits: HashMap<i64, i64>,
     /// The last lease of each known job that it changed, or `None` if the job was only pending.
-    holders: HashMap<i64, Option<i64>>,
-    /// The jobs that it updated and whose earlier state is unknown. Any session may have held them.
+    leases: HashMap<i64, Option<i64>>,
+    /// The jobs that it updated and whose earlier state is unknown. Any session may have leased
+    /// them.
     unknown: HashSet<i64>,
 }
 
@@ -71,6 +73,7 @@ impl Tables {
     pub(super) fn commit(&mut self, changes: &[Change], tally: &mut Tally) {
         self.transactions += 1;
         let mut written = self.index(changes);
+
         let mut claims = Vec::new();
         for change in changes {
             match change {
@@ -79,7 +82,7 @@ impl Tables {
                     if is_new {
                         self.check_unique(row, tally);
                     }
-                    written.holders.insert(row.id, row.token);
+                    written.leases.insert(row.id, row.token);
                     self.put(row, is_new.then_some(self.transactions), false, row.key);
                 }
                 Change::JobUpdated(row) if self.update(row, &mut written, tally) => {
@@ -87,21 +90,24 @@ impl Tables {
                 }
                 Change::JobDeleted(job) => {
                     if let Some(old) = self.remove(*job) {
-                        written.holders.insert(*job, old.token);
+                        written.leases.insert(*job, old.token);
                     }
                 }
                 _ => {}
             }
         }
+
         for row in claims {
             self.check_order(row, tally);
             self.check_limit(row, &written, tally);
         }
+
         for change in changes {
             check_whole(change, &written, tally);
             self.check_left(change, &written, tally);
-            self.check_holder(change, &written, tally);
+            self.check_session(change, &written, tally);
         }
+
         for change in changes {
             if let Change::LeaseDeleted(token) = change {
                 self.leases.remove(token);
@@ -137,15 +143,18 @@ impl Tables {
     }
 
     fn put(&mut self, row: &JobRow, inserted: Option<u64>, was_claimed: bool, key: Option<Id>) {
-        let sequence = match self.batched.contains(&row.subscription) {
-            true => row.lane.zip(key).map(|both| id(&both)),
-            false => row.lane.map(i64::cast_unsigned),
+        let sequence = if self.batched.contains(&row.subscription) {
+            row.lane.zip(key).map(|both| id(&both))
+        } else {
+            row.lane.map(i64::cast_unsigned)
         };
+
         let &JobRow { id, lane, position, token, is_fanout, .. } = row;
         self.remove(id);
         self.ordered
             .extend(sequence.zip(position).map(|(sequence, position)| (sequence, position, id)));
         self.running.extend(token.and(lane).map(|lane| (lane, id)));
+
         let was_claimed = was_claimed || token.is_some();
         self.jobs.insert(
             id,
@@ -169,15 +178,17 @@ impl Tables {
             self.put(row, None, false, row.key);
             return false;
         };
+
         let stays = (old.lane, old.position) == (row.lane, row.position);
         self.put(row, old.inserted.filter(|_| stays), old.was_claimed && stays, old.key);
-        let holder = written.holders.entry(row.id).or_default();
-        *holder = row.token.or(old.token).or(*holder);
+        let lease = written.leases.entry(row.id).or_default();
+        *lease = row.token.or(old.token).or(*lease);
+
         let Some(token) = row.token.filter(|_| row.token != old.token) else { return false };
         tally.case(Rule::Stale, Source::Wal);
-        if let Some(held) = old.token {
+        if let Some(earlier) = old.token {
             let summary =
-                format!("lease {token} claimed job {} while lease {held} held it", row.id);
+                format!("lease {token} claimed job {} while lease {earlier} held it", row.id);
             flag(tally, Rule::Stale, None, &[row.id], summary);
         }
         true
@@ -189,6 +200,7 @@ impl Tables {
             let summary = format!("job {} is stored in two rows", row.id);
             return flag(tally, Rule::Duplicate, None, &[row.id], summary);
         }
+
         let Some(seq) = row.event.filter(|_| row.is_fanout) else { return };
         tally.case(Rule::Duplicate, Source::Wal);
         if !self.deliveries.insert(id(&(seq, row.subscription, row.endpoint))) {
@@ -204,6 +216,7 @@ impl Tables {
         else {
             return;
         };
+
         tally.case(Rule::Order, Source::Wal);
         // Concurrent commits may become visible in another order than the log's, so a predecessor
         // counts only if the claim must have seen it. Relays take turns on a key.
@@ -213,6 +226,7 @@ impl Tables {
                     first == second || (first < second && other.is_fanout && job.is_fanout)
                 })
         };
+
         let before =
             self.ordered.range((sequence, i64::MIN, i64::MIN)..(sequence, position, row.id));
         let passed = before.take(PREDECESSORS_MAX).map(|&(_, _, id)| id).find(|id| {
@@ -231,6 +245,7 @@ impl Tables {
         else {
             return;
         };
+
         tally.case(Rule::Limit, Source::Wal);
         let running = self.running.range((lane, i64::MIN)..=(lane, i64::MAX));
         let count = running.clone().count() as i64;
@@ -254,18 +269,20 @@ impl Tables {
         }
     }
 
-    /// Checks that a result comes from the session that held the job.
-    fn check_holder(&self, change: &Change, written: &Written, tally: &mut Tally) {
+    /// Checks that a result comes from the session that had leased the job.
+    fn check_session(&self, change: &Change, written: &Written, tally: &mut Tally) {
         let (Change::Finished { job, session: Some(session), .. }
         | Change::Attempt { job, session: Some(session), .. }) = change
         else {
             return;
         };
-        let holder = match written.holders.get(job) {
+
+        let holder = match written.leases.get(job) {
             Some(None) if !written.unknown.contains(job) => "no session",
             Some(Some(token)) if self.leases.contains_key(token) => &self.leases[token],
             _ => return,
         };
+
         tally.case(Rule::Stale, Source::Wal);
         if holder != session {
             let summary = format!("session {session} settled job {job}, which {holder} held");
@@ -296,6 +313,7 @@ fn check_whole(change: &Change, written: &Written, tally: &mut Tally) {
         }
         _ => return,
     };
+
     tally.case(Rule::Lost, Source::Wal);
     if let (Some(problem), Some(number)) = (problem, event.or(job)) {
         let noun = if event.is_some() { "event" } else { "job" };

@@ -27,7 +27,7 @@ pub(super) enum Members {
 pub(super) struct Batches {
     /// The jobs of each row.
     rows: HashMap<i64, Vec<Member>>,
-    /// The number of rows that hold each job. During a split, it may be 0 or 2.
+    /// The number of rows that contain each job. During a split, it may be 0 or 2.
     copies: HashMap<i64, u32>,
     /// The jobs that the current transaction touched.
     touched: BTreeMap<i64, Touched>,
@@ -54,6 +54,7 @@ impl Batches {
     ) {
         let old = self.take(row.id);
         let was_unknown = is_update && old.is_none();
+
         let members = match members {
             Members::Listed(members) => Some(members),
             Members::Unchanged => old,
@@ -63,6 +64,7 @@ impl Batches {
                 .map(|seq| vec![(row.id, seq)]),
         };
         let Some(members) = members else { return changes.push(written(!is_update, row)) };
+
         for &(id, seq) in &members {
             let touched = self.touched.entry(id).or_default();
             touched.is_new |= !was_unknown && !self.copies.contains_key(&id);

@@ -27,6 +27,7 @@ impl Decoder {
     ) -> Result<Vec<Change>, Error> {
         let mut changes = Vec::new();
         let mut keys = Vec::new();
+
         for text in rows {
             let row = Row::parse(text)
                 .ok_or_else(|| Error::Answer("a WAL row has no table".to_owned()))?;
@@ -41,21 +42,11 @@ impl Decoder {
                 ))
             })?;
         }
+
         self.batches.commit(&mut changes);
-        let mut owed = HashSet::new();
-        let mut taken = HashSet::new();
-        for change in &changes {
-            match *change {
-                Change::Owed(seq) => _ = owed.insert(seq),
-                Change::Taken(seq) => _ = taken.insert(seq),
-                _ => {}
-            }
-        }
-        changes.retain(|change| match change {
-            Change::Event { seq, .. } => owed.contains(seq),
-            Change::FannedOut { seq, .. } => taken.contains(seq),
-            _ => true,
-        });
+
+        let owed = drop_moved_rows(&mut changes);
+
         self.keys.extend(keys.into_iter().filter(|(seq, _)| owed.contains(seq)));
         self.move_keys_to_jobs(&mut changes);
         Ok(changes)
@@ -67,6 +58,7 @@ impl Decoder {
                 job.key = job.event.and_then(|seq| self.keys.get(&seq).copied());
             }
         }
+
         for change in changes {
             if let Change::FannedOut { seq, .. } = change {
                 self.keys.remove(seq);
@@ -84,6 +76,7 @@ impl Decoder {
         let id = row.number("id");
         let seq = row.number("seq");
         let session = row.text("session_id");
+
         let change = match (parent(row.table), row.operation) {
             ("event", "INSERT") => Change::Event {
                 seq: seq?,
@@ -133,9 +126,31 @@ impl Decoder {
             }
             _ => return Some(()),
         };
+
         changes.push(change);
         Some(())
     }
+}
+
+/// Removes the events and fan-outs that only moved to another partition: a new event becomes owed,
+/// and a new fan-out takes its event. Returns the events that became owed.
+fn drop_moved_rows(changes: &mut Vec<Change>) -> HashSet<i64> {
+    let mut owed = HashSet::new();
+    let mut taken = HashSet::new();
+    for change in &*changes {
+        match *change {
+            Change::Owed(seq) => _ = owed.insert(seq),
+            Change::Taken(seq) => _ = taken.insert(seq),
+            _ => {}
+        }
+    }
+
+    changes.retain(|change| match change {
+        Change::Event { seq, .. } => owed.contains(seq),
+        Change::FannedOut { seq, .. } => taken.contains(seq),
+        _ => true,
+    });
+    owed
 }
 
 /// Returns the name of a partition's parent, or else the name itself.
@@ -156,6 +171,7 @@ fn job(row: &Row<'_>, item_field: Option<&str>) -> Option<JobRow> {
     let id = row.number("id")?;
     let event = row.number("event_seq");
     let name = || label(row, "arguments", item_field).unwrap_or_else(|| format!("job:{id}"));
+
     Some(JobRow {
         id,
         subscription: row.number("subscription_id")?,
@@ -202,6 +218,7 @@ mod tests {
             Some((_, "..")) => "batch_size[smallint]:3 batch[p.b]:unchanged-toast-datum".to_owned(),
             Some(_) => format!(r#"batch_size[smallint]:3 batch[p.b]:'("{{{ids}}}","{{{ids}}}",)'"#),
         };
+
         let id = &ids[..1];
         format!(
             "job: {operation}: id[bigint]:{id} event_seq[bigint]:{id} subscription_id[integer]:1 \

@@ -14,6 +14,7 @@ impl<'a> Row<'a> {
     pub(super) fn parse(text: &'a str) -> Option<Self> {
         let (table, rest) = text.split_once(": ")?;
         let (operation, mut rest) = rest.split_once(':')?;
+
         let mut columns = Vec::new();
         while let Some((name, value, after)) = column(rest) {
             // With a full replica identity, the old row comes first.
@@ -53,15 +54,17 @@ impl<'a> Row<'a> {
 /// Splits off the first column's name and value.
 fn column(text: &str) -> Option<(&str, Option<&str>, &str)> {
     let (name, mut rest) = text.split_once('[')?;
-    // The schema of a type may have any name.
+    // Skips the quoted schema of the type, whose name may contain anything.
     if let Some(quoted) = rest.strip_prefix('"') {
         rest = until_quote(quoted, '"')?.1;
     }
+
     let (_, rest) = rest.split_once("]:")?;
     if let Some(quoted) = rest.strip_prefix('\'') {
         let (value, rest) = until_quote(quoted, '\'')?;
         return Some((name, Some(value), rest));
     }
+
     let (value, rest) = rest.split_at(rest.find(' ').unwrap_or(rest.len()));
     Some((name, (!matches!(value, "null" | "unchanged-toast-datum")).then_some(value), rest))
 }
@@ -90,6 +93,7 @@ mod tests {
                  ids[bigint[]]:'{{3,4}}' id[bigint]:7",
                 value.replace('\'', "''")
             );
+
             let row = Row::parse(&text).unwrap();
             assert_eq!((row.table, row.operation), ("job", "UPDATE"));
             assert_eq!(row.text("key"), Some(value));

@@ -48,6 +48,7 @@ impl Witness {
             Slot::Temporary => (format!("postrider_check_{}_{}", std::process::id(), now()), true),
             Slot::Named(name) => (name, false),
         };
+
         let witness = Self {
             slot: literal(&name),
             is_temporary,
@@ -56,8 +57,9 @@ impl Witness {
             is_behind: false,
             decoder: Decoder::default(),
         };
+
         if let Err(error) = witness.create(database).await {
-            // The first error explains the failure.
+            // An error of the cleanup is ignored, because the first error explains the failure.
             _ = witness.stop(database).await;
             return Err(error);
         }
@@ -68,6 +70,7 @@ impl Witness {
         let temporary = self.is_temporary.to_string();
         let values = [("slot", self.slot.as_str()), ("temporary", &temporary)];
         database.query(&[BEGIN, DROP, CREATE].concat(), &values).await?;
+
         let mut changes = vec![Change::Start];
         let subscriptions = Layout::of(database).await?.fill(SUBSCRIPTIONS);
         for row in database.query(&subscriptions, &[]).await? {
@@ -80,6 +83,7 @@ impl Witness {
                 changes.push(Change::Batched(number(&row, 0)?));
             }
         }
+
         if !self.is_temporary {
             database.query("commit", &[]).await?;
         }
@@ -92,6 +96,7 @@ impl Witness {
         let payloads = database.item_field.is_some().to_string();
         let rows = database.query(PEEK, &[("slot", &self.slot), ("payloads", &payloads)]).await?;
         let Some((flushed, rows)) = rows.split_first() else { return Ok(0) };
+
         // Without rows the slot still advances, past the WAL of other databases.
         let mut consumed = number(flushed, 0)?;
         let mut transaction = Vec::new();
@@ -100,6 +105,7 @@ impl Witness {
                 transaction.push(text(row, 2));
                 continue;
             }
+
             consumed = number(row, 0)?;
             if consumed > self.written {
                 let changes =
@@ -111,6 +117,7 @@ impl Witness {
             }
             transaction.clear();
         }
+
         database.query(ADVANCE, &[("slot", &self.slot), ("lsn", &consumed.to_string())]).await?;
         self.is_behind = rows.last().is_some_and(|row| text(row, 3) == "t");
         Ok(rows.len())
