@@ -179,6 +179,7 @@ pub fn main(args: &Args, url: Option<&str>, json: bool, program: Program) -> Exi
         Ok(runtime) => runtime.block_on(run(args, url, program)),
         Err(error) => Err(BenchError::from_display(error)),
     };
+
     match outcome {
         Ok(report) => {
             report.print(json);
@@ -209,29 +210,23 @@ async fn run(
         concurrency: args.concurrency.into(),
         program,
     };
+
     let mut signals = Signals::new().map_err(BenchError::from_display)?;
-    let interrupted = || BenchError::new("interrupted");
     if args.kind == Kind::Fleet {
-        let measure = async {
-            match url.filter(|_| args.worker) {
-                Some(url) => fleet::work(url, &settings).await,
-                None => fleet::fleet(args.databases.into(), &settings).await,
-            }
-        };
-        return tokio::select! {
-            report = Box::pin(measure) => report,
-            () = signals.any() => Err(interrupted()),
-        };
+        return run_fleet(args, url, &settings, &mut signals).await;
     }
+
     let mut db = tokio::select! {
         db = BenchDb::open(url) => db?,
         () = signals.any() => return Err(interrupted()),
     };
+
     let mut broker = None;
     let report = tokio::select! {
         report = Box::pin(measure(args, &settings, &mut db, &mut broker)) => report,
         () = signals.any() => Err(interrupted()),
     };
+
     let close = async {
         if let Some(broker) = broker {
             broker.close().await;
@@ -246,6 +241,30 @@ async fn run(
         eprintln!("warning: could not clean up after the benchmark: {error}");
     }
     report
+}
+
+/// Runs the fleet benchmark, which has servers of its own, or one of its workers.
+async fn run_fleet(
+    args: &Args,
+    url: Option<&str>,
+    settings: &Settings,
+    signals: &mut Signals,
+) -> Result<report::Report, BenchError> {
+    let measure = async {
+        match url.filter(|_| args.worker) {
+            Some(url) => fleet::work(url, settings).await,
+            None => fleet::fleet(args.databases.into(), settings).await,
+        }
+    };
+
+    tokio::select! {
+        report = Box::pin(measure) => report,
+        () = signals.any() => Err(interrupted()),
+    }
+}
+
+fn interrupted() -> BenchError {
+    BenchError::new("interrupted")
 }
 
 /// Runs the chosen benchmark. Leaves its broker in `broker`, so that the caller can clean up even

@@ -39,6 +39,7 @@ impl Broker {
             let error = Error::missing_sink(wanted);
             return Err(format!("{error}; {}", error.hint().unwrap_or_default()));
         };
+
         let (url, private) = match url {
             Some(url) => (url.to_owned(), None),
             None => {
@@ -46,6 +47,7 @@ impl Broker {
                 (broker.url(), Some(broker))
             }
         };
+
         let name = format!("postrider-{}", Uuid::new_v4().simple());
         let trial = trial::open(sink.kind, &url, &name).await.map_err(|error| error.to_string())?;
         Ok(Self { sink, trial, destination: name, private })
@@ -57,6 +59,7 @@ impl Broker {
         if self.private.is_some() {
             return;
         }
+
         let problem = match tokio::time::timeout(DELETE_TIMEOUT, self.trial.delete()).await {
             Ok(Ok(())) => return,
             Ok(Err(error)) => self.trial.settings().scrub(&error.to_string()),

@@ -76,9 +76,11 @@ pub fn main(args: Args, url: Option<&str>) -> ExitCode {
         Ok(runtime) => runtime,
         Err(error) => return Failure::from(error).report(),
     };
+
     let result = runtime.block_on(dispatch(args, url));
     // Do not wait for a read of standard input, which may block forever.
     runtime.shutdown_background();
+
     match result {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
@@ -91,6 +93,7 @@ async fn dispatch(args: Args, url: Option<&str>) -> Result<bool, Failure> {
     if let Some(name) = &args.worker {
         return worker::run(url.unwrap_or_default(), name, args.seed).await;
     }
+
     if args.verdict_only {
         let url = url.ok_or_else(|| {
             Failure::configuration("--verdict-only needs a database", "add --database-url")
@@ -98,6 +101,7 @@ async fn dispatch(args: Args, url: Option<&str>) -> Result<bool, Failure> {
         let db = DemoDb::reopen(url, &view).await?;
         return recheck(&args, &db).await;
     }
+
     run(&args, url, &view).await
 }
 
@@ -108,11 +112,13 @@ async fn run(args: &Args, url: Option<&str>, view: &View) -> Result<bool, Failur
         db = DemoDb::find(url, args.keep, view) => Arc::new(db?),
         () = signals.any() => return Err(Failure::new("interrupted")),
     };
+
     let mut broker = None;
     let outcome = tokio::select! {
         outcome = run_scenario(args, &db, view, &mut broker) => outcome,
         () = signals.any() => Err(Failure::new("interrupted")),
     };
+
     view.leave();
     if let Ok(verdict) = &outcome {
         print_verdict(args, verdict);
@@ -121,6 +127,7 @@ async fn run(args: &Args, url: Option<&str>, view: &View) -> Result<bool, Failur
             signals.any().await;
         }
     }
+
     tokio::select! {
         closed = close(&db, broker) => closed?,
         // After a second signal, the private server's watchdog finishes the cleanup.
@@ -140,13 +147,16 @@ async fn run_scenario(
     db.prepare(view).await?;
     let tally = Arc::new(Tally::default());
     let _partners = Partners::open(db, view, &tally).await?;
+
     *broker = sink::find(args).await?;
     if let Some(broker) = broker {
         sink::subscribe(broker, args, db, view).await?;
     }
+
     let supervisor = Supervisor::start(db.clone(), view.clone(), args.seed, WORKERS).await?;
     let supervisor = Arc::new(Mutex::new(supervisor));
     run_workload(args, db, view, &supervisor, tally).await?;
+
     let client = db.database("verdict").connect().await?;
     client.execute(include_str!("demo/sql/run_finish.sql"), &[]).await?;
     if let Some(supervisor) = Arc::into_inner(supervisor) {
@@ -155,6 +165,7 @@ async fn run_scenario(
     if let Some(broker) = broker {
         sink::store_received(broker, &client).await?;
     }
+
     Verdict::take(&client).await
 }
 
@@ -169,6 +180,7 @@ async fn run_workload(
     let target = i64::from(args.events.unwrap_or(EVENTS));
     let rate = pace(args);
     introduce(args, target, view);
+
     let progress = Arc::new(Progress::new(target, rate));
     let mut tasks = producers(args, db, &progress, rate);
     let chaos = Chaos {
@@ -180,6 +192,7 @@ async fn run_workload(
         at_percent: if args.chaos { CHAOS } else { ONE_KILL },
     };
     tasks.spawn(async { chaos.run().await.map_err(|failure| failure.while_doing("killing")) });
+
     let limit = args.give_up_after.map_or(60.0 + target as f64 / 100.0, f64::from);
     let mut monitor = Monitor {
         client: db.database("watch").connect().await?,
@@ -190,10 +203,12 @@ async fn run_workload(
         stats: Stats { target, ..Stats::default() },
         deadline: Instant::now() + Duration::from_secs_f64(limit),
     };
+
     let finished = tokio::select! {
         watched = monitor.run() => watched.map_err(|failure| failure.while_doing("watching")),
         Err(failure) = all(&mut tasks) => Err(failure),
     };
+
     progress.set_idle();
     if finished.is_ok() {
         all(&mut tasks).await?;
@@ -265,6 +280,7 @@ async fn close(db: &Arc<DemoDb>, broker: Option<Broker>) -> Result<(), Failure> 
     while Arc::strong_count(db) > 1 && Instant::now() < deadline {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
+
     if let Some(broker) = broker {
         broker.close().await;
     }
@@ -282,6 +298,7 @@ fn print_verdict(args: &Args, verdict: &Verdict) {
         print!("{}", verdict.text(args.chaos));
         return;
     }
+
     for violation in verdict.violations(args.chaos) {
         eprintln!("error: {violation}");
     }

@@ -8,17 +8,20 @@ pub(crate) struct Signals([Signal; 3]);
 impl Signals {
     /// Installs the handlers, so that these signals no longer terminate the process.
     pub(crate) fn new() -> std::io::Result<Self> {
-        let [a, b, c] = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];
-        Ok(Self([signal(a)?, signal(b)?, signal(c)?]))
+        Ok(Self([
+            signal(SignalKind::interrupt())?,
+            signal(SignalKind::terminate())?,
+            signal(SignalKind::hangup())?,
+        ]))
     }
 
     /// Waits for the next signal.
     pub(crate) async fn any(&mut self) {
-        let [a, b, c] = &mut self.0;
+        let [interrupt, terminate, hangup] = &mut self.0;
         tokio::select! {
-            _ = a.recv() => {}
-            _ = b.recv() => {}
-            _ = c.recv() => {}
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+            _ = hangup.recv() => {}
         }
     }
 }

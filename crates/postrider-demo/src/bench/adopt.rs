@@ -28,11 +28,13 @@ const SIDES: [(&str, &str, &str); 5] = [
 pub(crate) async fn adopt(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     // Starting an engine declares the event types.
     db.engine()?.start().await?.shutdown().await;
+
     db.script(TABLES, &[]).run_once(&db.client).await?;
     let admin = Admin::connect(&db.database, &db.schema).await?;
     admin.adopt(&Outbox::new("ceiling.adopted")).await?;
     admin.adopt(&Outbox::new("ceiling.finished")).await?;
     admin.finish_adoption("ceiling.finished").await?;
+
     let time = Duration::from_secs(settings.seconds);
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
@@ -47,9 +49,11 @@ pub(crate) async fn adopt(db: &BenchDb, settings: &Settings) -> Result<Report, B
         }
         rounds.push(rates.into());
     }
+
     if admin.adoptions().await?.iter().any(|table| table.waiting + table.set_aside > 0) {
         return Err(BenchError::new("some inserts were not recorded, so the rates mean nothing"));
     }
+
     let ratio = |other: &str| median(rounds.iter().map(|round| quotient(round, "adopted", other)));
     let metrics = vec![
         Metric::at_least("adopted_vs_record", ratio("record"), 0.5),

@@ -45,10 +45,12 @@ impl BenchDb {
                 (Some(server), database)
             }
         };
+
         let run = format!("postrider-bench-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
         let database = database.pool_size(16).with_application_name(&run);
         let control = database.connect().await?;
         let client = database.connect().await?;
+
         check_ownership(&control).await?;
         control.batch_execute(DROP_DAYS).await?;
         control.batch_execute(DROP).await?;
@@ -139,6 +141,7 @@ async fn check_ownership(control: &Client) -> Result<(), BenchError> {
              hint: wait for it to finish, or use another database",
         ));
     }
+
     let names: &[&str] = &[SCHEMA, "ceiling"];
     for row in control.query(include_str!("../sql/schemas.sql"), &[&names, &MARK]).await? {
         let name: &str = row.try_get("name")?;

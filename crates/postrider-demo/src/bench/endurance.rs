@@ -46,6 +46,7 @@ struct Round {
 pub(crate) async fn held(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let noop = async |_: Delivery| ();
     db.engine()?.subscribe(everything()?, noop).start().await?.shutdown().await;
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         let Round { fanout, settle, restart_s } = Box::pin(held_once(db, settings)).await?;
@@ -54,11 +55,13 @@ pub(crate) async fn held(db: &BenchDb, settings: &Settings) -> Result<Report, Be
              {restart_s:.1} s",
             round + 1
         );
+
         let slower = fanout.min(settle);
         rounds.push(json!({
             "fanout": fanout, "settle": settle, "slower": slower, "restart_s": restart_s,
         }));
     }
+
     let middle =
         |name: &str| median(rounds.iter().map(|round| round[name].as_f64().unwrap_or_default()));
     let mut metrics = match settings.holder {
@@ -82,25 +85,48 @@ async fn held_once(db: &BenchDb, settings: &Settings) -> Result<Round, BenchErro
     db.script(FILL_OWED, &[("n", events)]).run_once(&db.client).await?;
     let newest = db.number("select max(seq)::float8 from {schema}.owed").await?;
     let half = events as f64 / 2.0;
+
     let holder = db.database.connect().await?;
     let hold = match settings.holder {
         Holder::Reader => "begin isolation level repeatable read; select 1",
         Holder::Writer => "begin; select pg_current_xact_id()",
     };
     holder.batch_execute(hold).await?;
+
+    let (fanout, relay_restart_s) = fan_out_with_restart(db, newest - half).await?;
+    let (settle, worker_restart_s) = settle_with_restart(db, settings, half).await?;
+
+    holder.batch_execute("commit").await?;
+    Ok(Round { fanout, settle, restart_s: worker_restart_s.max(relay_restart_s) })
+}
+
+/// Fans out all events, and restarts the relay once it has passed the event `restart_after`.
+/// Returns the rate of the last tenth relative to the first, and the seconds of the restart.
+async fn fan_out_with_restart(db: &BenchDb, restart_after: f64) -> Result<(f64, f64), BenchError> {
     let relay = db.engine()?.start().await?;
     let fanned_out = async || db.number(FANNED_OUT).await;
-    until_over(&fanned_out, newest - half).await?;
+    until_over(&fanned_out, restart_after).await?;
+
     // Simulate a kill by skipping the shutdown.
     drop(relay);
     let reached = fanned_out().await?;
     let began = Instant::now();
     let relay = db.engine()?.start().await?;
     until_over(&fanned_out, reached + RESTARTED).await?;
-    let relay_s = began.elapsed().as_secs_f64();
+    let restart_s = began.elapsed().as_secs_f64();
+
     db.until_false(OWED, LIMIT).await?;
     relay.shutdown().await;
-    let fanout = db.number(TENTHS_FANOUT).await?;
+    Ok((db.number(TENTHS_FANOUT).await?, restart_s))
+}
+
+/// Runs all jobs, and restarts the worker after `restart_after` of them. Returns the rate of the
+/// last tenth relative to the first, and the seconds of the restart.
+async fn settle_with_restart(
+    db: &BenchDb,
+    settings: &Settings,
+    restart_after: f64,
+) -> Result<(f64, f64), BenchError> {
     let count = Arc::new(AtomicU32::new(0));
     let start = async || {
         let seen = Arc::clone(&count);
@@ -112,19 +138,20 @@ async fn held_once(db: &BenchDb, settings: &Settings) -> Result<Round, BenchErro
         Ok::<_, BenchError>(builder.subscribe(everything()?, handler).start().await?)
     };
     let handled = async || Ok(f64::from(count.load(Ordering::Relaxed)));
+
     let worker = start().await?;
-    until_over(&handled, half).await?;
+    until_over(&handled, restart_after).await?;
     worker.shutdown().await;
+
     let reached = handled().await?;
     let began = Instant::now();
     let worker = start().await?;
     until_over(&handled, reached + RESTARTED).await?;
-    let restart_s = began.elapsed().as_secs_f64().max(relay_s);
+    let restart_s = began.elapsed().as_secs_f64();
+
     db.until_false(UNFINISHED, LIMIT).await?;
     worker.shutdown().await;
-    let settle = db.number(TENTHS_SETTLE).await?;
-    holder.batch_execute("commit").await?;
-    Ok(Round { fanout, settle, restart_s })
+    Ok((db.number(TENTHS_SETTLE).await?, restart_s))
 }
 
 /// Waits until `number` exceeds `bound`.
@@ -152,6 +179,7 @@ pub(crate) async fn backlog(db: &BenchDb, settings: &Settings) -> Result<Report,
         let large = rate(db, events).await?;
         let after = [rate(db, SMALL).await?, rate(db, SMALL).await?];
         let small = median(before.into_iter().chain(after));
+
         let rss = rss_mb();
         eprintln!(
             "round {}: {SMALL} owed: {small:.0} events/s; {events} owed: {large:.0} events/s; \
@@ -160,6 +188,7 @@ pub(crate) async fn backlog(db: &BenchDb, settings: &Settings) -> Result<Report,
         );
         rounds.push(json!({"small": small, "large": large, "events": events, "rss_mb": rss}));
     }
+
     let ratio = median(rounds.iter().map(|round| quotient(round, "large", "small")));
     let metrics = vec![
         Metric::at_least("rate_vs_small", ratio, 0.9),

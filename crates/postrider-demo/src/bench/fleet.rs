@@ -45,6 +45,7 @@ pub(super) async fn work(url: &str, settings: &Settings) -> Result<Report, Bench
 pub(super) async fn fleet(databases: usize, settings: &Settings) -> Result<Report, BenchError> {
     eprintln!("creating {databases} databases on two private servers");
     let mut stage = Stage::new(databases).await?;
+
     let concurrency = settings.concurrency.to_string();
     for _ in 0..PROCESSES {
         stage.start(&["bench", "fleet", "--worker", "--concurrency", &concurrency])?;
@@ -52,6 +53,7 @@ pub(super) async fn fleet(databases: usize, settings: &Settings) -> Result<Repor
     stage.until(|fleet| fleet.processes.len() == PROCESSES).await?;
     let without_mb = stage.memory_mb()?;
     stage.list_all().await?;
+
     eprintln!("waking each database once");
     let all = Vec::from_iter(stage.listed.values().cloned());
     let wake_s = deliver(&all[..1]).await?;
@@ -59,6 +61,7 @@ pub(super) async fn fleet(databases: usize, settings: &Settings) -> Result<Repor
     stage.until_asleep().await?;
     let memory_mb = (stage.memory_mb()? - without_mb) / databases as f64;
     let connections = idle_connections(&stage, settings).await? / databases as f64;
+
     let mut rounds = vec![json!({"wake_one_s": wake_s, "wake_all_s": wake_all_s})];
     let jobs = settings.events.unwrap_or(400_000);
     let mut ratios = Vec::new();
@@ -69,6 +72,7 @@ pub(super) async fn fleet(databases: usize, settings: &Settings) -> Result<Repor
         rounds.push(json!({"one_per_s": in_one, "many_per_s": in_many}));
         ratios.push(in_many / in_one);
     }
+
     let metrics = vec![
         Metric::at_most("connections_per_idle_database", connections, 2.0),
         Metric::at_most("memory_per_database_mb", memory_mb, 1.0),
@@ -118,18 +122,22 @@ async fn finished(databases: &[Database]) -> Result<(f64, f64), BenchError> {
 async fn drain(databases: &[Database], jobs: i64) -> Result<f64, BenchError> {
     let each = jobs / databases.len() as i64;
     let mut clients = Vec::new();
-    // The engines go on reading the tables, which a truncation would have to lock.
+
+    // Deletes instead of truncating, which would have to lock the tables that the engines read.
     let fill = Vec::from_iter(FILL.lines().filter(|line| !line.starts_with("truncate"))).join("\n");
     let clear = "delete from postrider.job_history; delete from postrider.event; vacuum";
     let fill = Script::new(&format!("{PAUSE}; {clear};\n{fill}"), "postrider", &[("n", each)]);
+
     for database in databases {
         let client = database.connect().await?;
         fill.run_once(&client).await?;
         clients.push(client);
     }
+
     for client in clients {
         client.batch_execute(&format!("{RESUME}; {RECORD}")).await?;
     }
+
     let (first, last) = finished(databases).await?;
     Ok((each as f64 * databases.len() as f64) / (last - first))
 }
@@ -140,13 +148,15 @@ async fn takeover(stage: &Stage) -> Result<f64, BenchError> {
     let fleet = stage.admin.fleet_overview().await?;
     let shares = stage.processes.iter().map(|(process, ..)| {
         let is_it = |name: &String| name.ends_with(&format!(":{}", process.pid()));
-        let held = fleet.databases.iter().filter(|one| one.processes.iter().any(is_it));
-        (process, Vec::from_iter(held.map(|one| stage.listed[&one.name].clone())))
+        let owned = fleet.databases.iter().filter(|one| one.processes.iter().any(is_it));
+        (process, Vec::from_iter(owned.map(|one| stage.listed[&one.name].clone())))
     });
-    let (process, held) = shares.max_by_key(|(_, held)| held.len()).expect("there are processes");
-    eprintln!("killing a process that holds {} databases", held.len());
+
+    let (process, owned) =
+        shares.max_by_key(|(_, owned)| owned.len()).expect("there are processes");
+    eprintln!("killing a process that owns {} databases", owned.len());
     process.kill().await;
-    deliver(&held).await
+    deliver(&owned).await
 }
 
 /// Adds a `serve`, and returns the time of the slower of its two overviews.
@@ -157,7 +167,9 @@ async fn overview(stage: &mut Stage) -> Result<f64, BenchError> {
     let address =
         ready.and_then(|ready| ready["http_url"].as_str()?.rsplit('/').next()?.parse().ok());
     let address = address.ok_or_else(|| BenchError::new("`serve` did not start"))?;
+
     stage.until(|fleet| fleet.databases.iter().all(|one| one.processes.len() == 2)).await?;
+
     let mut slowest = 0.0_f64;
     for path in ["/fleet", "/v1/fleet"] {
         let mut times = Vec::new();

@@ -31,11 +31,13 @@ pub(crate) async fn incoming(db: &BenchDb, settings: &Settings) -> Result<Report
     let engine = db.engine()?.start().await?;
     let server = panel::serve(db, settings.program.pages, &engine).await?;
     let sender = Sender::set_up(server.address).await?;
+
     let mut rounds = Vec::new();
     let mut sent = 0.0;
     for side in SIDES {
         sent += sender.load(side, Duration::from_secs(1)).await?;
     }
+
     for round in 0..settings.rounds {
         let mut rates = json!({});
         for side in order(round, SIDES.len()) {
@@ -49,12 +51,14 @@ pub(crate) async fn incoming(db: &BenchDb, settings: &Settings) -> Result<Report
         }
         rounds.push(rates);
     }
+
     server.close().await;
     engine.shutdown().await;
     let events = db.number("select count(*)::float8 from {schema}.event").await?;
     if events != sent {
         return Err(BenchError::new(format!("{sent} requests became {events} events")));
     }
+
     let ratio = median(rounds.iter().map(|round| quotient(round, "incoming", "api")));
     let metrics = vec![Metric::at_least("incoming_vs_api", ratio, 0.8)];
     Ok(Report { name: "incoming", metrics, rounds })
@@ -67,9 +71,11 @@ impl Sender {
         let text = SigningSecret::generate_hmac();
         let secret = SigningSecret::parse(&text).map_err(BenchError::from_display)?;
         let sender = Self { client, address, secret, token: String::new() };
+
         let source =
             json!({"name": "shop", "preset": "standard", "secret": *text, "rate": "1000000/1s"});
         sender.post("/v1/sources", &[], source.to_string()).await?;
+
         let token = json!({"name": "shop", "role": "producer"});
         let created = sender.post("/v1/tokens", &[], token.to_string()).await?;
         let created: Value = serde_json::from_slice(&created).map_err(BenchError::from_display)?;
@@ -100,9 +106,11 @@ impl Sender {
         let id = uuid::Uuid::new_v4().to_string();
         let data = json!({"id": id, "amount": 1200, "note": "x".repeat(500)});
         let body = json!({"type": "order.placed", "subject": id, "data": data}).to_string();
+
         if side == "api" {
             return self.post("/v1/events", &[("authorization", &self.token)], body).await;
         }
+
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let message = Message::new(&id, now, body.as_bytes()).map_err(BenchError::from_display)?;
         let signature = self.secret.sign(&message);
@@ -120,10 +128,12 @@ impl Sender {
     ) -> Result<Vec<u8>, BenchError> {
         let target = Target::parse(&format!("http://{}{path}", self.address), self.client.guard());
         let target = target.map_err(BenchError::from_display)?;
+
         let mut headers = HeaderMap::new();
         for (name, value) in pairs {
             headers.insert(*name, value.parse().map_err(BenchError::from_display)?);
         }
+
         let sent =
             self.client.send(&target, Method::POST, headers, body.into(), Duration::from_secs(60));
         match sent.await.map_err(BenchError::from_display)? {

@@ -27,15 +27,26 @@ fn in_order() -> Result<Subscription, BenchError> {
     Ok(Subscription::new("lanes", ["order.placed"])?.in_order(OnFailure::Skip))
 }
 
-/// Drains `jobs` jobs over `keys` keys, with `hot` more on one key. Returns jobs per second.
+/// The jobs of a drain.
+struct Backlog {
+    jobs: i64,
+    /// The number of keys over which `jobs` are spread.
+    keys: i64,
+    /// The number of further jobs, all on one key.
+    hot: i64,
+}
+
+/// Drains a backlog. Returns jobs per second, without those of the hot key.
 async fn drain(
     db: &BenchDb,
     settings: &Settings,
-    (jobs, keys, hot): (i64, i64, i64),
+    backlog: Backlog,
     ordered: bool,
 ) -> Result<f64, BenchError> {
+    let Backlog { jobs, keys, hot } = backlog;
     let values = [("n", jobs), ("keys", keys), ("hot", hot), ("ordered", ordered.into())];
     db.script(FILL_LANES, &values).run_once(&db.client).await?;
+
     let left = Arc::new(AtomicI64::new(jobs));
     let counter = Arc::clone(&left);
     let handler = move |delivery: Delivery| {
@@ -44,12 +55,12 @@ async fn drain(
         }
         std::future::ready(())
     };
-    let subscription = match ordered {
-        true => in_order()?,
-        false => Subscription::new("loose", ["order.placed"])?,
-    };
+
+    let subscription =
+        if ordered { in_order()? } else { Subscription::new("loose", ["order.placed"])? };
     let engine = db.engine()?.queue("default", settings.concurrency);
     let engine = engine.subscribe(subscription, handler).start().await?;
+
     let started = Instant::now();
     while left.load(Ordering::Relaxed) > 0 {
         if started.elapsed() > LIMIT {
@@ -57,6 +68,7 @@ async fn drain(
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
+
     engine.shutdown().await;
     db.number(OTHERS_RATE).await
 }
@@ -74,17 +86,20 @@ async fn declare(db: &BenchDb) -> Result<(), BenchError> {
 pub(crate) async fn hotkey(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(20_000);
     declare(db).await?;
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
         for side in order(round, 2) {
             let hot = [0, 200_000][side];
-            rates[side] = drain(db, settings, (jobs, 10_000, hot), true).await?;
+            rates[side] = drain(db, settings, Backlog { jobs, keys: 10_000, hot }, true).await?;
         }
+
         let [without, with] = rates;
         eprintln!("round {}: without {without:.0}, with {with:.0} jobs/s", round + 1);
         rounds.push(json!({"without": without, "with": with}));
     }
+
     let slower = median(rounds.iter().map(|round| quotient(round, "without", "with")));
     let metrics = vec![Metric::at_most("other_keys_vs_without", slower, 2.0)];
     Ok(Report { name: "hotkey", metrics, rounds })
@@ -95,16 +110,20 @@ pub(crate) async fn hotkey(db: &BenchDb, settings: &Settings) -> Result<Report, 
 pub(crate) async fn ordered(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(50_000);
     declare(db).await?;
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
         for side in order(round, 2) {
-            rates[side] = drain(db, settings, (jobs, 10_000, 0), side == 1).await?;
+            rates[side] =
+                drain(db, settings, Backlog { jobs, keys: 10_000, hot: 0 }, side == 1).await?;
         }
+
         let [unordered, ordered] = rates;
         eprintln!("round {}: unordered {unordered:.0}, ordered {ordered:.0} jobs/s", round + 1);
         rounds.push(json!({"unordered": unordered, "ordered": ordered}));
     }
+
     let drained = median(rounds.iter().map(|round| quotient(round, "ordered", "unordered")));
     let relative_rate = keyed_fanout(db, settings, &mut rounds).await?;
     let metrics = vec![
@@ -124,8 +143,10 @@ async fn keyed_fanout(
         "update {schema}.subscription set deleted_at = now() where name in ('lanes', 'loose');
         delete from {schema}.route";
     db.script(delete, &[]).run_once(&db.client).await?;
+
     subscribe_three(db).await?;
     let events = settings.events.unwrap_or(100_000);
+
     for (number, round) in rounds.iter_mut().enumerate() {
         let mut rates = [0.0; 2];
         for side in order(number, 2) {
@@ -136,15 +157,18 @@ async fn keyed_fanout(
                       from {schema}.subscription where name = 'ledger' on conflict do nothing"
                 }
             };
+
             declare_ledger(db).await?;
             db.script(route, &[]).run_once(&db.client).await?;
-            // Give the first event that type, so that the relay expects more from then on.
+            // Gives the first event the ordered type, so that the relay expects more of them from
+            // then on.
             db.script(FILL_OWED, &[("n", events)]).run_once(&db.client).await?;
             let first = "update {schema}.event set type = 'ledger.entry'
                 where seq = (select min(seq) from {schema}.owed)";
             db.script(first, &[]).run_once(&db.client).await?;
             rates[side] = relay_owed(db, 1).await?;
         }
+
         let [plain, keyed] = rates;
         eprintln!("round {}: fan-out {plain:.0}, with ordering {keyed:.0} events/s", number + 1);
         round["fanout"] = json!(plain);
@@ -169,7 +193,9 @@ pub(crate) async fn tenants(db: &BenchDb, settings: &Settings) -> Result<Report,
     };
     let work = async |_: Delivery| tokio::time::sleep(WORK).await;
     db.engine()?.subscribe(fair()?, work).start().await?.shutdown().await;
+
     let record = "select {schema}.record('order.placed', 'order:small', tenant => 'small')";
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         db.script(FILL_TENANT, &[("n", jobs)]).run_once(&db.client).await?;
@@ -178,14 +204,17 @@ pub(crate) async fn tenants(db: &BenchDb, settings: &Settings) -> Result<Report,
             tokio::time::sleep(WORK * 5).await;
             db.script(record, &[]).run_once(&db.client).await?;
         }
+
         let left = "select exists (select from {schema}.owed)
             or exists (select from {schema}.job where tenant = 'small')";
         db.until_false(left, LIMIT).await?;
         engine.shutdown().await;
+
         let delay_ms = db.number(SMALL_DELAY).await?;
         eprintln!("round {}: a single job waits {delay_ms:.1} ms", round + 1);
         rounds.push(json!({"delay_ms": delay_ms, "work_ms": WORK.as_millis() as u64}));
     }
+
     let delay = median(rounds.iter().map(|round| quotient(round, "delay_ms", "work_ms")));
     let metrics = vec![Metric::at_most("small_tenant_delay_jobs", delay, 5.0)];
     Ok(Report { name: "tenants", metrics, rounds })

@@ -21,6 +21,8 @@ const IDLE_SAMPLES: usize = 100;
 const IDLE_PAUSE: Duration = Duration::from_millis(100);
 const WRITERS: usize = 32;
 const ARRIVAL_LIMIT: Duration = Duration::from_secs(10);
+const HAS_WORK: &str =
+    "select exists (select from {schema}.owed) or exists (select from {schema}.job)";
 
 /// An event's subject and the time its handler started.
 type Start = (String, Instant);
@@ -31,7 +33,7 @@ pub(crate) async fn latency(db: &BenchDb, settings: &Settings) -> Result<Report,
     let (sender, mut starts) = mpsc::unbounded_channel();
     let engine = start_engine(db, sender).await?;
     let mut rounds = Vec::new();
-    // idle, bare loop, busy
+    // The samples of all rounds: when idle, of the bare loop, and under load.
     let mut all: [Vec<f64>; 3] = Default::default();
     for round in 0..settings.rounds {
         let mut samples: [Vec<f64>; 3] = Default::default();
@@ -42,6 +44,7 @@ pub(crate) async fn latency(db: &BenchDb, settings: &Settings) -> Result<Report,
                 _ => busy_samples(db, settings, &mut starts).await?,
             };
         }
+
         let figures = figures(&samples);
         eprintln!("round {}: {figures}", round + 1);
         rounds.push(figures);
@@ -49,9 +52,11 @@ pub(crate) async fn latency(db: &BenchDb, settings: &Settings) -> Result<Report,
             all.extend(samples);
         }
     }
+
     engine.shutdown().await;
     let [idle, _, busy] = &all;
     let ratio = median(rounds.iter().map(|round| quotient(round, "idle_p50_ms", "loop_p50_ms")));
+
     let metrics = vec![
         Metric::at_most("idle_p50_ms", percentile(idle, 0.5), 2.0),
         Metric::at_most("idle_p99_ms", percentile(idle, 0.99), 10.0),
@@ -101,6 +106,7 @@ async fn idle_samples(
 ) -> Result<Vec<f64>, BenchError> {
     let recorder = Recorder::new(&db.schema);
     let mut client = db.database.connect().await?;
+
     let mut samples = Vec::new();
     for number in 0..IDLE_SAMPLES {
         tokio::time::sleep(IDLE_PAUSE).await;
@@ -109,6 +115,7 @@ async fn idle_samples(
         recorder.record(&mut transaction, &event).await?;
         transaction.commit().await?;
         let committed = Instant::now();
+
         let (_, started) = tokio::time::timeout(ARRIVAL_LIMIT, starts.recv())
             .await
             .map_err(|_| BenchError::new("an event did not arrive within ten seconds"))?
@@ -124,13 +131,16 @@ async fn bare_samples(db: &BenchDb) -> Result<Vec<f64>, BenchError> {
     let (woken, mut wakes) = mpsc::unbounded_channel();
     let listener = db.database.connect_with_listener(move |_| _ = woken.send(())).await?;
     listener.batch_execute("listen ceiling_bare").await?;
+
     let worker = db.database.connect().await?;
     let claim = "with c as materialized ( \
                    select id from ceiling.bare order by id limit 1 for no key update skip locked) \
                  delete from ceiling.bare b using c where b.id = c.id returning b.id";
     let claim = worker.prepare(claim).await?;
+
     let mut client = db.database.connect().await?;
     let insert = client.prepare("insert into ceiling.bare (id) values ($1)").await?;
+
     let mut samples = Vec::new();
     for number in 0..IDLE_SAMPLES {
         tokio::time::sleep(IDLE_PAUSE).await;
@@ -139,6 +149,7 @@ async fn bare_samples(db: &BenchDb) -> Result<Vec<f64>, BenchError> {
         transaction.execute(&insert, &[&id]).await?;
         transaction.batch_execute("notify ceiling_bare").await?;
         transaction.commit().await?;
+
         let committed = Instant::now();
         wakes.recv().await;
         worker.query(&claim, &[]).await?;
@@ -157,24 +168,20 @@ async fn busy_samples(
     let full = write_for(db, time, Duration::ZERO, "full").await?.len();
     let rate = full as f64 / time.as_secs_f64();
     let pause = Duration::from_secs_f64(WRITERS as f64 / (rate / 2.0).max(1.0));
-    db.until_false(
-        "select exists (select from {schema}.owed) or exists (select from {schema}.job)",
-        Duration::from_secs(120),
-    )
-    .await?;
+
+    db.until_false(HAS_WORK, Duration::from_secs(120)).await?;
+
     while starts.try_recv().is_ok() {}
     let committed = write_for(db, time, pause, "busy").await?;
-    db.until_false(
-        "select exists (select from {schema}.owed) or exists (select from {schema}.job)",
-        Duration::from_secs(120),
-    )
-    .await?;
+    db.until_false(HAS_WORK, Duration::from_secs(120)).await?;
+
     let mut samples = Vec::new();
     while let Ok((subject, started)) = starts.try_recv() {
         if let Some(committed) = committed.get(&subject) {
             samples.push(millis(started.saturating_duration_since(*committed)));
         }
     }
+
     if samples.len() < committed.len() {
         return Err(BenchError::new("not every event of the busy run was handled"));
     }
@@ -191,6 +198,7 @@ async fn write_for(
     let committed: Arc<Mutex<HashMap<String, Instant>>> = Arc::default();
     let started = Instant::now();
     let mut writers = Vec::new();
+
     for writer in 0..WRITERS {
         let mut client = db.database.connect().await?;
         let recorder = Recorder::new(&db.schema);
@@ -202,6 +210,7 @@ async fn write_for(
                 let subject = format!("{name}:{writer}:{number}");
                 number += 1;
                 let event = NewEvent::new("order.placed", subject.clone())?;
+
                 let mut transaction = client.transaction().await?;
                 recorder.record(&mut transaction, &event).await?;
                 transaction.commit().await?;
@@ -212,9 +221,11 @@ async fn write_for(
             Ok::<(), BenchError>(())
         }));
     }
+
     for writer in writers {
         writer.await.map_err(|_| BenchError::new("a writer panicked"))??;
     }
+
     let committed = std::mem::take(&mut *committed.lock().expect("not poisoned"));
     Ok(committed)
 }

@@ -50,9 +50,10 @@ impl Script {
         for statement in &self.statements {
             let plain = matches!(statement.as_str(), "begin" | "commit")
                 || statement.starts_with("create temp");
-            steps.push(match plain {
-                true => Step::Plain(statement.clone()),
-                false => Step::Prepared(client.prepare(statement).await?),
+            steps.push(if plain {
+                Step::Plain(statement.clone())
+            } else {
+                Step::Prepared(client.prepare(statement).await?)
             });
         }
         Ok(Prepared { client, steps })
@@ -68,6 +69,7 @@ fn split(code: &str) -> Vec<String> {
             last.push_str(&format!("$${part}$$"));
             continue;
         }
+
         for (index, piece) in part.split(';').enumerate() {
             match statements.last_mut() {
                 Some(last) if index == 0 => last.push_str(piece),
@@ -75,6 +77,7 @@ fn split(code: &str) -> Vec<String> {
             }
         }
     }
+
     statements.retain(|statement| !statement.trim().is_empty());
     statements.iter().map(|statement| statement.trim().to_owned()).collect()
 }
@@ -117,6 +120,7 @@ pub(crate) async fn rate(
     for _ in 0..connections {
         clients.push(database.connect().await?);
     }
+
     let counts_from = Instant::now() + WARM_UP;
     let mut tasks = JoinSet::new();
     for client in clients {
@@ -131,6 +135,7 @@ pub(crate) async fn rate(
             Ok(count)
         });
     }
+
     let total: u32 = all(tasks).await?.iter().sum();
     Ok(f64::from(total) / counts_from.elapsed().as_secs_f64())
 }
@@ -155,6 +160,7 @@ pub(crate) async fn relay(
 ) -> Result<tokio::task::JoinHandle<Result<(), BenchError>>, BenchError> {
     let client = database.connect().await?;
     let script = script.clone();
+
     Ok(tokio::spawn(async move {
         let statement = client.prepare(&script.statements.join(";")).await?;
         while !stop.load(Ordering::Relaxed) {
@@ -175,6 +181,7 @@ pub(crate) async fn rate_of(
 ) -> Result<f64, BenchError> {
     let mut tasks = JoinSet::new();
     let started = Instant::now();
+
     for _ in 0..connections {
         let client = database.connect().await?;
         let script = script.clone();
@@ -191,6 +198,7 @@ pub(crate) async fn rate_of(
             Ok(())
         });
     }
+
     all(tasks).await?;
     Ok(f64::from(times) / started.elapsed().as_secs_f64())
 }

@@ -70,6 +70,7 @@ pub(crate) async fn panel(db: &BenchDb, settings: &Settings) -> Result<Report, B
     db.script(FILL_PANEL, &[("n", jobs)]).run_once(&db.client).await?;
     let engine = db.engine()?.start().await?;
     let server = serve(db, settings.program.pages, &engine).await?;
+
     let mut slowest = 0.0_f64;
     let mut slowest_list = 0.0_f64;
     let mut largest = 0.0_f64;
@@ -82,6 +83,7 @@ pub(crate) async fn panel(db: &BenchDb, settings: &Settings) -> Result<Report, B
             size = fetch(server.address, path).await?;
             times.push(started.elapsed().as_secs_f64() * 1e3);
         }
+
         let ms = median(times);
         let kb = size as f64 / 1e3;
         eprintln!("{path}: {ms:.1} ms, {kb:.1} kB");
@@ -93,11 +95,14 @@ pub(crate) async fn panel(db: &BenchDb, settings: &Settings) -> Result<Report, B
             largest = largest.max(kb);
         }
     }
+
     server.close().await;
     engine.shutdown().await;
+
     let drained = jobs.min(DRAINED_MAX);
     let relative_rate =
         Box::pin(telemetry::relative_rate(db, settings, drained, &mut rounds)).await?;
+
     let metrics = vec![
         Metric::at_most("page_ms", slowest, 50.0),
         Metric::at_most("page_kb", largest, 60.0),
@@ -117,6 +122,7 @@ pub(super) async fn serve(
     let here = Listen::At("127.0.0.1:0".to_owned());
     let listener = bind(Some(&here)).await.map_err(BenchError::new)?;
     let listener = listener.ok_or_else(|| BenchError::new("there is no address to listen on"))?;
+
     let webhooks = Webhooks::new(
         Some(MasterKeys::parse(&MasterKeys::generate())?),
         Client::new(Guard::default()),
@@ -131,10 +137,12 @@ pub(super) async fn fetch(address: SocketAddr, path: &str) -> Result<usize, Benc
     let request = format!(
         "GET {path} HTTP/1.1\r\nhost: {address}\r\naccept: text/html\r\nconnection: close\r\n\r\n"
     );
+
     connection.write_all(request.as_bytes()).await.map_err(BenchError::from_display)?;
     let mut response = Vec::new();
     let read = tokio::time::timeout(Duration::from_secs(60), connection.read_to_end(&mut response));
     read.await.map_err(BenchError::from_display)?.map_err(BenchError::from_display)?;
+
     if response.starts_with(b"HTTP/1.1 200") {
         return Ok(response.len());
     }

@@ -27,9 +27,11 @@ pub(crate) async fn replay(db: &BenchDb, settings: &Settings) -> Result<Report, 
     if events > EVENTS_MAX {
         return Err(BenchError::new(format!("this benchmark takes up to {EVENTS_MAX} events")));
     }
+
     let subscription = Subscription::new("audit", ["**"])?;
     db.engine()?.subscribe(subscription, async |_: Delivery| ()).start().await?.shutdown().await;
     let admin = Admin::connect(&db.database, &db.schema).await?;
+
     let mut rounds = Vec::new();
     for round in 1..=settings.rounds {
         // The sides cannot alternate, because only events that were fanned out can be replayed.
@@ -39,6 +41,7 @@ pub(crate) async fn replay(db: &BenchDb, settings: &Settings) -> Result<Report, 
         eprintln!("round {round}: fan-out {fanout:.0}, replay {replay:.0} events/s");
         rounds.push(json!({"fanout": fanout, "replay": replay}));
     }
+
     let ratio = median(rounds.iter().map(|round| quotient(round, "replay", "fanout")));
     let metrics = vec![Metric::at_least("replay_vs_fanout", ratio, 0.8)];
     Ok(Report { name: "replay", metrics, rounds })
@@ -49,6 +52,7 @@ async fn replay_all(db: &BenchDb, admin: &Admin) -> Result<f64, BenchError> {
     db.script(RESET, &[]).run_once(&db.client).await?;
     let mut new = NewReplay::new("audit", Since::Beginning);
     new.backlog_max = BACKLOG_MAX;
+
     let engine = db.engine()?.start().await?;
     // An engine that has just connected assumes live traffic, to which the replay would yield.
     tokio::time::sleep(Duration::from_secs(1)).await;
@@ -56,6 +60,7 @@ async fn replay_all(db: &BenchDb, admin: &Admin) -> Result<f64, BenchError> {
     let sends = "select phase in ('counting', 'sending') from {schema}.replay";
     db.until_false(sends, Duration::from_secs(300)).await?;
     engine.shutdown().await;
+
     let rate = db.number(RATE).await?;
     db.script(RESET, &[]).run_once(&db.client).await?;
     Ok(rate)

@@ -56,14 +56,17 @@ impl Report {
             println!("{line}");
             return;
         }
+
         for round in &self.rounds {
             println!("  {round}");
         }
+
         for metric in &self.metrics {
-            let (sign, word) = match metric.better {
-                Better::Higher => ("≥", if metric.met { "met" } else { "NOT met" }),
-                Better::Lower => ("≤", if metric.met { "met" } else { "NOT met" }),
+            let sign = match metric.better {
+                Better::Higher => "≥",
+                Better::Lower => "≤",
             };
+            let word = if metric.met { "met" } else { "NOT met" };
             println!("{:32} {:>10.3}   {sign} {:<8} {word}", metric.name, metric.value, metric.bar);
         }
     }

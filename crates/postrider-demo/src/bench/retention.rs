@@ -37,6 +37,7 @@ const WRITERS: usize = 4;
 pub(crate) async fn retention(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let events = settings.events.unwrap_or(10_000_000);
     let mixed = (events / 20).max(1_000);
+
     eprintln!("filling a day with {events} events");
     for (age, rows) in [(WHOLE, events), (PARTLY, mixed)] {
         let other = db.database.connect().await?;
@@ -44,7 +45,9 @@ pub(crate) async fn retention(db: &BenchDb, settings: &Settings) -> Result<Repor
             .map(|fanout| db.script(FILL, &[("age", age), ("rows", rows), ("fanout", fanout)]));
         tokio::try_join!(of_events.run_once(&db.client), of_fanouts.run_once(&other))?;
     }
+
     worker(db, settings).await?.shutdown().await;
+
     let mut rounds = Vec::new();
     let mut ratios = Vec::new();
     for round in 0..settings.rounds {
@@ -53,6 +56,7 @@ pub(crate) async fn retention(db: &BenchDb, settings: &Settings) -> Result<Repor
             db.script(DAYS, &[("days", [7, 365][side])]).run_once(&db.client).await?;
             sides[side] = Box::pin(rates(db, settings, events.min(RATE_EVENTS))).await?;
         }
+
         let [week, year] = sides;
         eprintln!("round {}: record, fan-out, drain: week {week:.0?}, year {year:.0?}", round + 1);
         rounds.push(json!({
@@ -61,21 +65,26 @@ pub(crate) async fn retention(db: &BenchDb, settings: &Settings) -> Result<Repor
         }));
         ratios.push([0, 1, 2].map(|rate: usize| year[rate] / week[rate].max(1.0)));
     }
+
     db.script(DAYS, &[("days", 365)]).run_once(&db.client).await?;
     let engine = worker(db, settings).await?;
     let admin = Admin::connect(&db.database.clone().pool_size(SEARCHES), &db.schema).await?;
-    // The engine's own first round would compete with the measured drop for its locks.
+    // Runs the engine's first round of maintenance now, because it would compete with the measured
+    // drop for its locks.
     engine.maintain().await?;
+
     let whole = expire(db, WHOLE, 100).await?;
     admin.set_retention(&Glob::parse("order.*")?, Duration::from_secs(510 * 86_400)).await?;
-    // The orders stay, and the 90 pinned events of the other type.
+    // What stays are the orders, and the 90 pinned events of the other type.
     let by_type = expire(db, PARTLY, mixed / 10 + 90).await?;
     let (failed, lock_table) = search(db, &admin).await?;
     engine.shutdown().await;
+
     rounds.push(json!({
         "dropped_events": events, "files_deleted_ms": whole.freed_ms,
         "by_type_events": mixed, "by_type_ms": by_type.freed_ms
     }));
+
     let ratio = |rate: usize| median(ratios.iter().map(|round| round[rate]));
     let metrics = vec![
         Metric::at_most("drop_day_ms", whole.gone_ms, 1_000.0),
@@ -102,8 +111,10 @@ async fn rates(db: &BenchDb, settings: &Settings, events: i64) -> Result<[f64; 3
     db.script(TODAY, &[("rows", 0)]).run_once(&db.client).await?;
     let time = Duration::from_secs(settings.seconds);
     let record = with_relays(db, &db.script(WRITE_RECORD, &[]), time, 1).await?;
+
     db.script(TODAY, &[("rows", events)]).run_once(&db.client).await?;
     let fanout = relay_owed(db, 1).await?;
+
     let engine = worker(db, settings).await?;
     db.until_false("select exists (select from {schema}.job)", Duration::from_secs(300)).await?;
     engine.shutdown().await;
@@ -126,6 +137,7 @@ async fn expire(db: &BenchDb, age: i64, left: i64) -> Result<Expired, BenchError
     db.script(ATTACH, &[("age", age)]).run_once(&db.client).await?;
     let stop = Arc::new(AtomicBool::new(false));
     let writers = start_writers(db, &stop).await?;
+
     // By this clock, the day is just past the benchmark's default retention of 500 days.
     let step = format!(
         "select result from {}.expire_event_day(current_date - {age}, 2000, now() + '102 days')",
@@ -134,10 +146,12 @@ async fn expire(db: &BenchDb, age: i64, left: i64) -> Result<Expired, BenchError
     let partition = format!("{{schema}}.partition_of('event', current_date - {age})");
     let oid = db.number(&format!("select {partition}::regclass::oid::bigint::float8")).await?;
     let exists = format!("select exists (select from pg_class where oid = {oid})");
+
     let maintenance = db.database.connect().await?;
     maintenance.batch_execute("set timezone = 'UTC'; set jit = off").await?;
     let started = Instant::now();
     let elapsed_ms = || started.elapsed().as_secs_f64() * 1e3;
+
     let freed = async {
         loop {
             match maintenance.query_one(&step, &[]).await?.try_get::<_, &str>(0)? {
@@ -151,10 +165,13 @@ async fn expire(db: &BenchDb, age: i64, left: i64) -> Result<Expired, BenchError
     let gone =
         async { db.until_false(&exists, Duration::from_secs(300)).await.map(|()| elapsed_ms()) };
     let (freed_ms, gone_ms) = tokio::try_join!(freed, gone)?;
-    // Writers also pay for planning again afterwards.
+
+    // Lets the writers continue briefly, because they must plan their statements again after the
+    // drop.
     tokio::time::sleep(Duration::from_millis(500)).await;
     stop.store(true, Ordering::Relaxed);
     let longest = load::all(writers).await?.into_iter().max().unwrap_or_default();
+
     let count = format!(
         "select count(*)::float8 from {{schema}}.event where occurred_at = current_date - {age}"
     );
@@ -175,6 +192,7 @@ async fn start_writers(
         let script = db.script(WRITE_RECORD, &[]).prepare(db.database.connect().await?).await?;
         // The first call compiles the functions.
         script.run().await?;
+
         let stop = Arc::clone(stop);
         writers.spawn(async move {
             let mut longest = Duration::ZERO;
@@ -195,11 +213,13 @@ async fn start_writers(
 async fn search(db: &BenchDb, admin: &Admin) -> Result<(f64, f64), BenchError> {
     let stop = Arc::new(AtomicBool::new(false));
     let writers = start_writers(db, &stop).await?;
+
     let mut searches = JoinSet::new();
     for _ in 0..SEARCHES {
         let admin = admin.clone();
         searches.spawn(async move { admin.events(&EventFilter::default()).await.is_ok() });
     }
+
     let mut failed = 0.0;
     let mut peak = 0.0_f64;
     while !searches.is_empty() {
@@ -209,6 +229,7 @@ async fn search(db: &BenchDb, admin: &Admin) -> Result<(f64, f64), BenchError> {
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+
     stop.store(true, Ordering::Relaxed);
     load::all(writers).await?;
     Ok((failed, peak))

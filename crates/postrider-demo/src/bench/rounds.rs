@@ -28,7 +28,7 @@ const CEILING_JOBS: &str = include_str!("../../bench/ours/ceiling_jobs.sql");
 pub(super) const EMPTY: &str = include_str!("../../bench/ours/empty.sql");
 
 pub(super) const CONNECTIONS: usize = 32;
-const BATCH: i64 = 200;
+const CHUNK: i64 = 200;
 
 /// Returns the order of the sides in a round: 0 1 2, then 2 1 0, and so on.
 pub(super) fn order(round: usize, sides: usize) -> Vec<usize> {
@@ -48,9 +48,10 @@ pub(crate) async fn write(db: &BenchDb, settings: &Settings) -> Result<Report, B
         db.script(WRITE_RECORD, &[]),
     ];
     let time = Duration::from_secs(settings.seconds);
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        // plain without fan-out, plain, notify, ours with one relay, ours with five
+        // The sides: plain without fan-out, plain, notify, ours with one relay, and ours with five.
         let mut rates = [0.0; 5];
         for side in order(round, 5) {
             db.script(EMPTY, &[]).run_once(&db.client).await?;
@@ -61,6 +62,7 @@ pub(crate) async fn write(db: &BenchDb, settings: &Settings) -> Result<Report, B
                 _ => with_relays(db, script, time, [1, 5][side - 3]).await?,
             };
         }
+
         let [alone, plain, notify, one, five] = rates;
         eprintln!(
             "round {}: plain {plain:.0} ({alone:.0} alone), notify {notify:.0}, record {one:.0}, \
@@ -72,6 +74,7 @@ pub(crate) async fn write(db: &BenchDb, settings: &Settings) -> Result<Report, B
             "record_five_relays": five
         }));
     }
+
     let ratio = |a: &str, b: &str| median(rounds.iter().map(|round| quotient(round, a, b)));
     let metrics = vec![
         Metric::at_least("record_vs_plain", ratio("record", "plain"), 0.85),
@@ -87,8 +90,9 @@ async fn with_ceiling_relay(
     time: Duration,
 ) -> Result<f64, BenchError> {
     let stop = Arc::new(AtomicBool::new(false));
-    let fanout = db.script(FANOUT, &[("b", BATCH)]);
+    let fanout = db.script(FANOUT, &[("b", CHUNK)]);
     let relay = load::relay(&db.database, &fanout, Arc::clone(&stop)).await?;
+
     let rate = load::rate(&db.database, script, CONNECTIONS, time).await;
     stop.store(true, Ordering::Relaxed);
     relay.await.map_err(|_| BenchError::new("the hand-written relay panicked"))??;
@@ -116,10 +120,11 @@ pub(super) async fn with_relays(
 pub(crate) async fn fanout(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let events = settings.events.unwrap_or(100_000);
     subscribe_three(db).await?;
-    let script = db.script(FANOUT, &[("b", BATCH)]);
+    let script = db.script(FANOUT, &[("b", CHUNK)]);
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        // the ceiling with one and two clients, ours with one and two relays
+        // The sides: the ceiling with one and two clients, and ours with one and two relays.
         let mut rates = [0.0; 4];
         for side in order(round, 4) {
             rates[side] = match side {
@@ -127,6 +132,7 @@ pub(crate) async fn fanout(db: &BenchDb, settings: &Settings) -> Result<Report, 
                 _ => our_fanout(db, side - 1, events).await?,
             };
         }
+
         let [ceiling, ceiling_two, relay, relay_two] = rates;
         eprintln!(
             "round {}: ceiling {ceiling:.0} and {ceiling_two:.0}, \
@@ -137,6 +143,7 @@ pub(crate) async fn fanout(db: &BenchDb, settings: &Settings) -> Result<Report, 
             "ceiling": ceiling, "ceiling_two": ceiling_two, "relay": relay, "relay_two": relay_two
         }));
     }
+
     let metrics = vec![
         Metric::at_least(
             "relay_vs_ceiling",
@@ -174,8 +181,9 @@ async fn ceiling_fanout(
                 insert into ceiling.owed select seq from ceiling.events";
     db.client.batch_execute(fill).await?;
     db.client.batch_execute("vacuum analyze ceiling.owed").await?;
-    let times = u32::try_from(events / BATCH).unwrap_or(u32::MAX);
-    Ok(load::rate_of(&db.database, script, clients, times).await? * BATCH as f64)
+
+    let times = u32::try_from(events / CHUNK).unwrap_or(u32::MAX);
+    Ok(load::rate_of(&db.database, script, clients, times).await? * CHUNK as f64)
 }
 
 async fn our_fanout(db: &BenchDb, relays: usize, events: i64) -> Result<f64, BenchError> {
@@ -202,6 +210,7 @@ pub(crate) async fn drain(db: &BenchDb, settings: &Settings) -> Result<Report, B
     let subscription = || Subscription::new("drain", ["order.placed"]);
     let noop = async |_: Delivery| ();
     db.engine()?.subscribe(subscription()?, noop).start().await?.shutdown().await;
+
     let script = db.script(DRAIN, &[("b", 500)]);
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
@@ -228,10 +237,12 @@ pub(crate) async fn drain(db: &BenchDb, settings: &Settings) -> Result<Report, B
                 }
             };
         }
+
         let [ceiling, ours] = rates;
         eprintln!("round {}: ceiling {ceiling:.0}, ours {ours:.0} jobs/s", round + 1);
         rounds.push(json!({"ceiling": ceiling, "ours": ours}));
     }
+
     let ratio = median(rounds.iter().map(|round| quotient(round, "ours", "ceiling")));
     Ok(Report {
         name: "drain",

@@ -40,12 +40,15 @@ pub(crate) async fn sink(
     let events = settings.events.unwrap_or(20_000);
     let to = broker.trial.settings();
     let sink = broker.sink.open(&to)?;
+
     let admin = prepare(db, broker).await?;
     let new = Subscription::new(SUBSCRIPTION, [TYPE])?.sink(broker.sink.kind, to);
     admin.create_subscription(&new).await?;
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        // the client with one message at a time, with batches, and the engine
+        // The sides: the client with one message at a time, the client with batches, and the
+        // engine.
         let mut rates = [0.0; 3];
         for side in order(round, 3) {
             let time = Duration::from_secs(settings.seconds);
@@ -55,6 +58,7 @@ pub(crate) async fn sink(
                 _ => ours(db, &admin, broker, events).await?,
             };
         }
+
         let [bare, batched, ours] = rates;
         eprintln!(
             "round {}: bare {bare:.0}, bare in batches {batched:.0}, ours {ours:.0} events/s",
@@ -62,6 +66,7 @@ pub(crate) async fn sink(
         );
         rounds.push(json!({ "bare": bare, "bare_in_batches": batched, "ours": ours }));
     }
+
     let ratio = |round: &serde_json::Value| {
         round["ours"].as_f64().unwrap_or(0.0) / round["bare"].as_f64().unwrap_or(0.0).max(1.0)
     };
@@ -81,11 +86,12 @@ async fn record(db: &BenchDb, events: i64) -> Result<(), BenchError> {
     let mut client = db.database.connect().await?;
     let recorder = Recorder::new(&db.schema);
     let data = RawValue::from_string(DATA.to_owned()).map_err(BenchError::from_display)?;
+
     for first in (0..events).step_by(5_000) {
-        let batch = (first..events.min(first + 5_000))
+        let chunk = (first..events.min(first + 5_000))
             .map(|number| NewEvent::new(TYPE, key(number))?.data(&data))
             .collect::<Result<Vec<_>, _>>()?;
-        recorder.record_many(&mut client, &batch).await?;
+        recorder.record_many(&mut client, &chunk).await?;
     }
     Ok(())
 }
@@ -102,7 +108,7 @@ fn outgoing(number: i64) -> Result<Outgoing, BenchError> {
         key: key(number),
         occurred_at: OffsetDateTime::now_utc(),
         payload: Payload::Json(data),
-        headers: Default::default(),
+        headers: postrider::Headers::new(),
     };
     Ok(Outgoing { event, subscription: SUBSCRIPTION.into(), attempt: 1, is_replay: false })
 }
@@ -119,6 +125,7 @@ async fn bare(sink: &dyn Sink, batch_size: usize, time: Duration) -> Result<f64,
     while started.elapsed() < time {
         let next = sent..sent + i64::try_from(batch_size).unwrap_or(1);
         let batch = next.map(outgoing).collect::<Result<Vec<_>, _>>()?;
+
         let answers = Answers::new(batch.len());
         sink.deliver(&batch, &answers).await;
         for answer in answers.take() {
@@ -141,16 +148,19 @@ async fn ours(
     admin.pause_subscription(SUBSCRIPTION).await?;
     let engine = db.engine()?.sink(broker.sink.clone()).start().await?;
     record(db, events).await?;
+
     let waiting = format!("select (select count(*) from {{schema}}.job) < {events}");
     db.until_false(&waiting, LIMIT).await?;
     db.analyze().await?;
     // Consume the other sides' messages, so that they are not counted.
     broker.trial.arrived().await.map_err(BenchError::from_display)?;
+
     let started = Instant::now();
     admin.resume_subscription(SUBSCRIPTION).await?;
     db.until_false(DONE, LIMIT).await?;
     let took = started.elapsed();
     engine.shutdown().await;
+
     let arrived = broker.trial.arrived().await.map_err(BenchError::from_display)?.len();
     match i64::try_from(arrived) {
         Ok(arrived) if arrived >= events => Ok(events as f64 / took.as_secs_f64()),
@@ -171,6 +181,7 @@ pub(crate) async fn batched(
         .sink(broker.sink.kind, broker.trial.settings())
         .in_order(OnFailure::Block);
     let sides = [ordered.clone(), ordered.batch(batch)];
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
@@ -180,10 +191,12 @@ pub(crate) async fn batched(
             rates[side] = fan_out_and_deliver(db, broker, events).await?;
             admin.delete_subscription(SUBSCRIPTION).await?;
         }
+
         let [unbatched, batched] = rates;
         eprintln!("round {}: unbatched {unbatched:.0}, batched {batched:.0} events/s", round + 1);
         rounds.push(json!({ "unbatched": unbatched, "batched": batched }));
     }
+
     let ratio = median(rounds.iter().map(|round| quotient(round, "batched", "unbatched")));
     let metrics = vec![Metric::at_least("batched_vs_unbatched", ratio, 3.0)];
     Ok(Report { name: "sink", metrics, rounds })
@@ -199,9 +212,11 @@ async fn fan_out_and_deliver(
     db.script("truncate {schema}.lane, {schema}.lane_call;", &[]).run_once(&db.client).await?;
     record(db, events).await?;
     db.analyze().await?;
+
     let engine = db.engine()?.sink(broker.sink.clone()).start().await?;
     db.until_false(DONE, LIMIT).await?;
     engine.shutdown().await;
+
     let all = format!("select id, key::text from {}.event order by seq", db.schema.quoted());
     let rows = db.client.query(&all, &[]).await?;
     let recorded = rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("key")?)));
@@ -214,6 +229,7 @@ async fn fan_out_and_deliver(
 fn check_order(recorded: &[(Uuid, &str)], arrived: &[Uuid]) -> Result<(), BenchError> {
     let first: HashMap<_, _> = arrived.iter().enumerate().rev().map(|(at, id)| (id, at)).collect();
     let mut latest = HashMap::new();
+
     for (id, key) in recorded {
         let Some(at) = first.get(id) else {
             return Err(BenchError::new(format!("the broker is missing the event {id}")));

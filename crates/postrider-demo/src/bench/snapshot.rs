@@ -19,6 +19,7 @@ pub(crate) async fn snapshot(db: &BenchDb, settings: &Settings) -> Result<Report
     let engine = db.engine()?.start().await?;
     db.script(TABLE, &[("n", rows)]).run_once(&db.client).await?;
     let admin = Admin::connect(&db.database, &db.schema).await?;
+
     let started = Instant::now();
     let mut delays = Vec::new();
     let mut early_mb = None;
@@ -27,6 +28,7 @@ pub(crate) async fn snapshot(db: &BenchDb, settings: &Settings) -> Result<Report
             early_mb = Some(rss_mb());
         }
     });
+
     let write = async {
         loop {
             match db.number(WRITE).await {
@@ -36,17 +38,21 @@ pub(crate) async fn snapshot(db: &BenchDb, settings: &Settings) -> Result<Report
             tokio::time::sleep(WRITER_PAUSE).await;
         }
     };
+
     let recorded = tokio::select! {
         snapshot = snapshot => snapshot?.rows,
         error = write => return Err(error),
     };
+
     let seconds = started.elapsed().as_secs_f64();
     let peak_mb = rss_mb();
     engine.shutdown().await;
+
     let rounds = vec![json!({
         "rows": recorded, "seconds": seconds, "writes": delays.len(), "peak_rss_mb": peak_mb,
         "writer_p99_ms": percentile(&delays, 0.99),
     })];
+
     let metrics = vec![
         Metric::at_most("writer_max_ms", percentile(&delays, 1.0), 100.0),
         Metric::at_most("rss_growth_mb", peak_mb - early_mb.unwrap_or(peak_mb), 5.0),

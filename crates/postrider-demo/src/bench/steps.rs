@@ -38,8 +38,10 @@ pub(crate) async fn steps(db: &mut BenchDb, settings: &Settings) -> Result<Repor
         db.schema = schema.clone();
         worker(db, settings, &Arc::new(Semaphore::new(0)))?.start().await?.shutdown().await;
     }
+
     eprintln!("creating {} waiting jobs", 10 * jobs);
     db.script(WAITING, &[("n", 10 * jobs)]).run_once(&db.client).await?;
+
     let mut rounds = Vec::new();
     for number in 0..settings.rounds {
         let mut round = json!({});
@@ -55,6 +57,7 @@ pub(crate) async fn steps(db: &mut BenchDb, settings: &Settings) -> Result<Repor
             }
             db.script(RESET, &[]).run_once(&db.client).await?;
         }
+
         db.schema = plain.clone();
         for side in order(number, 2) {
             db.script(GROUP, &[("n", jobs), ("grouped", side as i64)]).run_once(&db.client).await?;
@@ -65,9 +68,11 @@ pub(crate) async fn steps(db: &mut BenchDb, settings: &Settings) -> Result<Repor
             }
             db.script(RESET, &[]).run_once(&db.client).await?;
         }
+
         eprintln!("round {}: {round}", number + 1);
         rounds.push(round);
     }
+
     let ratio = |name, above: &str, below: &str| {
         Metric::at_least(
             name,
@@ -97,12 +102,14 @@ fn worker(
         handled.add_permits(1);
         std::future::ready(())
     };
+
     let mut builder = db.engine()?.declare(EventType::new("group.finished")?);
     for name in SUBSCRIPTIONS {
         let subscription = Subscription::new(name, ["order.*", "corpus.**"])?;
         let count = count.clone();
         builder = builder.subscribe(subscription, move |_: Delivery| count());
     }
+
     let builder = builder.queue("default", settings.concurrency);
     Ok(builder.handle(Kind::named("process")?, move |_: Job<i64>| count()))
 }
@@ -116,9 +123,11 @@ async fn fan_out(
 ) -> Result<(), BenchError> {
     let engine = db.engine()?.start().await?;
     tokio::time::sleep(WARM_UP).await;
+
     let values = [("n", events), ("awaited", i64::from(side == "awaited"))];
     db.script(EVENTS, &values).run_once(&db.client).await?;
     db.until_false("select exists (select from {schema}.owed)", LIMIT).await?;
+
     let fanned_out = Instant::now();
     db.until_false("select exists (select from {schema}.wait_feed)", LIMIT).await?;
     round[format!("wake_lag_ms_{side}")] = (fanned_out.elapsed().as_millis() as u64).into();
@@ -130,12 +139,15 @@ async fn fan_out(
 /// Runs the due jobs, lets their group finish, and returns jobs per second.
 async fn drain(db: &BenchDb, settings: &Settings, jobs: i64) -> Result<f64, BenchError> {
     db.script("vacuum analyze {schema}.job", &[]).run_once(&db.client).await?;
-    // Asking the table whether jobs are left would cost more on the side with the waiting ones.
+
+    // Counts in the handlers, because asking the table would cost more on the side with the waiting
+    // jobs.
     let handled = Arc::new(Semaphore::new(0));
     let engine = worker(db, settings, &handled)?.start().await?;
     if tokio::time::timeout(LIMIT, handled.acquire_many(jobs as u32)).await.is_err() {
         return Err(BenchError::new("timed out waiting for the work to finish"));
     }
+
     let is_unfinished = "select exists (select from {schema}.job_group where finished_at is null)";
     db.until_false(is_unfinished, LIMIT).await?;
     engine.shutdown().await;

@@ -45,8 +45,10 @@ pub(super) async fn relative_rate(
     let subscription = Subscription::new(NAME, ["order.placed"])?;
     let noop = async |_: Delivery| ();
     db.engine()?.subscribe(subscription, noop).start().await?.shutdown().await;
+
     let (collector, received) = collector().await?;
     let spans = Switch::install(settings.program, collector).await?;
+
     let mut drains = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
@@ -54,10 +56,12 @@ pub(super) async fn relative_rate(
             spans.turn(side == 1)?;
             rates[side] = Box::pin(drain(db, settings, jobs, side == 1)).await?;
         }
+
         let [without, with] = rates;
         eprintln!("round {}: without {without:.0}, with telemetry {with:.0} jobs/s", round + 1);
         drains.push(json!({"drain_without": without, "drain_with_telemetry": with}));
     }
+
     // Flush the remaining spans.
     tokio::task::spawn_blocking(settings.program.flush_spans)
         .await
@@ -65,6 +69,7 @@ pub(super) async fn relative_rate(
     if received.load(Ordering::Relaxed) == 0 {
         return Err(BenchError::new("no span reached the collector, so nothing was compared"));
     }
+
     let ratios =
         drains.iter().map(|round| quotient(round, "drain_with_telemetry", "drain_without"));
     let relative_rate = median(ratios);
@@ -81,13 +86,16 @@ async fn drain(
 ) -> Result<f64, BenchError> {
     db.script(FILL_JOBS, &[("n", jobs)]).run_once(&db.client).await?;
     db.script(TRACE_EVENTS, &[]).run_once(&db.client).await?;
+
     let admin = Admin::connect(&db.database, &db.schema).await?;
     admin.pause_subscription(NAME).await?;
     let subscription = Subscription::new(NAME, ["order.placed"])?;
     let engine = db.engine()?.queue("default", settings.concurrency);
     let engine = engine.subscribe(subscription, async |_: Delivery| ()).start().await?;
+
     let server =
         if is_watched { Some(serve(db, settings.program.pages, &engine).await?) } else { None };
+
     admin.resume_subscription(NAME).await?;
     let done = db.until_false("select exists (select from {schema}.job)", LIMIT);
     match server {
@@ -100,6 +108,7 @@ async fn drain(
             server.close().await;
         }
     }
+
     engine.shutdown().await;
     db.number(DRAIN_RATE).await
 }
@@ -124,6 +133,7 @@ async fn collector() -> Result<(String, Arc<AtomicUsize>), BenchError> {
     let take = async move |_: Bytes| {
         counter.fetch_add(1, Ordering::Relaxed);
     };
+
     let listener = TcpListener::bind("127.0.0.1:0").await.map_err(BenchError::from_display)?;
     let address = listener.local_addr().map_err(BenchError::from_display)?;
     let router = Router::new().route("/v1/traces", post(take));
@@ -144,6 +154,7 @@ impl Switch {
         let url = format!("{collector}/v1/traces");
         let spans = tokio::task::spawn_blocking(move || (program.export_spans)(&url)).await;
         let spans = spans.map_err(BenchError::from_display)?.map_err(BenchError::new)?;
+
         let (filter, switch) = reload::Layer::<Targets, Registry>::new(Targets::new());
         let subscriber = tracing_subscriber::registry().with(spans.with_filter(filter));
         subscriber.try_init().map_err(BenchError::from_display)?;

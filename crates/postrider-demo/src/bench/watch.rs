@@ -32,9 +32,11 @@ pub(crate) async fn watch(db: &BenchDb, settings: &Settings) -> Result<Report, B
     let mut rounds = Vec::new();
     // Starting an engine declares the event types.
     db.engine()?.start().await?.shutdown().await;
+
     for round in 0..settings.rounds {
         db.script(EMPTY, &[]).run_once(&db.client).await?;
         db.script(TABLES, &[]).run_once(&db.client).await?;
+
         let mut rates = serde_json::Map::new();
         for side in order(round, SIDES.len()) {
             let (name, script, table) = SIDES[side];
@@ -45,6 +47,7 @@ pub(crate) async fn watch(db: &BenchDb, settings: &Settings) -> Result<Report, B
         }
         rounds.push(rates.into());
     }
+
     let ratio = |a: &str, b: &str| median(rounds.iter().map(|round| quotient(round, a, b)));
     let metrics = vec![
         Metric::at_least("watch_vs_handwritten", ratio("watched", "by_hand"), 0.9),

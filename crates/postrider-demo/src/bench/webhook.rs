@@ -40,10 +40,12 @@ pub(crate) async fn webhook(db: &BenchDb, settings: &Settings) -> Result<Report,
     let client = || -> Result<Client, BenchError> {
         Ok(Client::new(Guard::default().allow("127.0.0.1").map_err(BenchError::new)?))
     };
+
     let webhooks = Webhooks::new(Some(keys), client()?);
     db.engine()?.declare(external()?).start().await?.shutdown().await;
     let admin = Admin::connect(&db.database, &db.schema).await?;
     fill(&admin.endpoints(&webhooks), &receiver).await?;
+
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         // One bare loop, concurrent bare loops, and the engine.
@@ -55,6 +57,7 @@ pub(crate) async fn webhook(db: &BenchDb, settings: &Settings) -> Result<Report,
                 _ => ours(db, &admin, &webhooks, &receiver, deliveries).await?,
             };
         }
+
         let [bare, many, ours] = rates;
         eprintln!(
             "round {}: bare loop {bare:.0}, {BARE_LOOPS} loops {many:.0}, ours {ours:.0} \
@@ -63,16 +66,19 @@ pub(crate) async fn webhook(db: &BenchDb, settings: &Settings) -> Result<Report,
         );
         rounds.push(json!({ "bare": bare, "bare_at_once": many, "ours": ours }));
     }
+
     let rss_mb = memory_mb(std::process::id())?;
     let (all_healthy, one_dead) =
         dead_endpoint_p99(db, settings, &admin.endpoints(&webhooks), &webhooks, &receiver).await?;
     rounds.push(json!({ "p99_ms": all_healthy, "p99_ms_beside_a_dead_endpoint": one_dead }));
+
     let figure = |name: &str| {
         let rounds = &rounds;
         let name = name.to_owned();
         rounds.iter().filter_map(move |round| round[&name].as_f64())
     };
     let ratios = figure("ours").zip(figure("bare")).map(|(ours, bare)| ours / bare.max(1.0));
+
     let metrics = vec![
         Metric::at_least("deliveries_per_s", median(figure("ours")), 3_000.0),
         Metric::at_least("vs_bare_client", median(ratios), 0.5),
@@ -104,6 +110,7 @@ async fn fill(endpoints: &Endpoints, receiver: &Receiver) -> Result<(), BenchErr
             Ok::<(), BenchError>(())
         });
     }
+
     while let Some(ended) = tasks.join_next().await {
         ended.map_err(BenchError::from_display)??;
     }
@@ -122,6 +129,7 @@ async fn bare(
     let body = Bytes::from_static(
         br#"{"type":"webhook.bench","timestamp":"2026-01-01T00:00:00Z","data":{}}"#,
     );
+
     let started = Instant::now();
     let mut tasks = tokio::task::JoinSet::new();
     for _ in 0..loops {
@@ -136,6 +144,7 @@ async fn bare(
             Ok::<(), postrider_http_client::Failure>(())
         });
     }
+
     while let Some(ended) = tasks.join_next().await {
         ended.map_err(BenchError::from_display)?.map_err(BenchError::from_display)?;
     }
@@ -152,6 +161,7 @@ async fn ours(
 ) -> Result<f64, BenchError> {
     admin.pause_subscription(DELIVERY).await?;
     let engine = engine(db, webhooks).await?;
+
     let mut client = db.database.connect().await?;
     let recorder = Recorder::new(&db.schema);
     for first in (0..deliveries).step_by(5_000) {
@@ -160,11 +170,13 @@ async fn ours(
         let events = events.collect::<Result<Vec<_>, _>>()?;
         recorder.record_many(&mut client, &events).await?;
     }
+
     let expanded = format!(
         "select (select count(*) from {{schema}}.job where key is not null) < {deliveries}"
     );
     db.until_false(&expanded, LIMIT).await?;
     db.analyze().await?;
+
     let started = Instant::now();
     let received = receiver.received.load(Ordering::Relaxed) + deliveries;
     admin.resume_subscription(DELIVERY).await?;
@@ -172,6 +184,7 @@ async fn ours(
     while receiver.received.load(Ordering::Relaxed) < received && started.elapsed() < LIMIT {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
+
     db.until_false(DONE, LIMIT).await?;
     let took = started.elapsed();
     engine.shutdown().await;
@@ -193,17 +206,20 @@ async fn dead_endpoint_p99(
     receiver: &Receiver,
 ) -> Result<(f64, f64), BenchError> {
     let engine = engine(db, webhooks).await?;
+
     let mut sides = [Vec::new(), Vec::new()];
     // Accepts connections but never responds.
     let dead = TcpListener::bind("127.0.0.1:0").await.map_err(BenchError::from_display)?;
     let dead_url = format!("http://{}/", dead.local_addr().map_err(BenchError::from_display)?);
     let page = endpoints.of_tenant(tenant(0)).list(None, 1).await?;
     let id = page.items.first().map(|endpoint| endpoint.id).unwrap_or_default();
+
     for side in [0, 1, 1, 0] {
         let url = if side == 1 { dead_url.clone() } else { receiver.url() };
         endpoints.update(id, |settings| settings.url = url).await?;
         sides[side].extend(paced(db, settings, receiver).await?);
     }
+
     engine.shutdown().await;
     Ok((percentile(&sides[0], 0.99), percentile(&sides[1], 0.99)))
 }
@@ -217,6 +233,7 @@ async fn paced(
     let mut client = db.database.connect().await?;
     let recorder = Recorder::new(&db.schema);
     *receiver.arrived.lock().expect("not poisoned") = Some(HashMap::new());
+
     let mut committed = HashMap::new();
     let mut ticks =
         tokio::time::interval(Duration::from_secs(1) / u32::try_from(PACE).unwrap_or(1));
@@ -228,6 +245,7 @@ async fn paced(
             committed.insert(id.to_string(), Instant::now());
         }
     }
+
     let mut samples = Vec::new();
     let deadline = Instant::now() + Duration::from_secs(5);
     while samples.len() < committed.len() && Instant::now() < deadline {
@@ -238,9 +256,11 @@ async fn paced(
         });
         samples = took.collect();
     }
-    match samples.len() == committed.len() {
-        true => Ok(samples),
-        false => Err(BenchError::new("not every webhook arrived within five seconds")),
+
+    if samples.len() == committed.len() {
+        Ok(samples)
+    } else {
+        Err(BenchError::new("not every webhook arrived within five seconds"))
     }
 }
 
@@ -304,6 +324,7 @@ impl Receiver {
                     }
                 }
             }
+
             let mut body = vec![0; length];
             stream.read_exact(&mut body).await?;
             stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").await?;

@@ -22,7 +22,7 @@ use super::worker::LEASE;
 
 /// The polling interval for conditions that have no notification.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// How many running jobs a kill waits for, and for how long before it settles for fewer.
+/// How many running jobs a kill waits for, and for how long before it accepts fewer.
 const KILL_THRESHOLDS: [(usize, Duration); 3] =
     [(10, Duration::from_secs(1)), (4, Duration::from_secs(3)), (1, Duration::MAX)];
 /// How long to wait for a killed process's connections to close.
@@ -58,8 +58,8 @@ pub(super) struct Chaos {
     pub(super) at_percent: &'static [i64],
 }
 
-/// The jobs of a dead worker.
-struct Held {
+/// The jobs that are leased to a worker.
+struct LeasedJobs {
     /// The approximate time of the kill, taken just before the jobs were queried.
     at: Instant,
     session: Uuid,
@@ -73,40 +73,48 @@ impl Chaos {
         // Alternate, starting with worker 2, so that each is both victim and rescuer.
         let mut victim = 1;
         let mut misses = 0;
+
         for percent in self.at_percent {
             let threshold = self.progress.target * percent / 100;
             while self.progress.recorded() < threshold {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
-            while let Some(held) = self.kill_when_busy(&client, victim).await? {
-                if held.jobs.is_empty() && misses < MISSES_MAX {
+
+            while let Some(leased) = self.kill_when_busy(&client, victim).await? {
+                if leased.jobs.is_empty() && misses < MISSES_MAX {
                     misses += 1;
                     continue;
                 }
-                self.watch_rescue(&client, victim + 1, &held).await?;
+                self.watch_rescue(&client, victim + 1, &leased).await?;
                 break;
             }
+
             victim = 1 - victim;
         }
         Ok(())
     }
 
     /// Kills the worker at `index` once it is running jobs. Returns `None` if the work ends first.
-    async fn kill_when_busy(&self, client: &Client, index: usize) -> Result<Option<Held>, Failure> {
+    async fn kill_when_busy(
+        &self,
+        client: &Client,
+        index: usize,
+    ) -> Result<Option<LeasedJobs>, Failure> {
         let statement = client.prepare(include_str!("sql/held_jobs.sql")).await?;
         let started = Instant::now();
         while !self.progress.is_idle() {
             // Hold the lock throughout, so that the monitor cannot replace the worker meanwhile.
             let mut supervisor = self.supervisor.lock().await;
             let (number, name, pid) = supervisor.roster().swap_remove(index);
-            let running = held_jobs(client, &statement, &name).await?.jobs.len();
+            let running = leased_jobs(client, &statement, &name).await?.jobs.len();
+
             if running >= kill_threshold(started.elapsed()) {
                 supervisor.kill(index).await;
                 self.await_gone(client, &name).await?;
-                let held = held_jobs(client, &statement, &name).await?;
-                self.log_kill(client, number, pid, &held).await?;
+                let leased = leased_jobs(client, &statement, &name).await?;
+                self.log_kill(client, number, pid, &leased).await?;
                 supervisor.replace(index).await?;
-                return Ok(Some(held));
+                return Ok(Some(leased));
             }
             drop(supervisor);
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -134,13 +142,15 @@ impl Chaos {
         client: &Client,
         number: usize,
         pid: u32,
-        held: &Held,
+        leased: &LeasedJobs,
     ) -> Result<(), Failure> {
-        let jobs = held.jobs.len();
+        let jobs = leased.jobs.len();
+
         let statement = include_str!("sql/kill_insert.sql");
-        client.execute(statement, &[&number.to_string(), &held.session, &held.jobs]).await?;
+        client.execute(statement, &[&number.to_string(), &leased.session, &leased.jobs]).await?;
         self.tally.kills.fetch_add(1, Ordering::AcqRel);
         self.tally.running_at_kill.fetch_add(jobs as u64, Ordering::AcqRel);
+
         self.view.print(&match jobs {
             0 => format!("Worker {number} (pid {pid}) was killed between two jobs."),
             _ => format!(
@@ -158,38 +168,42 @@ impl Chaos {
         &self,
         client: &Client,
         number: usize,
-        held: &Held,
+        leased: &LeasedJobs,
     ) -> Result<(), Failure> {
-        if held.jobs.is_empty() {
+        if leased.jobs.is_empty() {
             return Ok(());
         }
+
         let statement = client.prepare(include_str!("sql/rescued.sql")).await?;
         let mut rescued = 0;
-        while held.at.elapsed() < RESCUE_TIMEOUT {
-            let row = client.query_one(&statement, &[&held.jobs, &held.session]).await?;
+        while leased.at.elapsed() < RESCUE_TIMEOUT {
+            let row = client.query_one(&statement, &[&leased.jobs, &leased.session]).await?;
             let found = usize::try_from(row.try_get::<_, i64>(0)?).unwrap_or(0);
             self.tally.rescued.fetch_add((found - rescued) as u64, Ordering::AcqRel);
             rescued = found;
-            if rescued == held.jobs.len() {
+            if rescued == leased.jobs.len() {
                 break;
             }
             tokio::time::sleep(POLL_INTERVAL * 5).await;
         }
-        let seconds = held.at.elapsed().as_secs_f64();
-        let all = held.jobs.len();
-        self.view.print(&match rescued == all {
-            true => format!(
+
+        let seconds = leased.at.elapsed().as_secs_f64();
+        let all = leased.jobs.len();
+        let sentence = if rescued == all {
+            format!(
                 "{seconds:.1} s after the kill, {} from worker {number} can run again.",
                 match all {
                     1 => "the job".into(),
                     _ => format!("all {all} jobs"),
                 }
-            ),
-            false => format!(
+            )
+        } else {
+            format!(
                 "{seconds:.1} s after the kill, only {rescued} of {all} jobs from worker {number} \
                  can run again."
-            ),
-        });
+            )
+        };
+        self.view.print(&sentence);
         Ok(())
     }
 }
@@ -199,11 +213,15 @@ fn kill_threshold(waited: Duration) -> usize {
     KILL_THRESHOLDS.iter().find(|(_, within)| waited < *within).map_or(1, |(jobs, _)| *jobs)
 }
 
-async fn held_jobs(client: &Client, statement: &Statement, name: &str) -> Result<Held, Failure> {
+async fn leased_jobs(
+    client: &Client,
+    statement: &Statement,
+    name: &str,
+) -> Result<LeasedJobs, Failure> {
     let at = Instant::now();
     let row = client.query_opt(statement, &[&name]).await?;
     match row {
-        Some(row) => Ok(Held { at, session: row.try_get(0)?, jobs: row.try_get(1)? }),
+        Some(row) => Ok(LeasedJobs { at, session: row.try_get(0)?, jobs: row.try_get(1)? }),
         None => Err(Failure::new(format!("the session of {name} was not found"))),
     }
 }

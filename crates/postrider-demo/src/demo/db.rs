@@ -46,11 +46,13 @@ impl DemoDb {
     pub(super) async fn prepare(&self, view: &View) -> Result<(), Failure> {
         self.check(view).await?;
         self.is_ours.store(true, Ordering::Release);
+
         let mut client = self.database("setup").connect().await?;
         client.batch_execute(include_str!("sql/drop.sql")).await?;
         client.batch_execute(include_str!("sql/create.sql")).await?;
         migrate::apply(&mut client, &self.schema()).await?;
         client.batch_execute(include_str!("sql/shop.sql")).await?;
+
         let admin = Admin::connect(&self.database("setup"), &self.schema()).await?;
         admin.declare_types(&declared_types().map_err(Error::from)?).await?;
         let orders = Watch::new(format!("{SHOP_SCHEMA}.customer_order"), ROW_CHANGED, "order:{id}");
@@ -86,6 +88,7 @@ impl DemoDb {
                 (server.url(), Database::without_environment(&server.url())?, Some(server))
             }
         };
+
         let client =
             database.clone().with_application_name(format!("{run}-control")).connect().await?;
         Ok(Self {
@@ -109,6 +112,7 @@ impl DemoDb {
                 "wait for it to finish, or use another database",
             ));
         }
+
         let schemas = self.schemas().await?;
         if let Some((name, _)) = schemas.iter().find(|(_, ours)| !ours) {
             let message = format!(
@@ -118,12 +122,14 @@ impl DemoDb {
             let hint = "choose another database with --database-url, or rename that schema";
             return Err(Failure::configuration(message, hint));
         }
+
         if self.private_url().is_none() {
             let location = self.database.place();
             view.print(&format!(
                 "Using the schemas {ENGINE_SCHEMA} and {SHOP_SCHEMA} in the database {location}."
             ));
         }
+
         if !schemas.is_empty() {
             view.print("Removing the schemas left by an earlier demo run.");
         }
@@ -190,6 +196,7 @@ impl DemoDb {
                 Err(error) => Err(Failure::new(super::failure::chain(&error))),
             };
         }
+
         let pattern = format!("{}-%", self.run);
         self.client.execute(include_str!("../sql/backends_end.sql"), &[&pattern]).await?;
         if !self.keep && self.is_ours.load(Ordering::Acquire) {

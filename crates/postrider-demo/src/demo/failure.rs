@@ -67,6 +67,7 @@ impl From<postrider::Error> for Failure {
             (_, Blame::Configuration) => 2,
             _ => 1,
         };
+
         // These messages already include their cause.
         let message = match error.kind() {
             ErrorKind::Unreachable | ErrorKind::Configuration => error.to_string(),

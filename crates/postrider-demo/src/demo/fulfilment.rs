@@ -54,11 +54,13 @@ impl Warehouse {
         payment: Option<Uuid>,
     ) -> Result<(), HandlerError> {
         let order = placed.event.data::<Value>()?["order_id"].as_i64().ok_or("no order_id")?;
+
         let idle = self.idle.lock().await.pop();
         let mut client = match idle {
             Some(client) => client,
             None => self.database.connect().await?,
         };
+
         let mut tx = client.transaction().await?;
         placed.steps().run_in(name, &mut tx, |tx| Box::pin(log(tx, order, name, payment))).await?;
         tx.commit().await?;

@@ -46,14 +46,17 @@ impl Monitor {
     pub(super) async fn run(&mut self) -> Result<(), Failure> {
         let statement = self.client.prepare(include_str!("sql/sample.sql")).await?;
         let mut mark = Mark { at: Instant::now(), recorded: 0, handled: 0 };
+
         loop {
             let started = Instant::now();
             // Read this first: if recording is complete, the query then sees every event.
             let complete = self.progress.is_complete();
             let row = self.client.query_one(&statement, &[]).await?;
             let open_fanouts = self.take(&row).await?;
+
             self.rates(&mut mark);
             self.view.draw(&self.stats);
+
             let unfinished = open_fanouts + self.stats.pending + self.stats.running;
             if complete && unfinished == 0 {
                 return Ok(());
@@ -61,6 +64,7 @@ impl Monitor {
             if Instant::now() >= self.deadline {
                 return Err(Failure::new(self.missing(open_fanouts - self.stats.owed)));
             }
+
             if let Ok(mut supervisor) = self.supervisor.try_lock() {
                 supervisor.check().await?;
             }
@@ -75,11 +79,13 @@ impl Monitor {
         let jobs: i64 = row.try_get("jobs")?;
         let names: Vec<String> = row.try_get("sessions")?;
         let running: Vec<i64> = row.try_get("running")?;
+
         let roster = match self.supervisor.try_lock() {
             Ok(supervisor) => supervisor.roster(),
             // A worker is being replaced.
             Err(_) => Vec::new(),
         };
+
         let stats = &mut self.stats;
         stats.seconds = self.progress.elapsed().as_secs_f64();
         stats.recorded = self.progress.recorded();
@@ -92,11 +98,13 @@ impl Monitor {
         stats.retries = row.try_get("retries")?;
         stats.waiting = row.try_get("waiting")?;
         stats.processes = row.try_get("processes")?;
+
         stats.webhooks = self.tally.webhooks.load(Ordering::Acquire);
         stats.refused_webhooks = self.tally.refused_webhooks.load(Ordering::Acquire);
         stats.kills = self.tally.kills.load(Ordering::Acquire);
         stats.running_at_kill = self.tally.running_at_kill.load(Ordering::Acquire);
         stats.rescued = self.tally.rescued.load(Ordering::Acquire);
+
         let running_in = |name: &String| {
             names
                 .iter()
@@ -118,6 +126,7 @@ impl Monitor {
         if passed < RATE_WINDOW {
             return;
         }
+
         let per_second = |now: i64, then: i64| (now - then).max(0) as f64 / passed.as_secs_f64();
         let stats = &mut self.stats;
         stats.rate = per_second(stats.recorded, mark.recorded);
@@ -125,6 +134,7 @@ impl Monitor {
         if stats.handled_rates.len() > CHART_MAX {
             stats.handled_rates.remove(0);
         }
+
         *mark = Mark { at: Instant::now(), recorded: stats.recorded, handled: stats.handled };
     }
 

@@ -86,8 +86,8 @@ impl Order {
     }
 }
 
-/// The changes that one transaction will make. Each step holds an order's previous state, if any,
-/// and its new state.
+/// The changes that one transaction will make. Each step has an order's previous state, if any, and
+/// its new state.
 #[derive(Debug, Default)]
 pub(super) struct Plan {
     pub(super) steps: Vec<(Option<Order>, Order)>,
@@ -109,6 +109,7 @@ impl Plan {
                 let index = rng.below(open.len() as u64) as usize;
                 open.swap_remove(index)
             });
+
             let after = before.as_ref().and_then(|order| order.next(rng));
             match after {
                 Some(after) => plan.steps.push((before, after)),
@@ -120,9 +121,12 @@ impl Plan {
 
     /// Returns the orders that can still advance after the commit or rollback.
     pub(super) fn left_open(self, committed: bool) -> impl Iterator<Item = Order> {
-        self.steps.into_iter().filter_map(move |(before, after)| match committed {
-            true => matches!(after.status, Status::Placed | Status::Paid).then_some(after),
-            false => before,
+        self.steps.into_iter().filter_map(move |(before, after)| {
+            if committed {
+                matches!(after.status, Status::Placed | Status::Paid).then_some(after)
+            } else {
+                before
+            }
         })
     }
 }
@@ -143,10 +147,12 @@ mod tests {
             };
             let known = open.clone();
             let plan = Plan::draw(8, &mut open, &mut rng, new_id);
+
             let mut ids: Vec<i64> = plan.steps.iter().map(|(_, after)| after.id).collect();
             ids.sort_unstable();
             ids.dedup();
             assert_eq!(ids.len(), 8);
+
             let committed = rng.percent(50);
             open.extend(plan.left_open(committed));
             if !committed {

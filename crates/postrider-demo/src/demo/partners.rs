@@ -79,6 +79,7 @@ impl Partners {
         let address = listener.local_addr()?;
         let admin = Admin::connect(&db.database("setup"), &db.schema()).await?;
         let endpoints = admin.endpoints(&webhooks(db.master_key())?);
+
         let mut secrets = HashMap::new();
         for name in ["prompt", "shaky", "slow"] {
             let mut settings = EndpointSettings::new(format!("http://{address}/{name}"), ["**"])?;
@@ -89,13 +90,18 @@ impl Partners {
             let secret = VerifyingSecret::parse(&created.secret);
             secrets.insert(name, secret.map_err(|error| Failure::new(error.to_string()))?);
         }
+
         let client = db.database("partners").connect().await?;
         let insert = client.prepare(include_str!("sql/webhook_insert.sql")).await?;
-        let tally = Arc::clone(tally);
-        let view = view.clone();
-        let refused = Mutex::default();
-        let has_recovered = AtomicBool::new(false);
-        let receiver = Receiver { client, insert, secrets, refused, has_recovered, tally, view };
+        let receiver = Receiver {
+            client,
+            insert,
+            secrets,
+            refused: Mutex::default(),
+            has_recovered: AtomicBool::new(false),
+            tally: Arc::clone(tally),
+            view: view.clone(),
+        };
         Ok(Self(tokio::spawn(serve(listener, Arc::new(receiver)))))
     }
 }
@@ -128,29 +134,36 @@ impl Receiver {
         let (parts, body) = request.into_parts();
         let name = parts.uri.path().trim_start_matches('/');
         let header = |name| parts.headers.get(name).and_then(|value| value.to_str().ok());
-        let [id, at, signatures] = ["webhook-id", "webhook-timestamp", "webhook-signature"]
-            .map(|name| header(name).unwrap_or_default());
+        let id = header("webhook-id").unwrap_or_default();
+        let at = header("webhook-timestamp").unwrap_or_default();
+        let signatures = header("webhook-signature").unwrap_or_default();
         let body = Limited::new(body, BODY_BYTES_MAX).collect().await;
         let (Some(secret), Ok(event), Ok(body)) = (self.secrets.get(name), id.parse(), body) else {
             return StatusCode::BAD_REQUEST;
         };
+
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
         let secret = std::slice::from_ref(secret);
         let is_genuine = verify(secret, id, at, signatures, &body.to_bytes(), Now::At(now)).is_ok();
-        let status = match is_genuine {
-            false => StatusCode::UNAUTHORIZED,
-            true if name == "shaky" && self.refuses(event) => StatusCode::INTERNAL_SERVER_ERROR,
-            true => StatusCode::OK,
+        let status = if !is_genuine {
+            StatusCode::UNAUTHORIZED
+        } else if name == "shaky" && self.refuses(event) {
+            StatusCode::INTERNAL_SERVER_ERROR
+        } else {
+            StatusCode::OK
         };
+
         if name == "slow" {
             tokio::time::sleep(SLOW).await;
         }
+
         let is_accepted = status == StatusCode::OK;
         let row: [&(dyn tokio_postgres::types::ToSql + Sync); 4] =
             [&name, &event, &is_genuine, &is_accepted];
         if self.client.execute(&self.insert, &row).await.is_err() {
             return StatusCode::INTERNAL_SERVER_ERROR;
         }
+
         let tally = if is_accepted { &self.tally.webhooks } else { &self.tally.refused_webhooks };
         tally.fetch_add(1, Ordering::AcqRel);
         status
@@ -170,9 +183,11 @@ impl Receiver {
             }
             return false;
         }
+
         if refused.len() >= REFUSED || self.tally.kills.load(Ordering::Acquire) > 0 {
             return false;
         }
+
         if refused.is_empty() {
             self.view.print(
                 "Partner shaky responds to its first webhooks with 500. Each is retried after at \

@@ -70,6 +70,7 @@ impl Connection {
         progress: &Progress,
     ) -> Result<(), Failure> {
         let mut transaction = self.client.transaction().await?;
+
         let (new, next): (Vec<_>, Vec<_>) =
             plan.steps.iter().partition(|(before, _)| before.is_none());
         if !new.is_empty() {
@@ -83,12 +84,14 @@ impl Connection {
             let revisions: Vec<i32> = next.iter().map(|(_, order)| order.revision).collect();
             transaction.execute(&self.order_update, &[&ids, &statuses, &revisions]).await?;
         }
+
         let orders: Vec<&Order> = plan.steps.iter().map(|(_, order)| order).collect();
         let events = orders.iter().map(|order| event(order)).collect::<Result<Vec<_>, _>>()?;
         let event_ids = match &events[..] {
             [event] => vec![self.recorder.record(&mut transaction, event).await?],
             events => self.recorder.record_many(&mut transaction, events).await?,
         };
+
         let ids: Vec<i64> = orders.iter().map(|order| order.id).collect();
         let revisions: Vec<i32> = orders.iter().map(|order| order.revision).collect();
         let types: Vec<&str> = orders.iter().map(|order| order.status.event_type()).collect();
@@ -96,15 +99,15 @@ impl Connection {
         let journal: [&(dyn tokio_postgres::types::ToSql + Sync); 6] =
             [&event_ids, &ids, &revisions, &types, &amounts, &ending.late];
         transaction.execute(&self.journal_insert, &journal).await?;
+
         if ending.late {
             let_others_pass(progress).await;
         }
-        match ending.rolls_back {
-            false => Ok(transaction.commit().await?),
-            true => {
-                transaction.rollback().await?;
-                self.log_abandoned(&event_ids, &ids).await
-            }
+        if ending.rolls_back {
+            transaction.rollback().await?;
+            self.log_abandoned(&event_ids, &ids).await
+        } else {
+            Ok(transaction.commit().await?)
         }
     }
 
@@ -152,6 +155,7 @@ pub(super) async fn run(
     let mut late: Option<Late> = None;
     let mut open = Vec::new();
     let mut count = 0_u64;
+
     while !progress.is_complete() {
         if late.as_ref().is_some_and(JoinHandle::is_finished)
             && let Some(task) = late.take()
@@ -160,16 +164,19 @@ pub(super) async fn run(
             spare = Some(connection);
             open.extend(orders);
         }
+
         let most = i64::try_from(1 + rng.below(events_max)).unwrap_or(1);
         let (events, begins_at) = progress.reserve(most);
         if events == 0 {
             tokio::time::sleep(POLL_INTERVAL).await;
             continue;
         }
+
         tokio::time::sleep_until(begins_at).await;
         count += 1;
         let steps = usize::try_from(events).unwrap_or(1);
         let plan = Plan::draw(steps, &mut open, &mut rng, || progress.new_order());
+
         if count % LATE_EVERY == LATE_EVERY / 2
             && let Some(connection) = spare.take()
         {
@@ -178,11 +185,13 @@ pub(super) async fn run(
                 Some(tokio::spawn(run_late(connection, plan, rolls_back, Arc::clone(&progress))));
             continue;
         }
+
         let ending = Ending { rolls_back: rng.percent(ROLLBACK_PERCENT), late: false };
         connection.run(&plan, ending, &progress).await?;
         progress.ended(events, !ending.rolls_back);
         open.extend(plan.left_open(!ending.rolls_back));
     }
+
     if let Some(task) = late {
         joined(task).await?;
     }

@@ -48,22 +48,21 @@ impl Progress {
             let free = (self.target - reserved).min(most);
             (free > 0).then_some(reserved + free)
         };
+
         let before = self.reserved.fetch_update(Ordering::AcqRel, Ordering::Acquire, take);
         let events = before.map_or(0, |reserved| (self.target - reserved).min(most));
+
         let begun = self.begun.fetch_add(events, Ordering::AcqRel);
         (events, self.started + Duration::from_secs_f64(begun as f64 / self.rate))
     }
 
     /// Accounts for a transaction of `events` events that committed or rolled back.
     pub(super) fn ended(&self, events: i64, committed: bool) {
-        match committed {
-            true => {
-                self.recorded.fetch_add(events, Ordering::AcqRel);
-                self.transactions.fetch_add(1, Ordering::AcqRel);
-            }
-            false => {
-                self.reserved.fetch_sub(events, Ordering::AcqRel);
-            }
+        if committed {
+            self.recorded.fetch_add(events, Ordering::AcqRel);
+            self.transactions.fetch_add(1, Ordering::AcqRel);
+        } else {
+            self.reserved.fetch_sub(events, Ordering::AcqRel);
         }
     }
 

@@ -35,10 +35,12 @@ pub(super) async fn subscribe(
     let policy = Policy { max_attempts: 50, backoff, ..Policy::default() };
     let new = Subscription::new(NAME, ["order.*"]).map_err(Error::from)?.policy(policy);
     let new = new.sink(broker.sink.kind, broker.trial.settings());
+
     let admin = Admin::connect(&db.database("setup"), &db.schema()).await?;
     // The given URL may contain a password.
     let admin = admin.with_master_keys(Some(MasterKeys::parse(db.master_key())?));
     admin.with_sinks([broker.sink.clone()]).create_subscription(&new).await?;
+
     let name = broker.sink.kind.as_str();
     let where_from = if args.sink_url.is_some() { "your" } else { "a private" };
     view.print(&format!("Every event is also sent to {where_from} {name} broker."));

@@ -89,6 +89,7 @@ impl Stats {
                 format!("{:>6} jobs/s {}", thousands(rate as i64), chart(&self.handled_rates)),
             ),
         ];
+
         let workers: Vec<String> = self.workers.iter().map(worker).collect();
         lines.push(("workers", workers.join(" · ")));
         if self.kills > 0 {
@@ -116,10 +117,7 @@ fn line(label: &str, text: &str, has_color: bool, width: usize) -> String {
     let label = format!("  {label:<11}");
     let room = width.saturating_sub(label.len() + 1);
     let text: String = text.chars().take(room).collect();
-    match has_color {
-        true => format!("\x1b[2m{label}\x1b[0m{text}"),
-        false => format!("{label}{text}"),
-    }
+    if has_color { format!("\x1b[2m{label}\x1b[0m{text}") } else { format!("{label}{text}") }
 }
 
 /// Draws a sparkline scaled to the highest rate.

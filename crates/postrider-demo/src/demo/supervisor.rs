@@ -81,12 +81,15 @@ impl Supervisor {
             .env(APPLICATION_NAME, self.db.application(&name))
             .env(MASTER_KEY, self.db.master_key())
             .process_group(0);
+
         let (process, Pipes { input, output, .. }) = Process::start(command.as_std_mut())?;
         let worker = Worker { number, generation, process, input };
+
         let ready = async {
             let mut lines = BufReader::new(output).lines();
             lines.next_line().await.ok().flatten().filter(|line| line == READY)
         };
+
         match tokio::time::timeout(START_MAX, ready).await {
             Ok(Some(_)) => Ok(worker),
             Ok(None) => {
@@ -128,6 +131,7 @@ impl Supervisor {
             if worker.process.is_running() {
                 continue;
             }
+
             let number = worker.number;
             let pid = worker.pid();
             let exit = worker.process.exit().await;
@@ -137,10 +141,12 @@ impl Supervisor {
                 describe_exit(exit.status),
                 if tail.is_empty() { "(none)" } else { &tail }
             );
+
             self.deaths += 1;
             if self.deaths > DEATHS_MAX {
                 return Err(Failure::new(report).while_doing("too many workers died"));
             }
+
             self.view.print(&report);
             self.replace(index).await?;
         }

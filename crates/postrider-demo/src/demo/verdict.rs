@@ -90,6 +90,7 @@ impl Verdict {
                 violations.push(text);
             }
         };
+
         check(self.lost != 0, format!("{} committed events did not arrive", self.lost));
         let twice = self.duplicate_fanouts;
         check(twice != 0, format!("{twice} fan-outs happened more than once"));
@@ -103,6 +104,7 @@ impl Verdict {
         let fanned = self.fanned_out;
         let recorded = self.recorded;
         check(fanned != recorded, format!("{fanned} of {recorded} events were fanned out"));
+
         if chaos {
             check(
                 self.running_at_kill == 0,
@@ -118,11 +120,16 @@ impl Verdict {
 
     /// Formats the verdict as text.
     pub(super) fn text(&self, chaos: bool) -> String {
-        let n = thousands;
-        let mut text = format!(
+        let heading = format!(
             "\nVerdict after {:.1} s, based on table rows, not on Postrider's counters\n\n",
             self.seconds
         );
+        format!("{heading}{}\n{}{}", self.facts_text(), self.checks_text(), self.conclusion(chaos))
+    }
+
+    /// Formats what happened in the run, one count on each line.
+    fn facts_text(&self) -> String {
+        let n = thousands;
         let facts = [
             (n(self.recorded), "events committed by the shop"),
             (n(self.rolled_back), "events rolled back by the shop"),
@@ -141,6 +148,21 @@ impl Verdict {
             (n(self.running_at_kill), "jobs interrupted by those kills"),
             (n(self.rescued), "of these were completed by another process"),
         ];
+        let at_broker = [
+            (n(self.at_broker), "events received by the broker"),
+            (n(self.again_at_broker), "duplicates received by the broker, with the same id"),
+        ];
+        let at_broker = at_broker.into_iter().filter(|_| self.at_broker > 0);
+
+        let mut text = String::new();
+        for (number, what) in facts.into_iter().chain(at_broker) {
+            text.push_str(&format!("  {number:>9}  {what}\n"));
+        }
+        text
+    }
+
+    /// Formats the counts that must be zero, one on each line.
+    fn checks_text(&self) -> String {
         let checks = [
             (self.lost, "lost: committed, but a subscriber never handled it"),
             (self.phantom, "phantom: rolled back, but found anyway"),
@@ -152,28 +174,24 @@ impl Verdict {
             ),
             (self.webhook_mismatch, "webhooks missing, sent to the wrong partner or badly signed"),
         ];
-        let at_broker = [
-            (n(self.at_broker), "events received by the broker"),
-            (n(self.again_at_broker), "duplicates received by the broker, with the same id"),
-        ];
-        let at_broker = at_broker.into_iter().filter(|_| self.at_broker > 0);
-        for (number, what) in facts.into_iter().chain(at_broker) {
-            text.push_str(&format!("  {number:>9}  {what}\n"));
-        }
-        text.push('\n');
+
+        let mut text = String::new();
         for (number, what) in checks {
             let mark = if number == 0 { "ok " } else { "BAD" };
-            text.push_str(&format!("  {mark} {:>5}  {what}\n", n(number)));
+            text.push_str(&format!("  {mark} {:>5}  {what}\n", thousands(number)));
         }
+        text
+    }
+
+    fn conclusion(&self, chaos: bool) -> String {
         match &self.violations(chaos)[..] {
-            [] if self.again_at_broker > 0 => text.push_str(
+            [] if self.again_at_broker > 0 => String::from(
                 "\nNothing was lost and nothing was invented. The broker received duplicates, \
                  which at-least-once\ndelivery allows: consumers recognize them by the event id.\n",
             ),
-            [] => text.push_str("\nNothing was lost, nothing was invented, nothing came twice.\n"),
-            some => text.push_str(&format!("\nChecks failed: {}.\n", some.join("; "))),
+            [] => String::from("\nNothing was lost, nothing was invented, nothing came twice.\n"),
+            some => format!("\nChecks failed: {}.\n", some.join("; ")),
         }
-        text
     }
 }
 

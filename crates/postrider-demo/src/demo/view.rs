@@ -46,9 +46,10 @@ impl View {
     pub(super) fn print(&self, sentence: &str) {
         self.with(|screen| {
             screen.erase();
-            match screen.is_live {
-                true => eprintln!("{}", wrapped(sentence, width())),
-                false => eprintln!("{sentence}"),
+            if screen.is_live {
+                eprintln!("{}", wrapped(sentence, width()));
+            } else {
+                eprintln!("{sentence}");
             }
             screen.redraw();
         });
@@ -56,14 +57,15 @@ impl View {
 
     /// Updates the statistics.
     pub(super) fn draw(&self, stats: &Stats) {
-        self.with(|screen| match screen.is_live {
-            true => {
+        self.with(|screen| {
+            if screen.is_live {
                 let lines = stats.lines(screen.has_color, width());
                 screen.erase();
                 screen.drawn = lines;
                 screen.redraw();
+            } else {
+                screen.plain(stats);
             }
-            false => screen.plain(stats),
         });
     }
 
@@ -122,6 +124,7 @@ fn wrapped(text: &str, width: usize) -> String {
         if number > 0 {
             out.push('\n');
         }
+
         let mut column = 0;
         for word in line.split(' ') {
             let long = word.chars().count();

@@ -116,9 +116,11 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
         .log_internal_errors(false)
         .with_ansi(false)
         .try_init();
+
     let application = std::env::var(APPLICATION_NAME).unwrap_or_else(|_| name.to_owned());
     let database = Database::new(url)?.with_application_name(application).pool_size(POOL);
     let shop = Arc::new(Shop::open(&database, name, seed).await?);
+
     let mut builder = Engine::builder(database.clone())
         .schema(Schema::new(ENGINE_SCHEMA)?)
         .name(name)
@@ -130,18 +132,18 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
     for declared in declared_types().map_err(postrider::Error::from)? {
         builder = builder.declare(declared);
     }
+
     if let Ok(key) = std::env::var(MASTER_KEY) {
         builder = builder.webhooks(partners::webhooks(&key)?);
     }
     builder = fulfilment::subscribe(builder, database, policy("fulfilment"))?;
+
     let engine = subscribe(builder, &shop)?.start().await?;
     println!("{READY}");
     let disconnected = wait_for_stop(&shop).await;
+
     engine.shutdown().await;
-    match disconnected {
-        true => Err(Failure::new("the connection to PostgreSQL was lost")),
-        false => Ok(true),
-    }
+    if disconnected { Err(Failure::new("the connection to PostgreSQL was lost")) } else { Ok(true) }
 }
 
 /// Waits until standard input closes (false) or a database connection is lost (true).
@@ -167,6 +169,7 @@ fn subscribe(builder: EngineBuilder, shop: &Arc<Shop>) -> Result<EngineBuilder, 
     let search = Subscription::new("search.index", [ROW_CHANGED])?.coalesce().batch(SEARCH_BATCH);
     let billing = Subscription::new("billing.ledger", ["order.paid"])?;
     let audit = Subscription::new("audit", ["order.*"])?;
+
     Ok(builder
         .queue("search", SEARCH_LIMIT)
         .queue("billing", BILLING_LIMIT)
@@ -179,20 +182,30 @@ fn subscribe(builder: EngineBuilder, shop: &Arc<Shop>) -> Result<EngineBuilder, 
             move |delivery, transaction| {
                 let shop = for_billing.clone();
                 Box::pin(async move {
-                    let event: OrderEvent = delivery.event.data()?;
-                    let statement = include_str!("sql/ledger_insert.sql");
-                    let values: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 4] = [
-                        (&event.order_id, Type::INT8),
-                        (&delivery.event.id, Type::UUID),
-                        (&event.amount_cents, Type::INT8),
-                        (&shop.worker, Type::TEXT),
-                    ];
-                    transaction.execute_typed(statement, &values).await?;
+                    book(&shop, &delivery, transaction).await?;
                     Ok(None)
                 })
             },
         )
         .subscribe(audit.policy(patient), move |delivery| audit_event(for_audit.clone(), delivery)))
+}
+
+/// Writes a payment into the ledger, in the transaction that completes its job.
+async fn book(
+    shop: &Shop,
+    delivery: &Delivery,
+    transaction: &tokio_postgres::Transaction<'_>,
+) -> Result<(), HandlerError> {
+    let event: OrderEvent = delivery.event.data()?;
+    let values: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 4] = [
+        (&event.order_id, Type::INT8),
+        (&delivery.event.id, Type::UUID),
+        (&event.amount_cents, Type::INT8),
+        (&shop.worker, Type::TEXT),
+    ];
+
+    transaction.execute_typed(include_str!("sql/ledger_insert.sql"), &values).await?;
+    Ok(())
 }
 
 /// Returns a policy that uses `queue` and retries within seconds.
@@ -211,6 +224,7 @@ async fn index(shop: Arc<Shop>, batch: Batch) -> Result<(), HandlerError> {
             Err(error) => batch.fail(at, error.into()),
         }
     }
+
     let connection = shop.connection();
     connection.client.execute(&connection.search_put, &[&orders]).await?;
     Ok(())
@@ -222,13 +236,13 @@ async fn audit_event(shop: Arc<Shop>, delivery: Delivery) -> Result<(), HandlerE
         format!("{} {} {}", delivery.event.subject, delivery.event.event_type, delivery.attempt);
     let mut rng = Rng::new(shop.seed, stream_of(&what));
     tokio::time::sleep(Duration::from_millis(50 + rng.below(100))).await;
+
     let succeeded = !rng.percent(BUSY_PERCENT);
+
     let connection = shop.connection();
     let row: [&(dyn tokio_postgres::types::ToSql + Sync); 4] =
         [&delivery.event.id, &delivery.attempt, &succeeded, &shop.worker];
     connection.client.execute(&connection.audit_insert, &row).await?;
-    match succeeded {
-        true => Ok(()),
-        false => Err("the archive is busy".into()),
-    }
+
+    if succeeded { Ok(()) } else { Err("the archive is busy".into()) }
 }

@@ -21,7 +21,7 @@ pub(super) struct Stage {
     pub(super) processes: Vec<(Process, ChildStdin)>,
     pub(super) main: Database,
     pub(super) admin: Admin,
-    /// By name. They alternate between the servers.
+    /// The fleet's databases by name. They alternate between the servers.
     pub(super) listed: BTreeMap<String, Database>,
     /// One for each server. The first is connected to the main database.
     pub(super) clients: [Client; 2],
@@ -33,6 +33,7 @@ impl Stage {
         let ((first, mut client), (second, other)) = tokio::try_join!(server(), server())?;
         migrate::apply(&mut client, &Schema::default()).await?;
         client.batch_execute("create table registry (name text, url text, is_listed bool)").await?;
+
         let servers = [first, second];
         let clients = [client, other];
         for number in 0..databases {
@@ -45,6 +46,7 @@ impl Stage {
         for client in &clients {
             client.batch_execute("checkpoint").await?;
         }
+
         let main = Database::without_environment(&servers[0].url())?;
         let admin = Admin::connect(&main, &Schema::default()).await?;
         let mut listed = BTreeMap::new();
@@ -99,6 +101,7 @@ async fn server() -> Result<(PrivateServer, Client), BenchError> {
     let server = PrivateServer::start(options).await.map_err(BenchError::from_display)?;
     let client = Database::without_environment(&server.url())?.connect().await?;
     client.batch_execute("create database model").await?;
+
     let mut model = Database::without_environment(&url_of(&server, "model"))?.connect().await?;
     migrate::apply(&mut model, &Schema::default()).await?;
     Ok((server, client))
