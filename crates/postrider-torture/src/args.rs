@@ -89,38 +89,47 @@ impl Args {
         let (loads, brokers, kinds) = match saved.clone() {
             None => (self.loads.clone(), self.brokers.clone(), self.faults.clone()),
             Some(Plan { loads, brokers, faults, .. }) => {
-                (Some(loads), Some(brokers), Some(faults.iter().map(|one| one.kind).collect()))
+                (Some(loads), Some(brokers), Some(faults.iter().map(|fault| fault.kind).collect()))
             }
         };
+
         let mut left_out = LeftOut(Vec::new());
         let mut usual = Load::value_variants().to_vec();
         usual.retain(|load| load.is_usual());
-        let loads = left_out.select(loads, &usual, &|x| machine.lacks_for_load(x))?;
+        let loads = left_out.select(loads, &usual, &|load| machine.lacks_for_load(load))?;
+
         let light = [Broker::Mqtt, Broker::Nats, Broker::Redis];
-        let brokers = match loads.contains(&Load::Brokers) {
-            true => left_out.select(brokers, &light, &|x| machine.lacks_for_broker(x))?,
-            false => Vec::new(),
+        let brokers = if loads.contains(&Load::Brokers) {
+            left_out.select(brokers, &light, &|broker| machine.lacks_for_broker(broker))?
+        } else {
+            Vec::new()
         };
+
         let all = Kind::value_variants();
-        let mut kinds = left_out.select(kinds, all, &|x| machine.lacks_for_fault(x))?;
+        let mut kinds = left_out.select(kinds, all, &|kind| machine.lacks_for_fault(kind))?;
+
         if let Some(plan) = saved {
             return Ok((Plan { loads, brokers, ..plan }, left_out.0));
         }
+
         kinds.retain(|kind| *kind != Kind::Deploy && !self.without.contains(kind));
         let seed = self.seed.unwrap_or_else(|| crate::random::unseeded() % 1_000_000);
         let seconds = self.seconds;
         let rate = self.rate;
         let mut plan = Plan { seed, seconds, rate, loads, brokers, faults: Vec::new() };
         plan.add_faults(&kinds, &self.points);
+
         if plan.has_fleet() && kinds.iter().any(|kind| kind.rewinds()) {
             kinds.retain(|kind| !kind.rewinds());
             left_out.0.push("a run with a fleet has no `failover`, `restore` or `move`".into());
         }
+
         kinds.retain(|kind| plan.faults.iter().all(|fault| fault.kind != *kind));
         if !kinds.is_empty() {
             let names = kinds.iter().map(Kind::to_string).collect::<Vec<_>>().join(", ");
             left_out.0.push(format!("the run is too short, or lacks the load, for: {names}"));
         }
+
         Ok((plan, left_out.0))
     }
 }
@@ -145,6 +154,7 @@ impl LeftOut {
                 None => selected.push(*part),
             }
         }
+
         Ok(selected)
     }
 }

@@ -10,7 +10,7 @@ use crate::{Result, pause};
 /// The databases that a fleet begins with.
 pub(crate) const FIRST: [&str; 2] = ["east", "west"];
 
-/// Adds the first databases, and lets them join before any process runs.
+/// Adds the first databases, and has them join the fleet before any process starts.
 pub(crate) async fn set_up(world: &World) -> Result {
     for name in FIRST {
         add(world, name).await?;
@@ -18,7 +18,7 @@ pub(crate) async fn set_up(world: &World) -> Result {
     world.operate("migrate").await.map(drop)
 }
 
-/// Creates a database and puts it on the list. It has no declarations until it joins.
+/// Creates a database and adds it to the fleet's list. It has no declarations until it joins.
 pub(crate) async fn add(world: &World, name: &'static str) -> Result {
     loop {
         let began = now();
@@ -28,11 +28,12 @@ pub(crate) async fn add(world: &World, name: &'static str) -> Result {
         }
         pause(1000).await;
     }
+
     world.listed.borrow_mut().push(name);
     Ok(())
 }
 
-/// Every step can be repeated after a fault.
+/// One attempt of [`add`]. Every step is safe to repeat after a fault.
 async fn try_to_add(world: &World, name: &str) -> Result {
     let postgres = &world.postgres;
     let existing = format!("select datname from pg_database where datname = '{name}'");
@@ -44,20 +45,21 @@ async fn try_to_add(world: &World, name: &str) -> Result {
     if world.plan.has(Load::LeastPrivileges) {
         postgres.run_in(name, &world.operate_in(name, "roles operator engine").await?).await?;
     }
+
     postgres.run_in(name, include_str!("sql/listed_setup.sql")).await?;
 
     let listing = format!("insert into torture.listed values ('{name}') on conflict do nothing");
     postgres.run(&listing).await.map(drop)
 }
 
-/// Reports the work that is left over, once the run is at rest. The checker accepts a job that is
-/// suspended or held, but every awaited event was recorded and every move has ended.
+/// Reports the jobs that are unfinished at the end of the run. The checker would accept a suspended
+/// or held job, but here every awaited event was recorded and every move has ended.
 pub(crate) async fn judge(world: &World) -> Result {
     let journal = &world.journal;
     for name in world.listed.clone().into_inner() {
         let unfinished = world.postgres.run_in(name, include_str!("sql/unfinished.sql")).await?;
         for summary in unfinished.concat() {
-            journal.find("stuck", located(name, summary), (journal.began, now()), Vec::new());
+            journal.find("stuck", located(name, summary), journal.began, now(), Vec::new());
         }
     }
     Ok(())

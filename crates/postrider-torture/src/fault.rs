@@ -25,8 +25,8 @@ use crate::{Result, describe, pause};
 
 /// How long a fault waits for its point before it begins anyway.
 const POINT_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long after the planned end of a run a fault may still get its turn. Restores and failovers
-/// take longer as the database grows, and would otherwise prolong a run many times over.
+/// How long after the planned end of a run a fault may still begin. Restores and failovers take
+/// longer as the database grows, and would otherwise prolong a run many times over.
 const OVERTIME: Micros = 120 * SECOND;
 
 /// Runs one fault from its start to its end.
@@ -42,6 +42,7 @@ pub(crate) async fn run(world: Rc<World>, mut fault: Fault) -> Result {
         }
         (kind, _) => Some(world.turns[kind as usize].lock().await),
     };
+
     if now() > world.planned_end.get() + OVERTIME {
         world.journal.count("skipped", &fault.kind.to_string(), 1);
         return Ok(());
@@ -49,6 +50,7 @@ pub(crate) async fn run(world: Rc<World>, mut fault: Fault) -> Result {
     if fault.kind.rewinds() {
         return Box::pin(server::rewind(&world, fault)).await;
     }
+
     let hold = reach_point(&world, &mut fault).await;
     let id = world.journal.begin(fault, effect(&fault));
     let result = Box::pin(cause(&world, fault, hold)).await;
@@ -81,17 +83,20 @@ fn proxies(world: &World, fault: &Fault) -> Vec<Rc<Proxy>> {
 /// Waits until a target is at the fault's point. Removes the point from `fault` if none gets there.
 async fn reach_point(world: &World, fault: &mut Fault) -> Option<Hold> {
     let point = fault.point?;
+
     let (sender, mut holds) = mpsc::channel(1);
     proxies(world, fault).iter().for_each(|proxy| proxy.trap(point, sender.clone()));
     let hold = tokio::time::timeout(POINT_TIMEOUT, holds.recv()).await.ok().flatten();
+
     let group = if hold.is_some() { "points" } else { "points missed" };
     world.journal.count(group, &point.to_string(), 1);
+
     fault.point = hold.as_ref().map(|_| point);
     hold
 }
 
-/// Lets the held connection continue, and waits until the fault's time is over.
-async fn last(fault: &Fault, hold: Option<Hold>) {
+/// Lets the paused connection continue, and waits until the fault's time is over.
+async fn release_and_wait(fault: &Fault, hold: Option<Hold>) {
     drop(hold);
     pause(fault.seconds * 1000).await;
 }
@@ -101,13 +106,13 @@ async fn cause(world: &Rc<World>, fault: Fault, hold: Option<Hold>) -> Result {
     match fault.kind {
         Kind::Kill | Kind::Freeze => {
             signal(if fault.kind == Kind::Kill { Signal::SIGKILL } else { Signal::SIGSTOP });
-            last(&fault, hold).await;
+            release_and_wait(&fault, hold).await;
             signal(Signal::SIGCONT);
         }
         Kind::Silence | Kind::CutCommit | Kind::Outage | Kind::Slow | Kind::ReceiverOutage => {
             let proxies = proxies(world, &fault);
             proxies.iter().for_each(|proxy| proxy.change(|now| disturb(now, &fault, 1)));
-            last(&fault, hold).await;
+            release_and_wait(&fault, hold).await;
             proxies.iter().for_each(|proxy| proxy.change(|now| disturb(now, &fault, -1)));
         }
         Kind::Terminate => tolerate(world, &fault, database::terminate(world, fault.target).await),
@@ -128,7 +133,7 @@ async fn cause(world: &Rc<World>, fault: Fault, hold: Option<Hold>) -> Result {
     Ok(())
 }
 
-/// Notes a fault that could not run its course, usually because of another one.
+/// Records that a fault was cut short, usually by another fault.
 fn tolerate(world: &World, fault: &Fault, attempt: Result) {
     if let Err(error) = attempt {
         world.journal.count("cut short", &fault.kind.to_string(), 1);

@@ -1,4 +1,4 @@
-//! As much HTTP as the driver needs to be a client of `serve`, and a server that `serve` calls.
+//! A minimal HTTP client for calling `serve`, and a minimal server for `serve` to call.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -71,6 +71,7 @@ pub(crate) async fn serve(
             });
         }
     };
+
     world.start(name.into(), Box::pin(accepting));
     Ok(url)
 }
@@ -88,8 +89,8 @@ async fn read_request(stream: &mut BufReader<TcpStream>) -> Option<Message> {
     Some(request)
 }
 
-/// Posts JSON to a `serve` process, in HTTP/1.0, whose response ends with the connection. Each of
-/// the `headers` is a line without its end.
+/// Posts JSON to a `serve` process. It uses HTTP/1.0, so the response ends with the connection.
+/// Each of the `headers` is one line, without the line ending.
 pub(crate) async fn post(
     world: &World,
     server: Target,
@@ -98,6 +99,7 @@ pub(crate) async fn post(
     body: &str,
 ) -> Result<Message> {
     let port = world.process(server).http_port.get().ok_or("the server is down")?;
+
     let headers: String = headers.iter().flat_map(|line| [line, "\r\n"]).collect();
     let request = format!(
         "POST {path} HTTP/1.0\r\nhost: 127.0.0.1:{port}\r\n{headers}\

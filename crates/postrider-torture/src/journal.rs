@@ -71,6 +71,7 @@ impl Journal {
             let group = if matches!(fact, Fact::Applied(_)) { "effects" } else { "deliveries" };
             self.count(group, &delivery.recipient, 1);
         }
+
         if let Err(error) = writer.write(fact) {
             self.fail(error.to_string());
         }
@@ -94,6 +95,7 @@ impl Journal {
     pub(crate) fn log(&self, by: &str, text: &str) {
         // No verdict depends on the log.
         let _ = (&self.log).write_all(format!("{} {by}: {text}\n", time_of(now())).as_bytes());
+
         if let Some((_, text)) = text.split_once(" WARN ").or_else(|| text.split_once("ERROR ")) {
             let text: String = text.chars().take(240).collect();
             let mut recent = self.recent.borrow_mut();
@@ -115,6 +117,7 @@ impl Journal {
         let name = fault.to_string();
         self.say(&name);
         self.count("faults", &fault.kind.to_string(), 1);
+
         self.spans.borrow_mut().push(Span { fault, began: now(), ended: None });
         let entry = postrider_checker::Fault { id: id as u64, name, effect, process: None };
         self.record(Fact::FaultBegan(entry));
@@ -153,7 +156,8 @@ impl Journal {
         &self,
         rule: &'static str,
         summary: String,
-        (from, to): (Micros, Micros),
+        from: Micros,
+        to: Micros,
         mut timeline: Vec<Moment>,
     ) {
         let mut findings = self.findings.borrow_mut();
@@ -161,6 +165,7 @@ impl Journal {
             return;
         }
         self.say(&format!("FINDING {rule}: {summary}"));
+
         let from = from - 60 * SECOND;
         for span in self.spans.borrow().iter() {
             if span.began <= to && span.ended.is_none_or(|end| end >= from) {
@@ -171,6 +176,7 @@ impl Journal {
         }
         let recent = self.recent.borrow();
         timeline.extend(recent.iter().filter(|line| (from..to).contains(&line.at)).cloned());
+
         timeline.push(Moment::of_driver(to, summary.clone()));
         timeline.sort_by_key(|moment| moment.at);
         findings.push(Finding { rule, summary, timeline });

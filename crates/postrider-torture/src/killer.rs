@@ -14,8 +14,8 @@ pub(crate) struct Killer {
     /// The rule that a command violates if it fails without a fault.
     rule: &'static str,
     random: Random,
-    /// About how long the last commands took. Kills fall within that time, so that they reach every
-    /// stage on a machine of any speed.
+    /// The approximate duration of recent commands. Kills are timed within it, so that they hit
+    /// every stage on a machine of any speed.
     duration: Duration,
 }
 
@@ -32,7 +32,7 @@ impl Killer {
         }
     }
 
-    /// Kills and repeats a command until one run of it ends. Returns whether that succeeded.
+    /// Kills and repeats a command until one run finishes. Returns whether that run succeeded.
     pub(crate) async fn run(&mut self, world: &World, line: &str) -> bool {
         let began = now();
         let Err(error) = self.until_it_ends(world, line).await else { return true };
@@ -40,7 +40,7 @@ impl Killer {
         // Even a harmless fault may hold a lock for longer than a command waits.
         let faults = world.journal.faults_between(began - 20 * SECOND, now());
         if faults.is_empty() && !world.was_disturbed_since(began) {
-            world.journal.find(self.rule, error.to_string(), (began, now()), Vec::new());
+            world.journal.find(self.rule, error.to_string(), began, now(), Vec::new());
         }
         world.journal.count("commands", "failed", 1);
         false
@@ -48,9 +48,10 @@ impl Killer {
 
     async fn until_it_ends(&mut self, world: &World, line: &str) -> Result {
         loop {
-            let limit = match self.random.one_in(3) {
-                true => Duration::MAX,
-                false => self.duration * self.random.between(5, 100) / 100,
+            let limit = if self.random.one_in(3) {
+                Duration::MAX
+            } else {
+                self.duration * self.random.between(5, 100) / 100
             };
 
             let began = Instant::now();

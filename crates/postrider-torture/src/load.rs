@@ -33,9 +33,11 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
     let setup = include_str!("sql/setup.sql").replace("{password}", &world.postgres.password);
     world.postgres.run(&setup).await?;
     world.operate("migrate").await?;
-    let privileges = match world.plan.has(Load::LeastPrivileges) {
-        true => world.operate("roles operator engine").await?,
-        false => "grant owner to engine".to_owned(),
+
+    let privileges = if world.plan.has(Load::LeastPrivileges) {
+        world.operate("roles operator engine").await?
+    } else {
+        "grant owner to engine".to_owned()
     };
     world.postgres.run(&privileges).await?;
 
@@ -51,6 +53,7 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
     if world.plan.has(Load::Logins) {
         logins::start_provider(world).await?;
     }
+
     for recipient in &world.recipients {
         let name = &recipient.name;
         let command = match recipient.load {
@@ -65,6 +68,7 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
         };
         world.operate(&format!("{command} {}", recipient.flags())).await?;
     }
+
     recipients::record_promises(world).await?;
 
     prepare_loads(world).await
@@ -111,6 +115,7 @@ pub(crate) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     pull::start(world);
     let mut tasks = producers::start(world);
     tasks.extend(operators::start(world));
+
     if world.plan.has(Load::Replays) {
         tasks.push(crate::spawn(replays::keep_replaying(Rc::clone(world))));
     }
@@ -135,10 +140,11 @@ pub(crate) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     if world.plan.has(Load::Snapshots) {
         tasks.extend(snapshots::start(world));
     }
+
     tasks
 }
 
-/// Applies the rules that loads have of their own, once the run is at rest. `client` is connected
+/// Applies the rules that are specific to each load, once the run is at rest. `client` is connected
 /// to the main database.
 pub(crate) async fn judge(world: &World, client: &Client) -> Result {
     for load in &world.plan.loads {
@@ -153,5 +159,6 @@ pub(crate) async fn judge(world: &World, client: &Client) -> Result {
             _ => {}
         }
     }
+
     databases::judge(world).await
 }

@@ -32,7 +32,8 @@ pub(crate) struct Machine {
     pub(crate) programs: Vec<Program>,
     /// This program, which reads the brokers.
     pub(crate) own: PathBuf,
-    /// The programs that run handlers in turn. Without any, the builds do.
+    /// The `--worker` programs, which take turns running the handlers. Without any, `programs` run
+    /// them.
     pub(crate) workers: Vec<PathBuf>,
     pub(crate) postgres: Binaries,
     /// The first program's list of sinks.
@@ -43,18 +44,21 @@ impl Machine {
     pub(crate) async fn inspect(own: PathBuf, paths: &[PathBuf]) -> Result<Self> {
         let sandbox = Sandbox::create()?;
         let mut programs = Vec::new();
+
         for path in if paths.is_empty() { std::slice::from_ref(&own) } else { paths } {
             let path = std::path::absolute(path)?;
             let help = async |name| output_of(sandbox.command(&path).args([name, "--help"])).await;
             if !help("serve").await?.contains("--listen") {
                 Err(format!("--program {} is not a build of postrider", path.display()))?;
             }
+
             let worker = help("torture-worker").await;
             let has_worker = worker.is_ok();
             let has_steps = worker.as_ref().is_ok_and(|text| text.contains("--steps"));
             let has_interpreter = worker.as_ref().is_ok_and(|text| text.contains("--interpreter"));
             let has_fleet = worker.as_ref().is_ok_and(|text| text.contains("--waiter"));
             let has_batches = worker.is_ok_and(|text| text.contains("--batch-handler"));
+
             let has_replays = help("replay").await.is_ok();
             let has_sources = help("sources").await.is_ok();
             let repairs = help("erase").await.is_ok_and(|text| text.contains("--all-tenants"));
@@ -70,8 +74,10 @@ impl Machine {
                 repairs,
             });
         }
+
         let mut list = sandbox.command(&programs[0].path);
         let sinks = output_of(list.args(["subscriptions", "sinks"])).await?;
+
         let postgres = postrider_embedded::find_or_download().await?;
         Ok(Self { programs, own, workers: Vec::new(), postgres, sinks })
     }
@@ -82,30 +88,37 @@ impl Machine {
         if load == Load::Replays && !self.programs.iter().all(|program| program.has_replays) {
             return Some("the command `replay` in every --program".into());
         }
+
         let all_have_steps = self.programs.iter().all(|program| program.has_steps);
         if load == Load::Steps && !(all_have_steps && self.workers.is_empty()) {
             return Some("steps and `torture` in every --program, and no --worker".into());
         }
+
         // Earlier versions break the rules of these loads, also as the engine of a `--worker`.
         if load.tests_handlers() && !self.programs.iter().all(|program| program.has_interpreter) {
             return Some("version 0.2.0 or later with `torture` in every --program".into());
         }
+
         let all_have_fleet = self.programs.iter().all(|program| program.has_fleet);
         if load.needs_fleet() && !(all_have_fleet && self.workers.is_empty()) {
             let need = "version 0.2.0 or later with `torture` in every --program, and no --worker";
             return Some(need.into());
         }
+
         let came_with_sources = matches!(load, Load::Sources | Load::Logins | Load::Snapshots);
         if came_with_sources && !self.programs.iter().all(|program| program.has_sources) {
             return Some("version 0.1.1 or later in every --program".into());
         }
+
         let came_with_replays = matches!(load, Load::Adoptions | Load::LeastPrivileges);
         if came_with_replays && !self.programs[0].has_replays {
             return Some("a first --program of schema 43 or later".into());
         }
+
         if load == Load::Batches && !self.programs[0].has_batches {
             return Some("a first --program of schema 48 or later with `torture`".into());
         }
+
         (load.needs_workers() && !self.programs[0].has_worker)
             .then(|| "a first --program that has the command `torture`".into())
     }

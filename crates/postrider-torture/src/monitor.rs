@@ -19,11 +19,11 @@ const INTERVAL_MS: u32 = 2000;
 /// The number of failed samples in a row that make a run invalid.
 const FAILURES_MAX: u32 = 10;
 
-/// A rule, its query, and for how many samples a row may stay.
+/// A rule, its query, and for how many consecutive samples the query may return a row.
 type Rule = (&'static str, &'static str, u32);
 
 const STALL: Rule = ("stall", include_str!("sql/waiting.sql"), 30);
-/// Its query sees all databases.
+/// Business writes that wait for a lock. This query sees all databases.
 const BLOCKED: Rule = ("business-write", include_str!("sql/blocked.sql"), 3);
 
 /// The current rows of a query, each with its first time and its number of samples.
@@ -44,6 +44,7 @@ impl Monitor {
     pub(crate) async fn watch(&mut self, world: &World) {
         let journal = &world.journal;
         let mut failures = 0;
+
         while journal.findings.borrow().is_empty() && journal.failure.borrow().is_none() {
             self.sample_memory(world);
             if may_stall(world) {
@@ -59,6 +60,7 @@ impl Monitor {
             } else {
                 failures = 0;
             }
+
             pause(INTERVAL_MS).await;
         }
     }
@@ -76,7 +78,7 @@ impl Monitor {
         let (name, query, samples_max) = rule;
         let client = match self.clients.entry(database) {
             Entry::Occupied(open) => open.into_mut(),
-            Entry::Vacant(place) => place.insert(world.postgres.connect_to(database).await?),
+            Entry::Vacant(entry) => entry.insert(world.postgres.connect_to(database).await?),
         };
 
         let waits = self.waits.entry((database, name)).or_default();
@@ -90,16 +92,18 @@ impl Monitor {
                 }
 
                 let summary = format!("{text} for {} s", (now() - since) / SECOND);
-                world.journal.find(name, located(database, summary), (since, now()), timeline);
+                world.journal.find(name, located(database, summary), since, now(), timeline);
             }
             waits.insert(text, (since, samples + 1));
         }
+
         Ok(())
     }
 
     fn sample_memory(&mut self, world: &World) {
         let processes = world.plan.processes().into_iter();
         let processes = processes.map(|name| (name.to_string(), world.process(name).pid()));
+
         for (name, pid) in processes.chain([("driver".into(), Some(std::process::id()))]) {
             self.memory.entry(name).or_default().push(pid.and_then(resident_mib).unwrap_or(0));
         }
@@ -115,6 +119,7 @@ impl Monitor {
                 *peak = u64::from(*sample).max(*peak);
             }
         }
+
         all
     }
 }
@@ -122,7 +127,8 @@ impl Monitor {
 /// Returns whether recent faults left no healthy process that could do the work.
 fn may_stall(world: &World) -> bool {
     let mut impaired = None;
-    // With the minute that a wait may last, this exceeds the longest backoff after an outage.
+    // These 15 s and the minute that a wait may last together exceed the longest backoff after an
+    // outage.
     for fault in world.journal.faults_between(now() - 15 * SECOND, now()) {
         let is_bearable = fault.kind.is_harmless()
             || matches!(fault.kind, Kind::Defaults | Kind::Pooler | Kind::LateAck);
@@ -130,6 +136,7 @@ fn may_stall(world: &World) -> bool {
             return true;
         }
     }
+
     false
 }
 

@@ -13,7 +13,7 @@ use crate::Result;
 use crate::kinds::{Broker, Kind, Load, Point, Target};
 use crate::random::Random;
 
-/// The longest run: less than the day for which completed jobs are kept.
+/// The longest run. It is shorter than the day for which completed jobs are kept.
 pub(crate) const SECONDS_MAX: u32 = 12 * 3600;
 /// The highest rate, in events per second.
 pub(crate) const RATE_MAX: u32 = 10_000;
@@ -73,6 +73,7 @@ impl Plan {
         if self.has(Load::Commands) {
             processes.extend([Target::TailA, Target::TailB]);
         }
+
         processes
     }
 
@@ -97,6 +98,7 @@ impl Plan {
         let mut random = Random::new(self.seed, "faults");
         let mut at = 3;
         let mut unused = Vec::new();
+
         while at < self.seconds && !kinds.is_empty() {
             let mut end = at;
             for _ in 0..random.between(1, 2) {
@@ -104,6 +106,7 @@ impl Plan {
                     unused = kinds.to_vec();
                 }
                 let kind = unused.swap_remove(random.index(unused.len()));
+
                 // The second of a pair begins during the first, or during the recovery from it.
                 let start = random.between(at, end + 2).min(self.seconds - 1);
                 let fault = self.draw(kind, start, points, &mut random);
@@ -111,20 +114,26 @@ impl Plan {
                     |other: &Fault| other.kind == kind && other.at + other.seconds > start;
                 let overlaps = fault.target.is_none() && self.faults.iter().any(is_running);
                 if self.allows(&fault) && !overlaps {
-                    // Harmless faults are the background of the next ones.
+                    // The next faults begin while a harmless one is still in force.
                     end = end.max(start + fault.seconds / if kind.is_harmless() { 4 } else { 1 });
                     self.faults.push(fault);
                 }
             }
+
             at = end + random.between(3, 15);
         }
+
+        self.add_deploys();
+        self.faults.sort_by_key(|fault| fault.at);
+    }
+
+    fn add_deploys(&mut self) {
         let mut random = Random::new(self.seed, "deploys");
         let mut at = random.between(5, 30);
         while at < self.seconds && self.has(Load::Deploys) {
             self.faults.push(self.draw(Kind::Deploy, at, &[], &mut random));
             at += random.between(15, 60);
         }
-        self.faults.sort_by_key(|fault| fault.at);
     }
 
     fn draw(&self, kind: Kind, at: u32, points: &[Point], random: &mut Random) -> Fault {
@@ -132,12 +141,27 @@ impl Plan {
         let (low, high) = kind.seconds();
         let doubled = low.max(1) << random.between(0, (high / low.max(1)).max(1).ilog2());
         let seconds = random.between(doubled - 1, doubled * 2).clamp(low, high);
+
         let mut targets = self.processes();
         if kind == Kind::CutCommit {
             targets.extend([Target::Producers; 2]);
         }
         let is_aimed = kind.needs_target() || kind.takes_target() && random.one_in(3);
         let target = is_aimed.then(|| random.pick(&targets));
+
+        let point = self.draw_point(kind, target, points, random);
+        let seconds = seconds.min((self.seconds - at).max(low));
+        Fault { at, kind, seconds, target, point, variant: random.between(0, 59) }
+    }
+
+    /// Chooses the point at which a fault begins, if any.
+    fn draw_point(
+        &self,
+        kind: Kind,
+        target: Option<Target>,
+        points: &[Point],
+        random: &mut Random,
+    ) -> Option<Point> {
         let mut choices = match kind {
             Kind::Deploy | Kind::Pooler | Kind::Slow => Vec::new(),
             _ if !kind.takes_target() && kind != Kind::ServerKill => Vec::new(),
@@ -150,12 +174,11 @@ impl Plan {
             _ if random.one_in(4) => Vec::new(),
             _ => Point::value_variants().to_vec(),
         };
+
         choices.retain(|point| target.is_none_or(|target| point.occurs_in(target)));
         choices.retain(|point| *point != Point::MidPayload || self.has(Load::Large));
         choices.retain(|point| *point != Point::AfterTick || self.has(Load::Schedules));
-        let point = (!choices.is_empty()).then(|| random.pick(&choices));
-        let seconds = seconds.min((self.seconds - at).max(low));
-        Fault { at, kind, seconds, target, point, variant: random.between(0, 59) }
+        (!choices.is_empty()).then(|| random.pick(&choices))
     }
 
     /// Reads a saved plan.
@@ -166,9 +189,11 @@ impl Plan {
 
     fn parse(text: &str) -> Result<Self> {
         let mut plan: Self = serde_json::from_str(text)?;
+
         if !(1..=SECONDS_MAX).contains(&plan.seconds) || !(1..=RATE_MAX).contains(&plan.rate) {
             Err(format!("`seconds` must be 1 to {SECONDS_MAX}, and `rate` 1 to {RATE_MAX}"))?;
         }
+
         for fault in &plan.faults {
             if fault.at > plan.seconds || fault.seconds > 3600 {
                 Err(format!("`{fault}` must begin within the run and last at most an hour"))?;
@@ -177,6 +202,7 @@ impl Plan {
                 Err(format!("`{fault}` has nothing to act on; check its `target` and `loads`"))?;
             }
         }
+
         plan.faults.sort_by_key(|fault| fault.at);
         Ok(plan)
     }

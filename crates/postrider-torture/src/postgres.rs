@@ -38,6 +38,7 @@ impl Postgres {
     pub(crate) async fn start(sandbox: &Sandbox, binaries: &Binaries, plan: &Plan) -> Result<Self> {
         let control = sandbox.write("control", &[0; 16], 0o644)?;
         let has = |kind| plan.faults.iter().any(|fault| fault.kind == kind);
+
         let mut options = ServerOptions::fast_and_unsafe()
             .binaries(binaries.clone())
             .setting("unix_socket_directories", sandbox.sockets().to_string_lossy())
@@ -50,18 +51,22 @@ impl Postgres {
         if has(Kind::NotifyFull) {
             options = options.setting("max_notify_queue_pages", "256");
         }
+
         let server = PrivateServer::start(options).await?;
         let login: Config = server.url().parse()?;
         let password = String::from_utf8_lossy(login.get_password().unwrap_or_default());
         let port = server.port();
         let data = server.data_dir();
+
         let mut superuser = Config::new();
         superuser.host_path(sandbox.sockets()).port(port).dbname(MAIN);
         superuser.user(login.get_user().unwrap_or_default()).password(&*password);
+
         let metadata = data.metadata()?;
-        // From now on, no other user may put a socket in the place of the server's or the pooler's.
+        // From now on, no other user may replace the server's or the pooler's socket.
         std::os::unix::fs::chown(sandbox.sockets(), Some(metadata.uid()), None)?;
         set_mode(&sandbox.sockets(), 0o700)?;
+
         Ok(Self {
             server: Mutex::new(server),
             port,
@@ -81,12 +86,12 @@ impl Postgres {
         format!("postgres://{role}:{}@127.0.0.1:{port}/{database}?{options}", self.password)
     }
 
-    /// Connects to the main database as the superuser, past all proxies.
+    /// Connects to the main database as the superuser, bypassing all proxies.
     pub(crate) async fn connect(&self) -> Result<Client> {
         self.connect_to(MAIN).await
     }
 
-    /// Connects to any database as the superuser, past all proxies.
+    /// Connects to any database as the superuser, bypassing all proxies.
     pub(crate) async fn connect_to(&self, database: &str) -> Result<Client> {
         connect(self.superuser.clone().dbname(database)).await
     }
@@ -131,14 +136,17 @@ impl Postgres {
 async fn with_preload(sandbox: &Sandbox, binaries: &Binaries) -> Result<Binaries> {
     const WRAPPER: &[u8] = b"#!/bin/sh\nhere=${0%/*}\n\
         LD_PRELOAD=$here/preload.so TORTURE_CONTROL=$here/control exec \"$here/server\" \"$@\"\n";
+
     sandbox.write("preload.c", include_bytes!("preload.c"), 0o644)?;
     let arguments = ["-shared", "-fPIC", "-o", "preload.so", "preload.c", "-ldl"];
     output_of(sandbox.command(&"cc").args(arguments)).await?;
     set_mode(&sandbox.path.join("preload.so"), 0o755)?;
+
     sandbox.write("postgres", WRAPPER, 0o755)?;
     for (real, name) in [(binaries.postgres(), "server"), (binaries.initdb(), "initdb")] {
         std::os::unix::fs::symlink(real.canonicalize()?, sandbox.path.join(name))?;
     }
+
     Ok(Binaries::at(&sandbox.path)?)
 }
 

@@ -2,10 +2,11 @@
 
 use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
+use std::process::ExitStatus;
 use std::rc::Rc;
 use std::time::Duration;
 
-use postrider_checker::now;
+use postrider_checker::{Micros, now};
 use postrider_harness::{Pipes, Signal, Upstream};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{ChildStdout, Command};
@@ -19,7 +20,7 @@ use crate::proxy::Proxy;
 use crate::world::{FLEET_VARIABLE, World};
 use crate::{Result, pause, spawn};
 
-/// A supervised process and its way to the database. The producers use only the proxy.
+/// A supervised process and its proxy to the database. The producers use only the proxy.
 pub(crate) struct Process {
     pub(crate) proxy: Rc<Proxy>,
     child: RefCell<Option<Rc<postrider_harness::Process>>>,
@@ -29,7 +30,7 @@ pub(crate) struct Process {
     pub(crate) program: Cell<usize>,
     /// The pooler's socket for the next start.
     pub(crate) pooler: RefCell<Option<PathBuf>>,
-    /// Held by a fault that signals the process. The process does not start meanwhile.
+    /// Locked by a fault that signals the process. The process does not start meanwhile.
     pub(crate) turn: Mutex<()>,
     /// Whether the running child has said that it is ready, or has started a job.
     pub(crate) has_started: Cell<bool>,
@@ -63,27 +64,31 @@ pub(crate) async fn stop(world: &World, target: Target) {
     let Some(child) = world.process(target).child.borrow().clone() else { return };
     let began = now();
     child.signal(Signal::SIGTERM);
+
     if !child.ends_within(Duration::from_secs(90)).await {
         let summary = format!("{target} was still running 90 s after SIGTERM");
-        world.journal.find("shutdown", summary, (began, now()), Vec::new());
+        world.journal.find("shutdown", summary, began, now(), Vec::new());
     }
 }
 
-/// Keeps a process running. An exit that nobody asked for is a finding.
+/// Keeps a process running. An unexpected exit is a finding.
 pub(crate) async fn supervise(world: Rc<World>, target: Target) -> Result {
     let process = world.process(target);
     for start in 1_u32.. {
         drop(process.turn.lock().await);
         let name = format!("{target}.{start}");
         let began = now();
+
         let socket = process.pooler.borrow().clone().unwrap_or(world.postgres.socket.clone());
         process.proxy.change(|now| now.upstream = Upstream::Socket(socket));
+
         let mut command = command(&world, target, start);
         let (child, Pipes { input, output, log }) =
             postrider_harness::Process::start(command.as_std_mut())?;
         let child = Rc::new(child);
         process.child.replace(Some(Rc::clone(&child)));
         process.has_started.set(false);
+
         spawn(read_log(Rc::clone(&world), name.clone(), log));
         if target.is_server() {
             read_port(process, output).await;
@@ -91,27 +96,35 @@ pub(crate) async fn supervise(world: Rc<World>, target: Target) -> Result {
             let serving = handlers::serve(Rc::clone(&world), target, name.clone(), input, output);
             world.start(name.clone(), Box::pin(serving));
         }
+
         let postrider_harness::Exit { status, is_expected, .. } = child.exit().await;
         process.http_port.set(None);
         world.journal.log(&name, &format!("ended ({status})"));
         if !is_expected {
             pause(1000).await;
-            // A program that cannot use its database at startup exits.
-            let prevents_start = |fault: &Fault| {
-                let is_mild = fault.kind.is_harmless() || fault.kind == Kind::Kill;
-                !is_mild && fault.target.is_none_or(|other| other == target)
-            };
-            let faults = world.journal.faults_between(began - 2 * SECOND, now());
-            let failed_to_start = status.code().is_some() && !process.has_started.get();
-            let is_explained = failed_to_start && faults.iter().any(prevents_start)
-                || neighbours::explain_exit(&world, target, &name, began);
-            if !is_explained {
-                let summary = format!("{name} ended by itself ({status})");
-                world.journal.find("crash", summary, (now(), now()), Vec::new());
-            }
+            judge_exit(&world, target, &name, began, status);
         }
     }
+
     Ok(())
+}
+
+/// Reports an unexpected exit of the process that started at `began`, unless a fault explains it.
+fn judge_exit(world: &World, target: Target, name: &str, began: Micros, status: ExitStatus) {
+    // A program that cannot use its database at startup exits.
+    let prevents_start = |fault: &Fault| {
+        let is_mild = fault.kind.is_harmless() || fault.kind == Kind::Kill;
+        !is_mild && fault.target.is_none_or(|other| other == target)
+    };
+    let faults = world.journal.faults_between(began - 2 * SECOND, now());
+    let failed_to_start = status.code().is_some() && !world.process(target).has_started.get();
+
+    let is_explained = failed_to_start && faults.iter().any(prevents_start)
+        || neighbours::explain_exit(world, target, name, began);
+    if !is_explained {
+        let summary = format!("{name} ended by itself ({status})");
+        world.journal.find("crash", summary, now(), now(), Vec::new());
+    }
 }
 
 /// Prepares a target's process for the start with this number.
@@ -120,6 +133,7 @@ fn command(world: &World, target: Target, start: u32) -> Command {
     let name = target.to_string();
     let workers = &world.machine.workers;
     let program = process.program.get();
+
     if target.is_worker() && !workers.is_empty() {
         let worker = &workers[(start as usize + target as usize) % workers.len()];
         let mut command = world.command(worker, &process.proxy, &name);
@@ -127,14 +141,17 @@ fn command(world: &World, target: Target, start: u32) -> Command {
         command.args(handlers::declarations(world));
         return command;
     }
+
     let mut command = world.program(program, &process.proxy, &name);
     if !target.is_server() && !target.is_worker() {
         command.env_remove(FLEET_VARIABLE);
     }
-    match target.is_server() {
-        true => command.args(["serve", "--json", "--listen", "127.0.0.1:0"]),
-        false => command.args(handlers::arguments(world, target)),
-    };
+    if target.is_server() {
+        command.args(["serve", "--json", "--listen", "127.0.0.1:0"]);
+    } else {
+        command.args(handlers::arguments(world, target));
+    }
+
     command
 }
 
@@ -153,7 +170,7 @@ async fn read_log(world: Rc<World>, name: String, mut log: mpsc::Receiver<String
     while let Some(line) = log.recv().await {
         world.journal.log(&name, &line);
         if line.contains("panicked at") {
-            world.journal.find("crash", format!("{name}: {line}"), (now(), now()), Vec::new());
+            world.journal.find("crash", format!("{name}: {line}"), now(), now(), Vec::new());
         }
     }
 }

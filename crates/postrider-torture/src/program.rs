@@ -40,7 +40,7 @@ pub enum Part {
     Finally { first: Box<Part>, second: Box<Part> },
 }
 
-/// Returns the number that a step makes of the one that it gets.
+/// Returns the number that a step computes from its input.
 #[must_use]
 pub fn next_number(name: &str, number: u32) -> u32 {
     (number * 31 + name.len() as u32) % 1009
@@ -85,6 +85,7 @@ impl Program {
 
     fn perform(&mut self, part: &Part, name: &str, number: u32) -> u32 {
         let [a, b, c] = ['a', 'b', 'c'].map(|letter| format!("{name}{letter}"));
+
         match part {
             Part::Step { value } => self.step(name, number, value),
             Part::Sleep => number,

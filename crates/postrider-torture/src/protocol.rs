@@ -1,6 +1,7 @@
 //! Recognizes named points in the PostgreSQL protocol, so that programs need no hooks.
 //!
-//! A statement is recognized by what it writes, which holds for every version of the program.
+//! A statement is recognized by the tables that it writes, which works for every version of the
+//! program.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -32,6 +33,7 @@ impl Conversation {
         if !std::mem::replace(&mut self.has_started, true) {
             return Some((length, None));
         }
+
         let mut texts = bytes[5..length].split(|byte| *byte == 0);
         let first = texts.next().unwrap_or_default();
         let second = texts.next().unwrap_or_default();
@@ -48,6 +50,7 @@ impl Conversation {
             b'Q' => classify(first),
             _ => (None, None),
         };
+
         self.sending = after.or(self.sending);
         if matches!(bytes[0], b'S' | b'Q') {
             self.unanswered.push_back(self.sending.take());
@@ -59,6 +62,7 @@ impl Conversation {
     /// point that lies before it.
     pub(crate) fn answer(&mut self, bytes: &[u8]) -> Option<(usize, Option<Point>)> {
         let length = message_length(bytes, 1)?;
+
         let point = match bytes[0] {
             b'D' => {
                 self.has_rows = true;
@@ -86,6 +90,7 @@ fn message_length(bytes: &[u8], tag_length: usize) -> Option<usize> {
 fn classify(statement: &[u8]) -> Points {
     let text = String::from_utf8_lossy(statement).to_ascii_lowercase().replace('"', "");
     let has = |part: &str| text.contains(part);
+
     if text.starts_with("commit") {
         (Some(Point::BeforeCommit), Some(Point::AfterCommit))
     } else if has("delete from postrider.owed") {
@@ -120,6 +125,7 @@ mod tests {
     fn pipelined_answers_are_matched_with_their_statements() {
         let mut conversation = Conversation::default();
         assert_eq!(conversation.request(&[0, 0, 0, 8, 0, 3, 0, 0]), Some((8, None)));
+
         let requests = [
             (b'Q', "BEGIN\0", None),
             (b'P', "s1\0insert into \"postrider\".lease\0", None),
@@ -132,6 +138,7 @@ mod tests {
             assert_eq!(conversation.request(&bytes[..bytes.len() - 1]), None);
             assert_eq!(conversation.request(&bytes), Some((bytes.len(), point)));
         }
+
         let points = b"CZDCZCZ".map(|tag| conversation.answer(&message(tag, "")).unwrap().1);
         let claim = Some(Point::AfterClaim);
         let commit = Some(Point::AfterCommit);

@@ -1,4 +1,4 @@
-//! The proxies of a run, which can hold a connection to the database at a named point.
+//! The proxies of a run, which can pause a connection to the database at a named point.
 //!
 //! PostgreSQL is reached through its Unix socket. That is the harder case for the program: the
 //! buffer is small, and no TCP timeout ends a connection whose client is silent.
@@ -51,7 +51,7 @@ impl Proxy {
     /// Lets a fault that waits for `point` begin, and returns when it has.
     pub(crate) async fn pass(&self, point: Point) {
         if let Some(holds) = self.traps.at(point) {
-            held_by(holds).await;
+            wait_for_release(holds).await;
         }
     }
 }
@@ -64,14 +64,14 @@ impl Traps {
     }
 }
 
-async fn held_by(holds: mpsc::Sender<Hold>) {
+async fn wait_for_release(holds: mpsc::Sender<Hold>) {
     let (hold, released) = oneshot::channel();
     if holds.try_send(hold).is_ok() {
         let _ = released.await;
     }
 }
 
-/// Follows one conversation with PostgreSQL, and holds it where a fault waits.
+/// Follows one conversation with PostgreSQL, and pauses it at the points that faults wait for.
 fn tap(traps: Traps) -> Tap {
     let mut conversation = Conversation::default();
     Box::new(move |direction, bytes| {
@@ -79,8 +79,12 @@ fn tap(traps: Traps) -> Tap {
             Direction::Request => conversation.request(bytes)?,
             Direction::Response => conversation.answer(bytes)?,
         };
+
         let before = if point == Some(Point::MidPayload) { length / 2 } else { 0 };
         let holds = point.and_then(|point| traps.at(point));
-        Some(Message { length, hold: holds.map(|holds| (before, Box::pin(held_by(holds)) as _)) })
+        Some(Message {
+            length,
+            hold: holds.map(|holds| (before, Box::pin(wait_for_release(holds)) as _)),
+        })
     })
 }

@@ -90,11 +90,13 @@ impl fmt::Display for Report {
             }
             writeln!(out, "{}", line.trim_end_matches(','))?;
         }
+
         writeln!(out, "\npeak memory in MiB, for each tenth of the run")?;
         for (process, peaks) in &self.peak_memory_mib {
             let cell = |peak| if peak == 0 { "    -".into() } else { format!("{peak:5}") };
             writeln!(out, "  {process:9}{}", peaks.map(cell).concat())?;
         }
+
         writeln!(out)?;
         for reason in &self.not_checked {
             writeln!(out, "not checked: {reason}")?;
@@ -105,6 +107,7 @@ impl fmt::Display for Report {
                 writeln!(out, "also: {}", finding.summary)?;
             }
         }
+
         match self.findings.len() {
             0 => writeln!(out, "no findings in {} s", self.seconds),
             count => writeln!(out, "findings in {} s: {count}", self.seconds),
@@ -139,6 +142,7 @@ mod tests {
             };
             report.why_inconclusive().is_none()
         };
+
         assert!(passes(&["deliveries"]) && passes(&["effects"]));
         assert!(!passes(&["faults"]) && !passes(&["deliveries", INCOMPLETE]));
     }

@@ -17,7 +17,7 @@ use crate::report::Report;
 use crate::world::World;
 use crate::{Result, fault, pause, process, verdict, witness};
 
-/// How long the remaining work may fail to shrink. A failing endpoint is left alone for 300 s.
+/// How long to wait for the remaining work to shrink. A failing endpoint is not retried for 300 s.
 const REST_SECONDS: i64 = 330;
 /// The same if only suspended and held jobs remain. It outlasts the slowest takeover in a fleet.
 const SUSPENDED_SECONDS: i64 = 90;
@@ -29,6 +29,7 @@ const SUSPENDED: &str = "select count(*) from postrider.job where due_at > now()
 pub(crate) async fn run(plan: &Plan, machine: &Machine, output: &Path) -> Result<Report> {
     std::fs::create_dir_all(output)?;
     std::fs::write(output.join("plan.json"), plan.to_json())?;
+
     let report = LocalSet::new().run_until(Box::pin(conduct(plan, machine, output))).await?;
     std::fs::write(output.join("report.txt"), format!("{plan}\n\n{report}"))?;
     Ok(report)
@@ -38,23 +39,29 @@ async fn conduct(plan: &Plan, machine: &Machine, output: &Path) -> Result<Report
     let world = World::create(plan, machine, output).await?;
     let journal = &world.journal;
     journal.say(&format!("PostgreSQL {}, {plan}", machine.postgres.version()));
+
     Box::pin(load::set_up(&world)).await?;
     Box::pin(world.witness.read(&world)).await?;
+
     let mut monitor = Monitor::default();
     let has_ended = tokio::select! {
         () = Box::pin(monitor.watch(&world)) => false,
         ended = Box::pin(exercise(&world)) => ended.map(|()| true)?,
     };
+
     // The log is briefly absent while the server restarts.
     let log = world.postgres.data.with_file_name("postgres.log");
     let _ = std::fs::copy(log, output.join("postgres.log"));
-    let not_checked = match has_ended {
-        true => Box::pin(verdict::judge(&world)).await?,
-        false => vec!["the history, because the run stopped at its first finding".into()],
+
+    let not_checked = if has_ended {
+        Box::pin(verdict::judge(&world)).await?
+    } else {
+        vec!["the history, because the run stopped at its first finding".into()]
     };
     if let Some(failure) = journal.failure.take() {
         Err(failure)?;
     }
+
     Ok(Report {
         plan: plan.clone(),
         seconds: (now() - journal.began) / SECOND,
@@ -67,23 +74,28 @@ async fn conduct(plan: &Plan, machine: &Machine, output: &Path) -> Result<Report
 
 async fn exercise(world: &Rc<World>) -> Result {
     start_processes(world).await?;
+
     world.journal.say("the load begins");
     world.planned_end.set(now() + i64::from(world.plan.seconds) * SECOND);
     let mut clients = load::start(world);
     clients.push(crate::spawn(witness::follow(Rc::clone(world))));
+
     let mut faults = Vec::new();
     for fault in &world.plan.faults {
         faults.push(world.start(fault.to_string(), Box::pin(fault::run(Rc::clone(world), *fault))));
     }
+
     pause(world.plan.seconds * 1000).await;
     for fault in faults {
         fault.await?;
     }
+
     world.has_load.set(false);
     world.journal.say("load and faults are over; waiting for the remaining work");
     for client in clients {
         client.await?;
     }
+
     operators::finish(world).await?;
     wait_for_rest(world).await?;
     brokers::catch_up(world).await;
@@ -93,12 +105,13 @@ async fn exercise(world: &Rc<World>) -> Result {
 async fn start_processes(world: &Rc<World>) -> Result {
     let targets = world.plan.processes();
     let began = now();
+
     for target in &targets {
         world.start(target.to_string(), Box::pin(process::supervise(Rc::clone(world), *target)));
     }
 
     for database in world.databases() {
-        // In a fleet, one server and one worker hold each of the other databases.
+        // In a fleet, one server and one worker own each of the other databases.
         let (sql, expected) = match database {
             MAIN => ("select count(*) from postrider.session", targets.len()),
             _ => ("select count(*) from postrider.fleet_lease", 2),
@@ -112,6 +125,7 @@ async fn start_processes(world: &Rc<World>) -> Result {
             pause(100).await;
         }
     }
+
     Ok(())
 }
 
@@ -122,13 +136,14 @@ async fn wait_for_rest(world: &World) -> Result {
         clients.push(world.postgres.connect_to(database).await?);
     }
 
-    // An owed event outweighs the jobs that it becomes.
+    // An owed event counts for more than its jobs, so that a fan-out shrinks the total.
     let mut sql = "select 100 * (select count(*) from postrider.owed)
         + 100 * (select count(*) from postrider.fanout_failure)"
         .to_owned();
-    sql += match world.plan.has(Load::Batches) {
-        true => " + (select count(*) + coalesce(sum(batch_size - 1), 0) from postrider.job)",
-        false => " + (select count(*) from postrider.job)",
+    sql += if world.plan.has(Load::Batches) {
+        " + (select count(*) + coalesce(sum(batch_size - 1), 0) from postrider.job)"
+    } else {
+        " + (select count(*) from postrider.job)"
     };
     if world.plan.has(Load::Replays) {
         sql += " + (select count(*) from postrider.replay where finished_at is null)";
@@ -152,10 +167,12 @@ async fn wait_for_rest(world: &World) -> Result {
         if left == 0 || now() - shrank_at > patience * SECOND {
             break;
         }
+
         if round % 20 == 10 && world.plan.has_endpoints() {
             operators::retry_endpoints(world).await?;
         }
         pause(500).await;
     }
+
     Ok(())
 }

@@ -31,14 +31,17 @@ impl Sandbox {
         let parent = if parent.as_os_str().len() > PATH_MAX { "/tmp".into() } else { parent };
         let path = parent.join(format!("postrider-run-{:08x}", crate::random::unseeded() as u32));
         fs::create_dir(&path).map_err(|error| format!("cannot create {path:?}: {error}"))?;
+
         let mut shell = std::process::Command::new("/bin/sh");
         shell.args(["-c", WATCHDOG, "sh"]).arg(&path).env("PATH", "/usr/bin:/bin");
         let watchdog = shell.stdin(Stdio::piped()).process_group(0).spawn()?;
         let sandbox = Self { path, watchdog };
+
         // PostgreSQL may run as another user.
         set_mode(&sandbox.path, 0o755)?;
         fs::create_dir(sandbox.sockets())?;
         set_mode(&sandbox.sockets(), 0o1777)?;
+
         Ok(sandbox)
     }
 
@@ -93,6 +96,6 @@ pub(crate) async fn output_of(command: &mut Command) -> Result<String> {
 
 /// Finds an installed program, also in the directories for servers.
 pub(crate) fn find(name: &str) -> Option<PathBuf> {
-    let places = postrider_embedded::broker_places();
-    places.into_iter().map(|place| place.join(name)).find(|path| path.is_file())
+    let directories = postrider_embedded::broker_places();
+    directories.into_iter().map(|directory| directory.join(name)).find(|path| path.is_file())
 }

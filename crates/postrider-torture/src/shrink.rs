@@ -10,7 +10,7 @@ const GAP: u32 = 5;
 pub(crate) struct Shrinker {
     pub(crate) smallest: Plan,
     tried: Vec<Plan>,
-    /// The kind of reduction in use. The next one follows once it has no more to offer.
+    /// The current kind of reduction. The next one follows once this one has no untried plans.
     stage: usize,
 }
 
@@ -46,6 +46,7 @@ fn without_parts<T: Copy>(list: &[T]) -> Vec<Vec<T>> {
             break;
         }
     }
+
     lists
 }
 
@@ -80,6 +81,7 @@ fn without_gaps(mut plan: Plan) -> Plan {
         fault.at -= removed;
         end = end.max(fault.at + fault.seconds);
     }
+
     plan.seconds = plan.seconds.min(end + GAP);
     plan
 }
@@ -98,6 +100,7 @@ mod tests {
                 shrinker.smallest = plan;
             }
         }
+
         let plan = shrinker.smallest;
         assert_eq!((plan.faults.len(), plan.rate, &plan.loads[..]), (2, 1, &[Load::Pull][..]));
         assert!(plan.seconds <= 21, "{plan}");

@@ -2,7 +2,7 @@
 
 use crate::random::Random;
 
-/// Values that languages and databases are apt to change. No fraction is a small whole number,
+/// Values that languages and databases tend to change. No fraction equals a small whole number,
 /// because JavaScript cannot tell that from an integer.
 const SCALARS: [&str; 20] = [
     "null",
@@ -108,6 +108,7 @@ fn canonical_number(text: &str) -> Option<String> {
 
     let zeros = (digits.len() - significant.len()) as i64;
     let exponent = exponent.parse::<i64>().ok()? + zeros - fraction.len() as i64;
+
     let sign = if text.starts_with('-') { "-" } else { "" };
     Some(format!("{sign}{}e{exponent}", significant.trim_start_matches(['-', '0'])))
 }
@@ -120,6 +121,7 @@ mod tests {
     fn only_the_spelling_of_equal_values_may_differ() {
         let sent = r#"{"b":[19.90,1e-7,1e21],"a":"\u00e9"}"#;
         assert!(are_equal(sent, r#"{"b": [19.9, 0.0000001, 1.0e+21], "a": "é"}"#));
+
         for (one, other) in [
             (r#"{"a":1,"b":1}"#, r#"{"b":1,"a":1}"#),
             ("9007199254740993", "9007199254740992"),

@@ -16,6 +16,7 @@ use crate::{Result, witness};
 pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
     let journal = &world.journal;
     let client = world.postgres.connect().await?;
+
     journal.say("checking the history");
     while world.witness.read(world).await? {}
     producers::resolve(world, &client).await?;
@@ -24,6 +25,7 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
         replays::record_expected(world, &client).await?;
     }
     journal.record(Fact::AtRest {});
+
     let history = History::open(std::slice::from_ref(&journal.history))?;
     let database = witness::database(&client);
     database.record_state(&history, &journal.driver).await?;
@@ -31,18 +33,38 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
     let check = move || postrider_checker::check(&history, &Options::default());
     let mut report = tokio::task::spawn_blocking(check).await??;
     report.merge(tables);
+
     for name in world.listed.clone().into_inner() {
         report.merge(inspect_listed(world, name).await?);
     }
+
     if report.failed_checks > 0 {
         journal.count(INCOMPLETE, "checks", report.failed_checks.into());
     }
     for checked in &report.checked {
         journal.count("checked", checked.rule.name(), checked.cases);
     }
-    for finding in report.findings {
+
+    add_findings(world, report.findings);
+
+    judge_discards(world, &client).await?;
+    load::judge(world, &client).await?;
+    for summary in rows(&client, include_str!("sql/ticks.sql")).await?.concat() {
+        journal.find("schedule", summary, journal.began, now(), Vec::new());
+    }
+
+    if world.plan.has(Load::Batches) && !count_batches(world, &client).await? {
+        report.not_checked.push("batches, because none was completed".into());
+    }
+
+    Ok(report.not_checked)
+}
+
+/// Adds the checker's findings to the journal, at most [`FINDINGS_MAX`] for each rule.
+fn add_findings(world: &World, found: Vec<postrider_checker::Finding>) {
+    let mut findings = world.journal.findings.borrow_mut();
+    for finding in found {
         let rule = finding.rule.name();
-        let mut findings = journal.findings.borrow_mut();
         if findings.iter().filter(|known| known.rule == rule).count() < FINDINGS_MAX {
             let timeline = finding.timeline.into_iter();
             let timeline =
@@ -50,15 +72,6 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
             findings.push(Finding { rule, summary: finding.summary, timeline: timeline.collect() });
         }
     }
-    judge_discards(world, &client).await?;
-    load::judge(world, &client).await?;
-    for summary in rows(&client, include_str!("sql/ticks.sql")).await?.concat() {
-        journal.find("schedule", summary, (journal.began, now()), Vec::new());
-    }
-    if world.plan.has(Load::Batches) && !count_batches(world, &client).await? {
-        report.not_checked.push("batches, because none was completed".into());
-    }
-    Ok(report.not_checked)
 }
 
 /// Checks the tables of a database of the fleet, as `postrider check` does.
@@ -88,6 +101,7 @@ async fn record_effects(world: &World, client: &Client) -> Result {
         let effects = rows(client, &sql).await?;
         let Some(newest) = effects.last() else { return Ok(()) };
         last.clone_from(&newest[0]);
+
         for row in effects {
             let recipient = row[1].clone();
             let item = row[2].clone();
@@ -100,8 +114,9 @@ async fn record_effects(world: &World, client: &Client) -> Result {
     }
 }
 
-/// No receiver fails often enough to use up a job's attempts, so a job may be discarded only if
-/// its process died, or seemed dead to the others.
+/// Reports the discarded jobs that no fault explains. No receiver fails often enough to use up a
+/// job's attempts, so a job may only be discarded if its process died, or seemed dead to the
+/// others.
 async fn judge_discards(world: &World, client: &Client) -> Result {
     for row in rows(client, include_str!("sql/discarded.sql")).await? {
         let began: Micros = row[0].parse()?;
@@ -109,13 +124,15 @@ async fn judge_discards(world: &World, client: &Client) -> Result {
         let faults = world.journal.faults_between(began - 5 * SECOND, ended);
         // The row's times are those of the server's clock.
         let nearby = world.journal.faults_between(began - 60 * SECOND, ended + 60 * SECOND);
+
         if nearby.iter().any(|fault| fault.kind == Kind::ClockStep) || explain(&faults, &row[2]) {
             world.journal.count("jobs", "discarded with their process", 1);
         } else {
             let timeline = vec![Moment::of_driver(began, "the last attempt began".into())];
-            world.journal.find("attempt-lost", row[2].clone(), (began, ended), timeline);
+            world.journal.find("attempt-lost", row[2].clone(), began, ended, timeline);
         }
     }
+
     Ok(())
 }
 
@@ -149,6 +166,7 @@ mod tests {
         let outage = fault(Kind::Outage, None);
         let deploy = fault(Kind::Deploy, Some(TailA));
         let explains = |faults: &[Fault]| explain(faults, "died with its process (tail-a:7)");
+
         assert!(explains(&[fault(Kind::Kill, Some(TailA))]) && explains(&[outage, deploy]));
         assert!(!explains(&[outage, fault(Kind::Kill, Some(TailB))]) && !explains(&[deploy]));
     }

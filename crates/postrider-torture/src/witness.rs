@@ -19,7 +19,7 @@ const LAG_MAX: Micros = 10 * SECOND;
 pub(crate) struct Follower {
     /// Absent before the first read and after a rewind.
     witness: Mutex<Option<Witness>>,
-    /// Since when each read has left more to read.
+    /// The time since which no read has reached the end of the log.
     behind_since: Cell<Option<Micros>>,
 }
 
@@ -46,6 +46,7 @@ impl Follower {
         let mut witness = self.witness.lock().await;
         let client = world.postgres.connect().await?;
         let database = database(&client);
+
         let witness = match &mut *witness {
             Some(witness) => witness,
             None => {
@@ -55,6 +56,7 @@ impl Follower {
                 witness.insert(Witness::start(&database, slot, writer).await?)
             }
         };
+
         witness.poll(&database).await?;
         Ok(witness.is_behind())
     }
@@ -63,6 +65,7 @@ impl Follower {
     pub(crate) async fn suspend(&self, world: &World) -> Result<MutexGuard<'_, Option<Witness>>> {
         // A witness cannot start beside an open writer, and then has nothing to read.
         while self.read(world).await.unwrap_or(false) {}
+
         let mut guard = self.witness.lock().await;
         if let Some(witness) = guard.take() {
             witness.stop(&database(&world.postgres.connect().await?)).await?;
@@ -77,7 +80,7 @@ pub(crate) async fn follow(world: Rc<World>) {
         match Box::pin(world.witness.read(&world)).await {
             Ok(true) => continue,
             Ok(false) => {}
-            // The last read, after the faults, must succeed.
+            // Faults may make a read fail. Only the last one, after the faults, must succeed.
             Err(error) => world.journal.log("witness", &describe(&*error)),
         }
         pause(2000).await;

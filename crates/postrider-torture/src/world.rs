@@ -34,9 +34,10 @@ use crate::{Result, describe};
 /// The master key. It protects only the secrets of the run's own endpoints.
 const MASTER_KEY: &str = "dG9ydHVyZSBydW5zIGtlZXAgbm8gc2VjcmV0cy4uLi4=";
 
-/// The list of a fleet. Its databases get the main one's address, and so each process's proxy.
+/// The query that lists the fleet. Its databases inherit the main one's address, so each process
+/// reaches them through its proxy.
 const FLEET_QUERY: &str = "select name, name as dbname from torture.listed";
-/// The variable without which a program works on a single database.
+/// The variable that enables the fleet. Without it, a program works on a single database.
 pub(crate) const FLEET_VARIABLE: &str = "POSTRIDER_FLEET_QUERY";
 
 /// How long the driver waits for something that a healthy system does within seconds.
@@ -56,7 +57,7 @@ pub(crate) struct World {
     pub(crate) observations: RefCell<Observations>,
     pub(crate) acknowledged: Acknowledged,
     pub(crate) provider: Provider,
-    /// Whether a move holds a tenant's work, which is then no stall.
+    /// Whether a move is in progress. Its held jobs do not count as a stall.
     pub(crate) is_moving: Cell<bool>,
     /// The proxies in front of brokers and webhook receivers.
     pub(crate) receivers: RefCell<Vec<Rc<Proxy>>>,
@@ -72,7 +73,7 @@ pub(crate) struct World {
     pub(crate) turns: Vec<Mutex<()>>,
     pub(crate) witness: crate::witness::Follower,
     processes: Vec<Process>,
-    /// The way of commands to the database, which no fault touches.
+    /// The proxy through which commands reach the database. No fault affects it.
     operators: Rc<Proxy>,
     pub(crate) postgres: Postgres,
     // Dropped last, because it contains the server's socket.
@@ -83,11 +84,13 @@ impl World {
     pub(crate) async fn create(plan: &Plan, machine: &Machine, output: &Path) -> Result<Rc<Self>> {
         let sandbox = Sandbox::create()?;
         let postgres = Postgres::start(&sandbox, &machine.postgres, plan).await?;
+
         let proxy = || Proxy::start(Upstream::Socket(postgres.socket.clone()));
         let mut processes = Vec::new();
         for _ in Target::value_variants() {
             processes.push(Process::new(proxy()?));
         }
+
         Ok(Rc::new(Self {
             plan: plan.clone(),
             machine: machine.clone(),
@@ -196,6 +199,7 @@ impl World {
         let running = Box::pin(output_of(command.args(words)));
         let result = tokio::time::timeout(Duration::from_secs(120), running).await;
         let result = result.unwrap_or_else(|_| Err("it did not end in two minutes".into()));
+
         let line = words.join(" ");
         let outcome = result.as_ref().map_or_else(ToString::to_string, |_| "done".into());
         self.journal.log("operator", &format!("{line}: {outcome}"));

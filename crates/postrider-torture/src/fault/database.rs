@@ -1,6 +1,6 @@
 //! Faults that other users of a database cause with SQL.
 
-use super::{last, tolerate};
+use super::{release_and_wait, tolerate};
 use crate::kinds::{Kind, Load, Target};
 use crate::load::producers;
 use crate::plan::Fault;
@@ -30,10 +30,11 @@ const DEFAULTS: [&str; 15] = [
 /// The tables that are almost empty until a burst comes.
 const QUEUES: [&str; 4] = ["postrider.owed", "postrider.job", "postrider.lane", "postrider.lease"];
 
-/// Takes a `TABLE`'s statistics, and keeps them from being renewed.
+/// Analyzes `TABLE`, and stops autovacuum from refreshing its statistics.
 const FREEZE: &str = "begin; alter table TABLE set (autovacuum_enabled = off); analyze TABLE; end;";
 
-/// Changes that a schema tool makes to a `TABLE`. The swap ends with what moves its triggers.
+/// Changes that a schema tool makes to `TABLE`. The last one swaps it for a copy, where `REPAIR`
+/// stands for the statement that moves its triggers.
 const CHANGES: [&str; 5] = [
     "alter table torture.TABLE add column if not exists added text",
     "alter table torture.TABLE alter column added type varchar(99)",
@@ -46,12 +47,13 @@ const CHANGES: [&str; 5] = [
      REPAIR; drop table torture.retired cascade",
 ];
 
-/// Changes the watched and the adopted table once a second. Each write must stay an event.
+/// Alters the watched and the adopted table once a second. Each write must still become an event.
 pub(super) async fn change_schema(world: &World, fault: &Fault) -> Result {
     let adopt = r#"select postrider.adopt_begin('torture.outbox', '{"unsent": "false"}');
         select postrider.adopt_step(id, false) from postrider.adoption, generate_series(1, 2)"#;
     let rewatch = "select postrider.rewatch('torture.account')";
     let tables = [(Load::Watches, "account", rewatch), (Load::Adoptions, "outbox", adopt)];
+
     for change in CHANGES.iter().cycle().take(fault.seconds as usize) {
         for (_, table, repair) in tables.iter().filter(|(load, ..)| world.plan.has(*load)) {
             let change = change.replace("TABLE", table).replace("REPAIR", repair);
@@ -76,7 +78,8 @@ pub(super) async fn terminate(world: &World, target: Option<Target>) -> Result {
 }
 
 pub(super) async fn disturb(world: &World, fault: Fault) -> Result {
-    tolerate(world, &fault, hold(world, &fault).await);
+    tolerate(world, &fault, keep_in_force(world, &fault).await);
+
     let undo = match fault.kind {
         Kind::Publication => "drop publication if exists everything",
         Kind::Defaults => "alter role engine reset all; alter role owner reset all",
@@ -85,13 +88,14 @@ pub(super) async fn disturb(world: &World, fault: Fault) -> Result {
         }
         _ => return Ok(()),
     };
-    // The server must be up, and no failover may bring the fault back.
+
+    // Wait until the server is up, and no failover can bring the fault back.
     let _turn = world.turns[Kind::ServerKill as usize].lock().await;
     world.postgres.run(undo).await.map(drop)
 }
 
 /// Causes the fault on a connection that stays open for its duration.
-async fn hold(world: &World, fault: &Fault) -> Result {
+async fn keep_in_force(world: &World, fault: &Fault) -> Result {
     let client = world.postgres.connect().await?;
     let sql = match fault.kind {
         Kind::Snapshot => "begin isolation level repeatable read; select 1",
@@ -110,21 +114,23 @@ async fn hold(world: &World, fault: &Fault) -> Result {
         }
     };
     client.batch_execute(sql).await?;
+
     if fault.kind == Kind::Defaults {
         // Only new connections get the defaults.
         terminate(world, None).await?;
     } else if fault.kind == Kind::StaleStatistics {
         producers::write_burst(world).await?;
     } else if fault.kind == Kind::NotifyFull {
-        // A listener does not read during a transaction. The filling ends with an error.
+        // The listener does not read inside its transaction, so the queue fills until this fails.
         let _ = world.postgres.run(include_str!("../sql/fill_notifications.sql")).await;
         if value(&client, "select pg_notification_queue_usage() > 0.99").await? != "t" {
             Err("the queue did not fill")?;
         }
     }
-    last(fault, None).await;
+
+    release_and_wait(fault, None).await;
     drop(client);
-    // Lets the backend exit, which frees the slot's name.
+    // Give the backend time to exit, which frees the slot's name.
     pause(200).await;
     Ok(())
 }

@@ -6,7 +6,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use postrider_checker::{Effect, now};
 
-use super::last;
+use super::release_and_wait;
 use crate::kinds::Kind;
 use crate::plan::Fault;
 use crate::proxy::Hold;
@@ -14,18 +14,20 @@ use crate::sandbox::output_of;
 use crate::world::World;
 use crate::{Result, pause};
 
-/// Makes way for a dump. The long timeout makes the other party the victim of any deadlock.
+/// Drops the schemas before a restore. The long timeout makes the other party the victim of any
+/// deadlock.
 const DROP: &str = "set deadlock_timeout = '1min';
     select pg_terminate_backend(pid) from pg_stat_activity where usename = 'app';
     drop schema postrider, torture cascade";
 
-/// Ends the transactions that the restore has waited for, as an operator would.
+/// Terminates the transactions that block the restore, as an operator would.
 const END_BLOCKERS: &str = "select pg_terminate_backend(unnest(pg_blocking_pids(pid)))
     from pg_stat_activity where application_name = 'psql'";
 
 pub(super) async fn disturb(world: &World, fault: Fault, hold: Option<Hold>) -> Result {
     let postgres = &world.postgres;
     let mut server = postgres.server.lock().await;
+
     match fault.kind {
         Kind::ClockStep => {
             let direction = if fault.variant.is_multiple_of(2) { 1 } else { -1 };
@@ -36,9 +38,10 @@ pub(super) async fn disturb(world: &World, fault: Fault, hold: Option<Hold>) -> 
             if !(before..=now() / 1_000_000 + offset).contains(&clock.concat().concat().parse()?) {
                 Err("the clock of this PostgreSQL cannot be changed; pass --without clock-step")?;
             }
-            last(&fault, hold).await;
+
+            release_and_wait(&fault, hold).await;
             postgres.set_clock_offset(0)?;
-            // Work that was scheduled by the fast clock waits until the real one gets there.
+            // Work that was scheduled by the fast clock is due only when the real one catches up.
             pause(if offset > 0 { fault.seconds * 1000 } else { 0 }).await;
             return Ok(());
         }
@@ -47,7 +50,8 @@ pub(super) async fn disturb(world: &World, fault: Fault, hold: Option<Hold>) -> 
             if postgres.run("create temporary table probe as select 1").await.is_ok() {
                 Err("the disk of this PostgreSQL cannot be filled; pass --without disk-full")?;
             }
-            last(&fault, hold).await;
+
+            release_and_wait(&fault, hold).await;
             postgres.set_disk_full(false)?;
             // The server stops if it cannot write its log.
             if postgres.run("checkpoint").await.is_ok() {
@@ -56,10 +60,11 @@ pub(super) async fn disturb(world: &World, fault: Fault, hold: Option<Hold>) -> 
         }
         Kind::ServerKill => {
             server.kill_hard().await;
-            last(&fault, hold).await;
+            release_and_wait(&fault, hold).await;
         }
         _ => drop(hold),
     }
+
     Ok(server.restart().await?)
 }
 
@@ -69,6 +74,7 @@ pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
     let to = now();
     let copy = postgres.data.with_file_name("copy");
     world.ledger.is_rewinding.set(true);
+
     let (tool, arguments) = match fault.kind {
         Kind::Failover => ("pg_basebackup", ["--checkpoint=fast", "--no-manifest", "--pgdata"]),
         _ => ("pg_dump", ["--schema=postrider", "--schema=torture", "--file"]),
@@ -80,18 +86,21 @@ pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
         super::tolerate(world, &fault, Err(error));
         return Ok(());
     }
-    last(&fault, None).await;
+    release_and_wait(&fault, None).await;
+
     let suspended = world.witness.suspend(world).await?;
     let id = world.journal.begin(fault, Effect::Rewind { to });
     match fault.kind {
         Kind::Failover => promote(world, &copy, fault.variant % 6).await?,
         kind => restore(world, &copy, kind == Kind::Move).await?,
     }
+
     // The copy may predate the migration of a deploy.
     let migrated = world.migrated.borrow()[1..].to_vec();
     for program in migrated {
         super::tolerate(world, &fault, world.operate_with(program, &["migrate"]).await.map(drop));
     }
+
     drop(suspended);
     world.ledger.is_rewinding.set(false);
     world.journal.end(id);
@@ -102,22 +111,25 @@ pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
 async fn promote(world: &World, standby: &Path, read_only_seconds: u32) -> Result {
     let data = &world.postgres.data;
     let mut server = world.postgres.server.lock().await;
+
     // Unlike SIGKILL, this leaves neither backends nor shared memory behind.
     kill(Pid::from_raw(server.pid().ok_or("the server is down")?.cast_signed()), Signal::SIGQUIT)?;
     while data.join("postmaster.pid").exists() {
         pause(20).await;
     }
     server.kill_hard().await;
+
     std::fs::remove_dir_all(data)?;
     std::fs::rename(standby, data)?;
     std::fs::write(data.join("standby.signal"), "")?;
+
     server.restart().await?;
     pause(read_only_seconds * 1000).await;
     world.postgres.run("select pg_promote(true, 300)").await.map(drop)
 }
 
-/// Replaces both schemas in one transaction. The engines keep their connections. A move loses
-/// the sequences, and ends with the repair that `migrate` makes.
+/// Replaces both schemas in one transaction, while the engines stay connected. A move loses the
+/// sequences, and ends with the repair that `migrate` makes.
 async fn restore(world: &World, dump: &Path, is_move: bool) -> Result {
     if is_move {
         let text = std::fs::read_to_string(dump)?;
@@ -125,9 +137,11 @@ async fn restore(world: &World, dump: &Path, is_move: bool) -> Result {
         let moved: String = text.split_inclusive('\n').filter(is_kept).collect();
         std::fs::write(dump, moved + "select postrider.repair_move();")?;
     }
+
     let mut psql = world.postgres.tool(&world.sandbox, "psql");
     psql.arg("--set=VERBOSITY=verbose");
     psql.args(["-X", "--single-transaction", "--set=ON_ERROR_STOP=1", "-c", DROP, "-f"]).arg(dump);
+
     let ending_blockers = async {
         loop {
             pause(3000).await;
@@ -138,16 +152,18 @@ async fn restore(world: &World, dump: &Path, is_move: bool) -> Result {
         restored = output_of(&mut psql) => restored,
         never = ending_blockers => never,
     };
+
     // Class 42 has the errors of syntax and of missing objects, which no other fault causes.
     let errors = restored.as_ref().err().map(ToString::to_string).unwrap_or_default();
     let is_in_dump = |line: &&str| line.starts_with("psql:/") && line.contains("ERROR:  42");
     match errors.lines().find(is_in_dump) {
         Some(error) => {
             let summary = format!("pg_dump wrote a dump that cannot be restored: {error}");
-            world.journal.find("backup", summary, (now(), now()), Vec::new());
+            world.journal.find("backup", summary, now(), now(), Vec::new());
         }
         None => drop(restored?),
     }
+
     world.postgres.run("analyze").await?;
     Ok(std::fs::remove_file(dump)?)
 }

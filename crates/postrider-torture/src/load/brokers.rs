@@ -1,4 +1,4 @@
-//! Private brokers, each with a proxy in front and a consumer that no fault touches.
+//! Private brokers, each behind a proxy, with a consumer that no fault affects.
 
 use std::process::Stdio;
 use std::rc::Rc;
@@ -32,6 +32,7 @@ pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {
     let url = broker.url();
     let port: u16 = url.rsplit(':').next().unwrap_or_default().parse()?;
     let proxy = Proxy::start(Upstream::Tcp(format!("127.0.0.1:{port}")))?;
+
     let mut command = world.sandbox.command(&world.machine.own);
     command.args(["torture-worker", "--consume", name, &url]).stdout(Stdio::piped());
     let mut consumer = command.spawn()?;
@@ -39,6 +40,7 @@ pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {
     let first = lines.next_line().await?.ok_or(format!("cannot consume from {name}"))?;
     let settings = texts(&first, "settings")?.join(" --set ").replace(&url, &kind.url(proxy.port));
     world.receivers.borrow_mut().push(proxy);
+
     let shared = Rc::clone(world);
     let writer = world.journal.writer(name)?;
     let reading = async move {
@@ -54,6 +56,7 @@ pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {
         Err("the consumer ended".into())
     };
     world.start(name.into(), Box::pin(reading));
+
     Ok(format!("--sink {name} --set {settings}"))
 }
 
@@ -61,6 +64,7 @@ pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {
 pub(crate) async fn catch_up(world: &World) {
     let brokers = world.plan.brokers.iter().filter(|_| world.plan.has(crate::kinds::Load::Brokers));
     world.broker_reads.replace(brokers.map(|broker| (kind_of(*broker).name(), 0)).collect());
+
     while world.broker_reads.borrow().values().any(|reads| *reads < 4) {
         crate::pause(100).await;
     }

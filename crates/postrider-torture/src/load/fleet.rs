@@ -1,7 +1,7 @@
 //! A producer in each database of a fleet, and one more database that joins during the run.
 //!
-//! Each database has one tenant, of the same name. All that a producer commits must be handled, as
-//! work of that database, and the effects of a transactional handler must be there exactly once.
+//! Each database has one tenant, of the same name. Everything that a producer commits must be
+//! handled in that database, and the effects of a transactional handler must be there exactly once.
 
 use std::rc::Rc;
 
@@ -26,9 +26,9 @@ pub(super) const JOBS: &str = "fleet-jobs";
 
 /// The database that joins late.
 const LATE: &str = "north";
-/// The transactions that a producer writes even if the load is over.
+/// The minimum number of transactions that a producer writes, even if the load is over.
 const TRANSACTIONS_MIN: u32 = 5;
-/// A pause in which a database falls asleep, unless another load keeps it awake.
+/// A pause long enough for a database to fall asleep, unless another load keeps it awake.
 const IDLE_SECONDS: u32 = 8;
 
 pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
@@ -37,11 +37,12 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     tasks
 }
 
-/// Lists a new database, leaves its joining to the running processes, and writes to it as soon as
-/// it takes events. Even the first must reach every subscriber.
+/// Adds a database to the fleet's list, lets the running processes join it, and writes to it as
+/// soon as it accepts events. Even the first event must reach every subscriber.
 async fn join_late(world: Rc<World>) -> Result {
     let mut random = Random::new(world.plan.seed, "joining");
     pause(world.plan.seconds * random.between(100, 500)).await;
+
     databases::add(&world, LATE).await?;
     world.journal.say(&format!("{LATE} is on the fleet's list"));
 
@@ -50,7 +51,7 @@ async fn join_late(world: Rc<World>) -> Result {
     while world.postgres.run_in(LATE, &probe).await.is_err() {
         if world.is_overdue(listed_at) {
             let summary = format!("{LATE} took no events two minutes after it was listed");
-            world.journal.find("join", summary, (listed_at, now()), Vec::new());
+            world.journal.find("join", summary, listed_at, now(), Vec::new());
         }
         pause(300).await;
     }
@@ -90,7 +91,7 @@ async fn produce(world: Rc<World>, database: &'static str) {
     }
 }
 
-/// Notes that every recipient of the load must handle a parcel.
+/// Records that every recipient of the load must handle a parcel.
 fn expect(world: &World, database: &str, label: &str) {
     for recipient in world.recipients.iter().filter(|recipient| recipient.load == Load::Fleet) {
         let work = Work { recipient: recipient.name.clone(), label: label.into() };
@@ -103,7 +104,7 @@ pub(super) async fn judge(world: &World) -> Result {
     let journal = &world.journal;
     for database in world.listed.clone().into_inner() {
         let find = |rule, summary| {
-            journal.find(rule, located(database, summary), (journal.began, now()), Vec::new());
+            journal.find(rule, located(database, summary), journal.began, now(), Vec::new());
         };
         let done = world.observations.borrow_mut().of(database).done();
         let committed = std::mem::take(&mut world.observations.borrow_mut().of(database).committed);
@@ -121,5 +122,6 @@ pub(super) async fn judge(world: &World) -> Result {
             find("database", summary);
         }
     }
+
     Ok(())
 }

@@ -35,9 +35,11 @@ pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
     if !target.is_worker() {
         return vec!["tail", "--subscription", "command", "--concurrency", "20", "--exec", COMMAND];
     }
+
     let program = &world.machine.programs[world.process(target).program.get()];
     let mut words = vec!["torture-worker"];
     words.extend(world.plan.has(Load::Steps).then_some("--steps"));
+
     for recipient in world.recipients.iter().filter(|recipient| recipient.runs_in_workers()) {
         let name = recipient.name.as_str();
         words.push(name);
@@ -55,6 +57,7 @@ pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
             words.extend(["--batch-handler", name]);
         }
     }
+
     words
 }
 
@@ -79,10 +82,12 @@ pub(crate) async fn serve(
     let mut lines = BufReader::new(output).lines();
     let mut running = BTreeMap::new();
     let mut observed = BTreeMap::new();
+
     while let Some(line) = lines.next_line().await? {
         let line: Value = serde_json::from_str(&line)?;
         judge_line(&world, &name, &line)?;
         let Some(call) = line["call"].as_u64() else { continue };
+
         if let Some(end) = line["end"].as_str() {
             if let Some(attempt) = observed.remove(&call).filter(|_| end == "done") {
                 observations::succeed(&world, attempt);
@@ -93,14 +98,16 @@ pub(crate) async fn serve(
             world.journal.write(&writer, fact(delivery));
             continue;
         }
+
         world.process(target).has_started.set(true);
         let delivery = delivery_of(&line);
         if line["together"].as_u64() > Some(1) {
             world.journal.count("shared a call", &delivery.recipient, 1);
         }
-        let (work_ms, outcome) = match line["program"].is_null() {
-            true => decide(&world, &delivery.recipient, &mut random),
-            false => (random.between(0, 30), "done"),
+        let (work_ms, outcome) = if line["program"].is_null() {
+            decide(&world, &delivery.recipient, &mut random)
+        } else {
+            (random.between(0, 30), "done")
         };
         observed.extend(observations::start(&world, target, &line).map(|attempt| (call, attempt)));
 
@@ -113,6 +120,7 @@ pub(crate) async fn serve(
         if let Some(delivery) = delivery {
             world.journal.write(&writer, Fact::Started(delivery));
         }
+
         let world = Rc::clone(&world);
         let input = Rc::clone(&input);
         spawn(async move {
@@ -125,17 +133,19 @@ pub(crate) async fn serve(
             }
         });
     }
+
     for delivery in running.into_values().flatten() {
         world.journal.write(&writer, Fact::Failed(delivery));
     }
+
     Ok(())
 }
 
-/// Judges what a line says besides the start or end of a call.
+/// Judges whatever a line reports besides the start or end of a call.
 fn judge_line(world: &Rc<World>, by: &str, line: &Value) -> Result {
     if line["orphan"] == true {
         let summary = format!("a command was still running 10 s after {by} had ended");
-        world.journal.find("shutdown", summary, (now(), now()), Vec::new());
+        world.journal.find("shutdown", summary, now(), now(), Vec::new());
     } else if let Some(misdeed) = line["misdeed"].as_str() {
         neighbours::note(world, by, misdeed)?;
     } else if let Some(number) = line["program"].as_u64() {
@@ -174,7 +184,7 @@ fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static
         _ if recipient.starts_with("twin") => {
             return (random.between(0, 100), if random.one_in(8) { "retry" } else { "done" });
         }
-        // Rarer than for the others, so that some batches stay whole.
+        // Failures are rarer here, so that some batches are never split.
         _ if recipient.starts_with("batch") => {
             return match random.between(1, 400) {
                 1..=3 => (0, "retry"),
@@ -187,6 +197,7 @@ fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static
         _ if random.one_in(50) => random.between(100, 1000),
         _ => random.between(0, 5),
     };
+
     match random.between(1, 40) {
         1 => (work_ms, "retry"),
         2 => (work_ms, "snooze"),

@@ -51,7 +51,7 @@ fn issue(world: &World, request: &Message, random: &mut Random) -> Message {
     let mut clients = world.recipients.iter().filter_map(|recipient| recipient.flag(CLIENT_FLAG));
     let Some(client) = clients.find(|client| is_login_of(client, request)) else {
         let summary = "a request for a token lacks the credentials of a client".into();
-        world.journal.find("login", summary, (now(), now()), Vec::new());
+        world.journal.find("login", summary, now(), now(), Vec::new());
         return Message::response(401, r#"{"error":"invalid_client"}"#);
     };
 
@@ -68,11 +68,13 @@ fn issue(world: &World, request: &Message, random: &mut Random) -> Message {
     let mut tokens = world.provider.tokens.borrow_mut();
     let token = format!("token-{}-{}", tokens.len(), random.between(0, 999_999_999));
     tokens.insert(token.clone(), (client.into(), now() + i64::from(valid_ms) * SECOND / 1000));
+
     let body = json!({ "access_token": token, "token_type": "Bearer", "expires_in": seconds });
     Message::response(200, &body.to_string())
 }
 
-/// Returns whether a request has the grant, and the client's credentials in the way it sends them.
+/// Returns whether a request has the right grant type and the client's credentials, sent by that
+/// client's method.
 fn is_login_of(client: &str, request: &Message) -> bool {
     let has = |name, value| request.body.split('&').any(|pair| pair == format!("{name}={value}"));
     let secret = secret_of(client);
@@ -97,9 +99,12 @@ pub(super) async fn start(world: &Rc<World>, endpoint: &Recipient) -> Result<Str
 
     let receiver = Receiver::new(world, &endpoint.name)?;
     let own = Rc::clone(world);
-    let answer = async move |request: Message| match admits(&own, &client, &request) {
-        true => receiver.answer(&request).await,
-        false => receiver.refuse(&request),
+    let answer = async move |request: Message| {
+        if admits(&own, &client, &request) {
+            receiver.answer(&request).await
+        } else {
+            receiver.refuse(&request)
+        }
     };
     Ok(format!("{} {flags}", http::serve(world, &endpoint.name, answer).await?))
 }
@@ -120,6 +125,6 @@ fn admits(world: &World, client: &str, request: &Message) -> bool {
     };
 
     let summary = format!("a webhook for the client {client} came with {problem}");
-    world.journal.find("login", summary, (now(), now()), Vec::new());
+    world.journal.find("login", summary, now(), now(), Vec::new());
     false
 }

@@ -29,7 +29,7 @@ const TWINS: [&str; 2] = [MOVER, STAYER];
 
 /// The database in which both twins begin.
 const START: &str = FIRST[0];
-/// The moves that happen even if the load is over.
+/// The minimum number of moves, even if the load is over.
 const MOVES_MIN: u32 = 2;
 
 /// The receiver of one endpoint of one twin.
@@ -70,6 +70,7 @@ pub(super) async fn set_up(world: &Rc<World>) -> Result {
         let id = world.postgres.run_in(START, &sql).await?.concat().concat();
         receiver.learn_secret(&format!("endpoints rotate {id} --overlap 0s")).await?;
     }
+
     Ok(())
 }
 
@@ -105,13 +106,14 @@ impl Receiver {
 
         if !self.has_valid_signature(request) {
             let summary = format!("{work} of {tenant} is not signed with the endpoint's secret");
-            world.journal.find("twins", summary, (now(), now()), Vec::new());
+            world.journal.find("twins", summary, now(), now(), Vec::new());
         }
         if world.has_load.get() && self.random.borrow_mut().one_in(15) {
             return Message::response(500, "");
         }
 
-        observations::succeed(world, Attempt { tenant: (*tenant).into(), work, place: None });
+        let attempt = Attempt { tenant: (*tenant).into(), work, position_in_key: None };
+        observations::succeed(world, attempt);
         Message::response(200, "")
     }
 
@@ -128,6 +130,7 @@ pub(super) async fn run(world: Rc<World>) {
     // The writes must not switch while the outcome of a transaction is unknown.
     let writing = Mutex::new(());
     let has_ended = Cell::new(false);
+
     let moving = async {
         keep_moving(&world, &writing).await;
         has_ended.set(true);
@@ -153,7 +156,8 @@ async fn keep_writing(world: &World, writing: &Mutex<()>, has_ended: &Cell<bool>
     write(world, &mut clients, 0, &history.finish()).await;
 }
 
-/// Twins in the same database share the transaction, so that their deliveries share batches.
+/// Writes the same statements for both twins. In the same database they share the transaction, so
+/// that their deliveries share batches.
 async fn write(
     world: &World,
     clients: &mut BTreeMap<&'static str, Option<Client>>,
@@ -181,6 +185,7 @@ async fn keep_moving(world: &World, writing: &Mutex<()>) {
     let mut killer = Killer::new(world, "move");
 
     let mut finished = 0;
+
     loop {
         pause(random.between(1000, 4000)).await;
         if finished >= MOVES_MIN && !world.has_load.get() {
@@ -222,7 +227,7 @@ async fn switch(world: &World, writing: &Mutex<()>, target: &'static str) {
 /// Compares what was seen of the twins, once the run is at rest.
 pub(super) fn judge(world: &World) {
     let journal = &world.journal;
-    let find = |summary| journal.find("twins", summary, (journal.began, now()), Vec::new());
+    let find = |summary| journal.find("twins", summary, journal.began, now(), Vec::new());
     let moved = world.observations.borrow_mut().of(MOVER).done();
     let stayed = world.observations.borrow_mut().of(STAYER).done();
     journal.count("checked", "twins", moved.union(&stayed).count() as u64);

@@ -26,10 +26,10 @@ pub(super) const GUILTY: &str = "guilty";
 /// The first id of a misdeed in the history, beyond those of planned faults.
 const FIRST_ID: u64 = 1_000_000;
 
-/// What a guilty job does, in the way of the worker's language.
+/// What a guilty job does. Each language implements it in its own way.
 struct Misdeed {
     name: &'static str,
-    /// A job is named as the cause of a crash only after two others.
+    /// A job is only blamed for a crash after two earlier crashes.
     attempts: u32,
     /// For how long it may disturb its process.
     seconds: u32,
@@ -78,6 +78,7 @@ pub(super) async fn keep_enqueueing(world: Rc<World>) {
     let mut random = Random::new(world.plan.seed, "neighbours");
     let mut client = None;
     let mut next = random.index(MISDEEDS.len());
+
     while world.has_load.get() {
         let Misdeed { name, attempts, .. } = MISDEEDS[next % MISDEEDS.len()];
         let sql = include_str!("../sql/neighbours_enqueue.sql").replace("MISDEED", name);
@@ -90,13 +91,16 @@ pub(super) async fn keep_enqueueing(world: Rc<World>) {
 /// Records that a process is about to commit a misdeed.
 pub(super) fn note(world: &Rc<World>, process: &str, name: &str) -> Result {
     let misdeed = named(name)?;
+
     let mut all = world.misdeeds.0.borrow_mut();
     let id = FIRST_ID + all.len() as u64;
     all.push((misdeed, process.into(), now() + i64::from(misdeed.seconds) * SECOND));
+
     world.journal.count("misdeeds", name, 1);
 
     let name = format!("{name} by a job in {process}");
     world.journal.say(&name);
+
     if misdeed.seconds > 0 {
         // A blocked process may lose its lease.
         let effect = if misdeed.may_end_process { Effect::Interrupt } else { Effect::Freeze };
@@ -109,17 +113,18 @@ pub(super) fn note(world: &Rc<World>, process: &str, name: &str) -> Result {
             world.journal.record(Fact::FaultEnded { id });
         });
     }
+
     Ok(())
 }
 
-/// Returns whether this load explains that a process, which started at `began`, has just ended.
+/// Returns whether this load explains the exit of a process that started at `began`.
 pub(crate) fn explain_exit(world: &World, target: Target, process: &str, began: Micros) -> bool {
     let misdeeds = world.misdeeds.0.borrow();
     let is_guilty = misdeeds
         .iter()
         .any(|(misdeed, by, until)| misdeed.may_end_process && by == process && now() <= *until);
 
-    // With this load, a `--worker` counts as stuck so soon that a freeze can end it.
+    // With this load, a `--worker` considers itself stuck so soon that a freeze can end it.
     let is_impatient = world.plan.has(Load::Neighbours) && !world.machine.workers.is_empty();
     let mut faults = world.journal.faults_between(began, now()).into_iter();
     let was_frozen = faults.any(|fault| fault.kind == Kind::Freeze && fault.target == Some(target));
@@ -143,7 +148,7 @@ pub(crate) async fn judge(world: &World, client: &Client) -> Result {
         if state != "discarded" || !is_named && !journal.was_disturbed(created, ended) {
             let name = misdeed.name;
             let summary = format!("job {id} is guilty of `{name}`, but was {state} with: {error}");
-            journal.find("guilty", summary, (created, ended), Vec::new());
+            journal.find("guilty", summary, created, ended, Vec::new());
         }
     }
 
@@ -153,5 +158,6 @@ pub(crate) async fn judge(world: &World, client: &Client) -> Result {
     for count in rows(client, completed).await?.concat() {
         journal.count("effects", HEALTHY, count.parse()?);
     }
+
     Ok(())
 }

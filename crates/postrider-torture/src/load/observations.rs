@@ -25,7 +25,7 @@ pub(super) struct Attempt {
     pub(super) tenant: String,
     pub(super) work: Work,
     /// The key and the position in it, if the recipient is ordered.
-    pub(super) place: Option<(String, u64)>,
+    pub(super) position_in_key: Option<(String, u64)>,
 }
 
 /// The work of all tenants.
@@ -46,7 +46,7 @@ pub(super) struct Tenant {
     pub(super) committed: BTreeSet<Work>,
     /// The latest success of each work.
     succeeded: BTreeMap<Work, Micros>,
-    /// What no retry or move may change: the idempotency key, and the time of an event.
+    /// The idempotency key and event time of each work, which no retry or move may change.
     identities: BTreeMap<Work, String>,
     /// The highest position that has succeeded, by recipient and key.
     positions: BTreeMap<(String, String), u64>,
@@ -82,7 +82,7 @@ impl Tenant {
         if let Some(earlier) = self.succeeded.insert(attempt.work.clone(), at) {
             return Success::Repeat { earlier };
         }
-        let Some((key, position)) = &attempt.place else { return Success::First };
+        let Some((key, position)) = &attempt.position_in_key else { return Success::First };
 
         let lane = (attempt.work.recipient.clone(), key.clone());
         let highest = self.positions.entry(lane).or_default();
@@ -108,7 +108,7 @@ pub(super) fn start(world: &World, worker: Target, line: &Value) -> Option<Attem
     let attempt = Attempt {
         tenant: text("tenant").into(),
         work: Work { recipient: recipient.name.clone(), label },
-        place: position.map(|position| (text("key").into(), position)),
+        position_in_key: position.map(|position| (text("key").into(), position)),
     };
 
     let mut observations = world.observations.borrow_mut();
@@ -124,11 +124,11 @@ pub(super) fn start(world: &World, worker: Target, line: &Value) -> Option<Attem
 fn judge_start(world: &World, tenant: &mut Tenant, attempt: &Attempt, line: &Value) {
     let find = |rule, problem: String| {
         let summary = format!("{} of {} {problem}", attempt.work, attempt.tenant);
-        world.journal.find(rule, summary, (now(), now()), Vec::new());
+        world.journal.find(rule, summary, now(), now(), Vec::new());
     };
     world.journal.count("checked", "database", 1);
 
-    // A process that has lost its lease may start a job after that has moved.
+    // A process that has lost its lease may start a job after the job has moved.
     let database = line["database"].as_str().unwrap_or("the main database");
     let is_excused = tenant.has_moved && world.was_disturbed_since(now());
     if database != tenant.home && !is_excused {
@@ -159,11 +159,11 @@ pub(super) fn succeed(world: &World, attempt: Attempt) {
         Success::Repeat { earlier } if !world.was_disturbed_since(earlier) => {
             let summary =
                 format!("{work} of {tenant} succeeded again, although nothing had cut it");
-            world.journal.find("repeat", summary, (earlier, now()), Vec::new());
+            world.journal.find("repeat", summary, earlier, now(), Vec::new());
         }
         Success::OutOfOrder { after } => {
             let summary = format!("{work} of {tenant} came after position {after} of its key");
-            world.journal.find("order", summary, (now(), now()), Vec::new());
+            world.journal.find("order", summary, now(), now(), Vec::new());
         }
         Success::First | Success::Repeat { .. } => {}
     }
@@ -178,8 +178,8 @@ mod tests {
         let mut tenant = Tenant::default();
         let mut succeed = |key: &str, position: u64, at| {
             let work = Work { recipient: "mail".into(), label: format!("event {position}") };
-            let place = Some((key.into(), position));
-            tenant.succeed(&Attempt { tenant: "acme".into(), work, place }, at)
+            let position_in_key = Some((key.into(), position));
+            tenant.succeed(&Attempt { tenant: "acme".into(), work, position_in_key }, at)
         };
 
         assert_eq!(succeed("ann", 1, 10), Success::First);

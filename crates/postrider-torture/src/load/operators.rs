@@ -41,6 +41,7 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
         (Load::Logins, 10),
         (Load::Moves, 15),
     ];
+
     let loads = loads.into_iter().filter(|(load, _)| world.plan.has(*load));
     loads.map(|(load, seconds)| spawn(keep_acting(Rc::clone(world), load, seconds))).collect()
 }
@@ -76,13 +77,15 @@ async fn act(world: &World, load: Load, random: &mut Random) -> Result {
             (format!("{command} {name}"), action)
         }
     };
+
     match action {
         Some(action) => act_on(world, name, &command, action).await,
         None => world.operate(&command).await.map(drop),
     }
 }
 
-/// Runs a command and records its action for as long as it lasts, because it may take effect late.
+/// Runs a command, and records its action every second until it ends, because it may take effect at
+/// any time in between.
 async fn act_on(world: &World, name: &str, command: &str, action: Action) -> Result {
     let recording = async {
         loop {
@@ -91,6 +94,7 @@ async fn act_on(world: &World, name: &str, command: &str, action: Action) -> Res
             pause(1000).await;
         }
     };
+
     tokio::select! {
         biased;
         never = recording => never,
@@ -98,7 +102,7 @@ async fn act_on(world: &World, name: &str, command: &str, action: Action) -> Res
     }
 }
 
-/// Sends failed webhooks now, whose next attempt may be hours away.
+/// Retries failed webhooks now, because their next attempt may be hours away.
 pub(crate) async fn retry_endpoints(world: &World) -> Result {
     for database in world.databases() {
         for id in world.postgres.run_in(database, BUSY_ENDPOINTS).await?.concat() {
@@ -120,11 +124,13 @@ pub(crate) async fn finish(world: &World) -> Result {
             world.operate(&format!("jobs bulk move --subscription {name} --in 1s")).await?;
         }
     }
+
     if world.plan.has(Load::Schedules) {
         for database in world.databases() {
             world.operate_in(database, "periodic pause clock").await?;
         }
     }
+
     if world.plan.has(Load::Steps) {
         super::steps::finish(world).await?;
     }
@@ -134,5 +140,6 @@ pub(crate) async fn finish(world: &World) -> Result {
     if world.plan.has(Load::Snapshots) {
         super::snapshots::finish(world).await?;
     }
+
     super::replays::backfill(world).await
 }

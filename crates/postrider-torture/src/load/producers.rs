@@ -33,11 +33,12 @@ const OUTBOX_ROW: &str = "outbox";
 /// What the producers remember.
 #[derive(Default)]
 pub(crate) struct Ledger {
-    /// The source of transaction numbers and positions, which no restore sets back.
+    /// The counter for transaction numbers and positions. No restore sets it back.
     last: Cell<u64>,
-    /// The transactions that got no answer to COMMIT, or that a rewind may undo (true).
+    /// The transactions whose outcome is uncertain, each with whether a rewind may undo it. The
+    /// others got no answer to COMMIT.
     in_doubt: RefCell<Vec<(u64, bool)>>,
-    /// Whether the copy that a rewind returns to may have been taken.
+    /// Whether a rewind may already have taken the copy that it will return to.
     pub(crate) is_rewinding: Cell<bool>,
 }
 
@@ -54,7 +55,7 @@ struct Business {
     /// The types of its events and the kinds of its jobs.
     items: Vec<&'static str>,
     /// The time for which it stays open after writing them.
-    hold_ms: u32,
+    open_ms: u32,
     /// An item that is written after that time, and undone by a savepoint.
     afterthought: Option<&'static str>,
     commits: bool,
@@ -77,6 +78,7 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
         // As many events again as the plan's rate, within what the slowest recipient can drain.
         streams.push((Some(BURST), Duration::from_secs(100) / world.plan.rate.clamp(20, 100)));
     }
+
     let start = |(number, (only, interval))| {
         let random = Random::new(world.plan.seed, &format!("producer {number}"));
         crate::spawn(produce(Rc::clone(world), random, only, interval))
@@ -87,11 +89,13 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
 async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str>, gap: Duration) {
     let mut client = None;
     let mut due = Instant::now();
+
     while world.has_load.get() {
         if world.witness.is_outrun() {
             pause(100).await;
             continue;
         }
+
         let business = draw(&world, &mut random, only);
         let began = now();
         if client.is_none() {
@@ -106,6 +110,7 @@ async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str
                 }
             }
         }
+
         // A producer that fell behind catches up by at most a second.
         due = due.max(Instant::now() - Duration::from_secs(1)) + gap * random.between(5, 15) / 10;
         sleep_until(due).await;
@@ -116,12 +121,14 @@ async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str
 pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
     let client = connect(world, MAIN).await?;
     let began = now();
-    let write = async |items, hold_ms, afterthought| {
+
+    let write = async |items, open_ms, afterthought| {
         let accounts = vec![RESERVED_ACCOUNT];
-        let business = Business { accounts, items, hold_ms, afterthought, commits: true };
+        let business = Business { accounts, items, open_ms, afterthought, commits: true };
         let written = Box::pin(transact(world, &client, &business)).await;
         written.inspect_err(|error| judge_failure(world, &**error, began))
     };
+
     let mut items = ORDERS.to_vec();
     let has_chores = world.plan.has(Load::Bulk);
     items.extend(world.plan.has(Load::Watches).then_some(WATCHED));
@@ -130,6 +137,7 @@ pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
         write(vec![OLDER_CHORE, NEWER_CHORE], 0, None).await?;
         items.push(NEWER_CHORE);
     }
+
     write(items, seconds * 1000, has_chores.then_some(OLDER_CHORE)).await
 }
 
@@ -137,13 +145,15 @@ pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
 pub(crate) async fn write_burst(world: &World) -> Result {
     let client = connect(world, MAIN).await?;
     let began = now();
+
     for account in 1..=100 {
         let accounts = vec![account];
         let items = ORDERS.repeat(10);
-        let business = Business { accounts, items, hold_ms: 0, afterthought: None, commits: true };
+        let business = Business { accounts, items, open_ms: 0, afterthought: None, commits: true };
         let written = Box::pin(transact(world, &client, &business)).await;
         written.inspect_err(|error| judge_failure(world, &**error, began))?;
     }
+
     Ok(())
 }
 
@@ -153,7 +163,7 @@ async fn connect(world: &World, database: &str) -> Result<Client> {
 }
 
 /// Runs business writes on `client`, which it opens if necessary and closes after a failure.
-/// Returns the first value of the last row, unless they failed.
+/// Returns the first value of the last row, or `None` after a failure.
 pub(super) async fn write_once(
     world: &World,
     client: &mut Option<Client>,
@@ -207,6 +217,7 @@ fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Busin
             (0..count).map(|_| random.pick(&ORDERS)).collect()
         }
     };
+
     let extras = [
         (Load::Watches, WATCHED, 6),
         (Load::Adoptions, OUTBOX_ROW, 6),
@@ -219,12 +230,14 @@ fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Busin
             items.push(name);
         }
     }
+
     // At most one transaction in two seconds stays open.
-    let is_held = random.one_in((2 * world.plan.rate / mean_orders(world)).max(10));
-    let hold_ms = random.between(1, 300) * u32::from(is_held);
+    let stays_open = random.one_in((2 * world.plan.rate / mean_orders(world)).max(10));
+    let open_ms = random.between(1, 300) * u32::from(stays_open);
+
     let account = random.between(1, world.plan.rate.clamp(6, RESERVED_ACCOUNT - 1));
     let accounts = vec![account];
-    Business { accounts, items, hold_ms, afterthought: None, commits: !random.one_in(12) }
+    Business { accounts, items, open_ms, afterthought: None, commits: !random.one_in(12) }
 }
 
 /// Draws 100 events on average, for few or many keys. The largest bursts make batches that
@@ -233,13 +246,14 @@ fn draw_burst(random: &mut Random) -> Business {
     let count = if random.one_in(20) { 600 } else { random.between(10, 140) };
     let accounts = (1..=random.between(count / 8, count)).collect();
     let items = vec![BURST; count as usize];
-    Business { accounts, items, hold_ms: 0, afterthought: None, commits: !random.one_in(12) }
+    Business { accounts, items, open_ms: 0, afterthought: None, commits: !random.one_in(12) }
 }
 
 /// Returns statements that create one item, and return its name unless it is a duplicate.
 fn statement(name: &str, account: u32, number: u64) -> String {
     let key = format!("'account:{account}'");
     let tenant = format!("tenant => 't{}'", account % 2);
+
     match name {
         WATCHED => format!(
             "update torture.account set balance = balance + 1 where id = {account};
@@ -278,6 +292,7 @@ fn item(world: &World, account: u32, id: &str, name: &str) -> Item {
     let tenant = if name == WATCHED { String::new() } else { format!("t{}", account % 2) };
     let recipients = world.recipients.iter();
     let to = recipients.filter(|to| to.name == name || to.wants(name, &tenant));
+
     Item {
         item: id.into(),
         to: to.map(|recipient| recipient.name.clone()).collect(),
@@ -294,6 +309,7 @@ async fn transact(world: &World, client: &Client, business: &Business) -> Result
     let accounts = &business.accounts;
     let number = ledger.next();
     let began = now();
+
     let mut sql = format!(
         "begin; insert into torture.transaction values ({number});
          select pg_current_xact_id() from (
@@ -302,34 +318,41 @@ async fn transact(world: &World, client: &Client, business: &Business) -> Result
     );
     let keys = || accounts.iter().copied().cycle();
     sql.extend(keys().zip(&business.items).map(|(key, name)| statement(name, key, ledger.next())));
+
     let rows = rows(client, &sql).await?;
     let (first, rows) = rows.split_first().ok_or("the account is missing")?;
     let items = keys().zip(rows).map(|(key, row)| item(world, key, &row[0], &row[1])).collect();
     let transaction = number.to_string();
     let xid = Some(first[0].parse()?);
     journal.record(Fact::Produced { transaction: transaction.clone(), xid, items });
-    if business.hold_ms > 0 {
-        pause(business.hold_ms).await;
+
+    if business.open_ms > 0 {
+        pause(business.open_ms).await;
     }
+
     let undone = |name| {
         format!("savepoint s; {} rollback to s;", statement(name, accounts[0], ledger.next()))
     };
     let end = if business.commits { "commit" } else { "rollback" };
     let sql = business.afterthought.map(undone).unwrap_or_default() + end;
     let result = client.batch_execute(&sql).await;
+
     let (outcome, word) = match (business.commits, &result) {
         (false, _) => (Outcome::RolledBack, "rolled back"),
         (true, Ok(())) => (Outcome::Committed, "committed"),
         (true, Err(_)) => (Outcome::Unknown, "ambiguous"),
     };
+
     let may_be_undone = may_be_undone(world, began);
     if business.commits && (result.is_err() || may_be_undone) {
         ledger.in_doubt.borrow_mut().push((number, may_be_undone));
     }
+
     journal.record(Fact::Ended { transaction, outcome });
     for row in rows {
         journal.count(if row[1].contains('.') { "events" } else { "jobs" }, word, 1);
     }
+
     Ok(result?)
 }
 
@@ -344,14 +367,16 @@ fn judge_failure(world: &World, error: &(dyn std::error::Error + 'static), began
     world.journal.log("producers", &crate::describe(error));
     let refusal = error.downcast_ref().and_then(tokio_postgres::Error::as_db_error);
     let Some(refusal) = refusal.filter(|refusal| refusal.severity() == "ERROR") else { return };
+
     // The queue is filled so fast that it can go from half to full during a transaction.
     let fills =
         |span: &Span| span.fault.kind == Kind::NotifyFull && span.began > began - 5 * SECOND;
     let is_filling = world.journal.spans.borrow().iter().any(fills);
     let faults = world.journal.faults_between(began, now());
+
     if !is_filling && !faults.iter().any(|fault| fault.kind.changes_server()) {
         let summary = format!("a business write failed: {}", refusal.message());
-        world.journal.find("business-write", summary, (began, now()), Vec::new());
+        world.journal.find("business-write", summary, began, now(), Vec::new());
     }
 }
 
@@ -362,17 +387,19 @@ pub(crate) async fn resolve(world: &World, client: &Client) -> Result {
     if !faults.iter().any(|fault| fault.kind.changes_server()) {
         return Ok(());
     }
+
     for (number, may_be_undone) in world.ledger.in_doubt.take() {
         let sql = format!("select id from torture.transaction where id = {number}");
-        let outcome = match value(client, &sql).await?.is_empty() {
-            false => Outcome::Committed,
-            true if may_be_undone => {
-                world.journal.count("transactions", "undone", 1);
-                Outcome::Lost
-            }
-            true => Outcome::RolledBack,
+        let outcome = if !value(client, &sql).await?.is_empty() {
+            Outcome::Committed
+        } else if may_be_undone {
+            world.journal.count("transactions", "undone", 1);
+            Outcome::Lost
+        } else {
+            Outcome::RolledBack
         };
         world.journal.record(Fact::Ended { transaction: number.to_string(), outcome });
     }
+
     Ok(())
 }

@@ -1,8 +1,7 @@
 //! Jobs whose arguments are a random program, which must do what it would do without faults.
 //!
-//! A worker reports the start of each step with the number that it got, and on every run each value
-//! that it is given. No fault excuses a wrong number or value. A step may start again only if a
-//! fault has come between.
+//! A worker reports the start of each step with its input, and on every run each value that it is
+//! given. No fault excuses a wrong input or value. A step may only start again after a fault.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -36,6 +35,7 @@ pub(super) async fn keep_starting(world: Rc<World>) {
     let mut random = Random::new(world.plan.seed, KIND);
     let mut client = None;
     let gap_ms = 20_000 / world.plan.rate.clamp(20, 100);
+
     for number in (1..).take_while(|_| world.has_load.get()) {
         let Program { arguments, values, waits, .. } = Program::new(world.plan.seed, number);
         let event = |name: &String| (format!("program:{number}:{name}"), values[name].as_str());
@@ -74,15 +74,15 @@ pub(super) fn judge_line(world: &World, by: &str, number: u64, line: &Value) {
         }
         _ => return,
     };
-    world.journal.find("program", summary, (earlier.unwrap_or(now()), now()), Vec::new());
+    world.journal.find("program", summary, earlier.unwrap_or(now()), now(), Vec::new());
 }
 
-fn judge_value(world: &World, program: &Program, place: &str, name: &str, value: &str) {
+fn judge_value(world: &World, program: &Program, location: &str, name: &str, value: &str) {
     let sent = program.values.get(name).map_or("nothing", String::as_str);
     world.journal.count("checked", "value", 1);
     if !values::are_equal(sent, value) {
-        let summary = format!("`{name}` of {place} is {value} instead of {sent}");
-        world.journal.find("value", summary, (now(), now()), Vec::new());
+        let summary = format!("`{name}` of {location} is {value} instead of {sent}");
+        world.journal.find("value", summary, now(), now(), Vec::new());
     }
 }
 
@@ -94,21 +94,22 @@ pub(crate) async fn judge(world: &World, client: &Client) -> Result {
         let state = &row[1];
         let error = &row[4];
         let program = Program::new(world.plan.seed, number);
-        let place = format!("program {number}");
-        let find = |summary| journal.find("program", summary, (journal.began, now()), Vec::new());
+        let location = format!("program {number}");
+        let find = |summary| journal.find("program", summary, journal.began, now(), Vec::new());
         if state != "completed" {
-            find(format!("{place} is {state}: {error}"));
+            find(format!("{location} is {state}: {error}"));
             continue;
         }
 
         journal.count("effects", KIND, 1);
-        judge_value(world, &program, &place, "output", &row[2]);
-        judge_value(world, &program, &place, "progress", &row[3]);
+        judge_value(world, &program, &location, "output", &row[2]);
+        judge_value(world, &program, &location, "progress", &row[3]);
         for name in program.inputs.keys() {
             if !world.starts.0.borrow().contains_key(&(number, name.clone())) {
-                find(format!("{place} completed without its step `{name}`"));
+                find(format!("{location} completed without its step `{name}`"));
             }
         }
     }
+
     Ok(())
 }

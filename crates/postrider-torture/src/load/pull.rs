@@ -1,4 +1,5 @@
-//! Pull clients. Each subscription has one for each server, which settles at either.
+//! Pull clients. Each subscription has one client for each server. A client settles at the other
+//! server if its own fails.
 
 use std::rc::Rc;
 
@@ -36,6 +37,7 @@ async fn keep_pulling(world: Rc<World>, subscription: String, server: usize) -> 
     let mut random = Random::new(world.plan.seed, &name);
     let writer = world.journal.writer(&name)?;
     let client = Client { world, subscription, server, writer, alters_receipts: false };
+
     loop {
         if let Err(error) = client.work(random.between(5, 50), !random.one_in(30)).await {
             client.world.journal.log(&name, &error.to_string());
@@ -50,38 +52,43 @@ pub(crate) async fn acknowledge_late(world: &Rc<World>, seconds: u32) -> Result 
     let world = Rc::clone(world);
     let subscription = "pull".into();
     let client = Client { world, subscription, server: 0, writer, alters_receipts: true };
+
     for _ in 0..5 {
         if client.work(seconds * 1000, true).await? {
             return Ok(());
         }
     }
+
     Err("the other clients got all events".into())
 }
 
 impl Client {
-    /// Handles one batch, and returns whether it had events.
+    /// Handles the events of one pull, and returns whether there were any.
     async fn work(&self, work_ms: u32, succeeds: bool) -> Result<bool> {
         let path = format!("subscriptions/{}/pull", self.subscription);
         let request = json!({ "events_max": 100, "wait_ms": 3000, "lease_ms": LEASE_MS });
-        let batch = self.post(self.server, &path, &request).await?;
-        if batch.is_empty() {
+        let events = self.post(self.server, &path, &request).await?;
+        if events.is_empty() {
             return Ok(false);
         }
-        batch.iter().for_each(|pulled| self.write(Fact::Started, pulled));
+
+        events.iter().for_each(|pulled| self.write(Fact::Started, pulled));
         if self.alters_receipts {
-            let receipt = batch[0]["receipt"].as_str().unwrap_or_default();
+            let receipt = events[0]["receipt"].as_str().unwrap_or_default();
             // Another fault may have taken the server or the database away.
             if self.acknowledge_for_others(receipt).await.is_err() {
                 self.world.journal.count("cut short", "altered receipts", 1);
             }
         }
+
         pause(work_ms).await;
         // Refusing only some events of a batch splits it.
         let is_partial = !succeeds && self.subscription.starts_with("batched");
-        let (done, rest) = batch.split_at(if is_partial { batch.len() / 2 } else { 0 });
+        let (done, rest) = events.split_at(if is_partial { events.len() / 2 } else { 0 });
         done.iter().for_each(|pulled| self.write(Fact::Succeeded, pulled));
         let fact = if succeeds { Fact::Succeeded } else { Fact::Failed };
         rest.iter().for_each(|pulled| self.write(fact, pulled));
+
         let settled = self.settle(rest, succeeds).await;
         if !done.is_empty() {
             self.settle(done, true).await?;
@@ -89,37 +96,44 @@ impl Client {
         settled.map(|()| true)
     }
 
-    async fn settle(&self, batch: &[Value], succeeds: bool) -> Result {
-        let receipts: Value = batch.iter().map(|pulled| pulled["receipt"].clone()).collect();
-        let (path, request) = match succeeds {
-            true => ("pull/acknowledge", json!({ "receipts": receipts })),
-            false => ("pull/refuse", json!({ "receipts": receipts, "error": "failed on purpose" })),
+    async fn settle(&self, events: &[Value], succeeds: bool) -> Result {
+        let receipts: Value = events.iter().map(|pulled| pulled["receipt"].clone()).collect();
+        let (path, request) = if succeeds {
+            ("pull/acknowledge", json!({ "receipts": receipts }))
+        } else {
+            ("pull/refuse", json!({ "receipts": receipts, "error": "failed on purpose" }))
         };
+
         let answers = match self.post(self.server, path, &request).await {
             Ok(answers) => answers,
             Err(_) => self.post(1 - self.server, path, &request).await?,
         };
-        for (pulled, answer) in batch.iter().zip(answers) {
+
+        for (pulled, answer) in events.iter().zip(answers) {
             self.world.journal.count("receipts", answer.as_str().unwrap_or_default(), 1);
             if succeeds && answer == "taken" {
                 self.write(Fact::Accepted, pulled);
             }
         }
+
         Ok(())
     }
 
     /// Puts the numbers of other sessions' running jobs into a receipt, as a confused client might.
     async fn acknowledge_for_others(&self, receipt: &str) -> Result {
         let session = receipt.split('.').next().unwrap_or_default();
-        let held = self.world.postgres.run(include_str!("../sql/running.sql")).await?.concat();
-        let receipts: Vec<String> = held.iter().map(|job| format!("{session}.{job}")).collect();
+        let leased = self.world.postgres.run(include_str!("../sql/running.sql")).await?.concat();
+        let receipts: Vec<String> = leased.iter().map(|job| format!("{session}.{job}")).collect();
+
         let request = json!({ "receipts": receipts });
         let answers = self.post(self.server, "pull/acknowledge", &request).await?;
         self.world.journal.count("receipts", "altered", answers.len() as u64);
-        for (job, _) in held.iter().zip(answers).filter(|(_, answer)| answer == "taken") {
+
+        for (job, _) in leased.iter().zip(answers).filter(|(_, answer)| answer == "taken") {
             let summary = format!("a pull client completed {job} (token.job) of another session");
-            self.world.journal.find("stale", summary, (now(), now()), Vec::new());
+            self.world.journal.find("stale", summary, now(), now(), Vec::new());
         }
+
         Ok(())
     }
 
@@ -132,6 +146,7 @@ impl Client {
                 .then(|| REPLAYED.into()),
             job: None,
         };
+
         self.world.journal.write(&self.writer, fact(delivery));
     }
 

@@ -102,6 +102,7 @@ pub(crate) fn of(plan: &Plan) -> Vec<Recipient> {
         types: if plan.rate > SLOW_RATE_MAX && SLOW.contains(&name) { &[RARE] } else { types },
         flags,
     });
+
     // With so few attempts, an outage that used them would discard events.
     let brokers = plan.brokers.iter().map(|broker| Recipient {
         load: Load::Brokers,
@@ -109,6 +110,7 @@ pub(crate) fn of(plan: &Plan) -> Vec<Recipient> {
         types: &[SHIPPED],
         flags: "--max-attempts 5 --in-order skip",
     });
+
     let mut all = Vec::from_iter(listed.into_iter().chain(brokers));
     all.retain(|recipient| plan.has(recipient.load));
 
@@ -116,6 +118,7 @@ pub(crate) fn of(plan: &Plan) -> Vec<Recipient> {
     for (id, endpoint) in (1..).zip(all.iter_mut().filter(|recipient| recipient.is_endpoint())) {
         endpoint.name = format!("endpoint:{id}");
     }
+
     all
 }
 
@@ -124,6 +127,7 @@ impl Recipient {
     pub(super) fn flags(&self) -> String {
         let mut flags = self.flags.to_owned();
         flags.extend(self.types.iter().flat_map(|name| [" --type ", name]));
+
         if !self.is_endpoint() {
             flags += " --backoff 200ms..2s";
         }
@@ -131,6 +135,7 @@ impl Recipient {
             // No attempt times out during the longest outage.
             flags += " --timeout-ms 900000";
         }
+
         flags
     }
 
@@ -172,6 +177,7 @@ impl Recipient {
 /// Limits the shared queue, and tells the checker what the flags promise.
 pub(super) async fn record_promises(world: &World) -> Result {
     let mut narrow = Limit { running_max: Some(NARROW_MAX), ..Limit::default() };
+
     for recipient in world.recipients.iter().filter(|recipient| recipient.is_in_history()) {
         let name = &recipient.name;
         world.journal.record(Fact::Recipient(postrider_checker::Recipient {
@@ -181,6 +187,7 @@ pub(super) async fn record_promises(world: &World) -> Result {
             exactly_once: recipient.is_transactional() || recipient.load == Load::Sql,
             other_producers: recipient.load == Load::Schedules,
         }));
+
         if let Some(running) = recipient.flag("--running").or(recipient.flag("--at-once")) {
             let rate = recipient.flag("--rate").and_then(|rate| rate.strip_suffix("/1s"));
             let is_per_tenant = recipient.flag("--lanes") == Some("tenant");
@@ -191,13 +198,16 @@ pub(super) async fn record_promises(world: &World) -> Result {
                 rate: rate.map(str::parse).transpose()?.map(|starts| (starts, 1000)),
             }));
         }
+
         if recipient.flag("--queue") == Some("narrow") {
             narrow.recipients.push(name.clone());
         }
     }
+
     if !narrow.recipients.is_empty() {
         world.operate(&format!("queues limit narrow --running {NARROW_MAX}")).await?;
         world.journal.record(Fact::Limit(narrow));
     }
+
     Ok(())
 }

@@ -1,7 +1,8 @@
 //! Replays to a pull subscription, and an ordered subscription that starts late with a backfill.
 //!
-//! The replays cover consecutive periods, so no event is replayed twice and all can have one name
-//! in the history. Their ids would not do: older programs omit them, and a restore reuses them.
+//! The replays cover consecutive periods, so no event is replayed twice and all replays can share
+//! one name in the history. Their ids are no use for that: older programs omit them, and a restore
+//! reuses them.
 
 use std::rc::Rc;
 
@@ -15,14 +16,16 @@ use crate::{Result, pause};
 
 /// The subscription that gets replays, and their name in the history.
 pub(super) const REPLAYED: &str = "replayed";
-/// The subscription that is created during the load, and must get all events nevertheless.
+/// The subscription that is created during the load. Its backfill must give it all events.
 pub(super) const BACKFILLED: &str = "backfilled";
 
 pub(super) async fn keep_replaying(world: Rc<World>) {
     let mut random = Random::new(world.plan.seed, "replays");
     let mut since = "beginning".to_owned();
+
     let recipient = Some(REPLAYED.into());
     world.journal.record(Fact::Operator { action: Action::Replay, recipient, item: None });
+
     while world.has_load.get() {
         pause(500).await;
         let (name, result) = match random.between(1, 100) {
@@ -40,6 +43,7 @@ async fn replay(world: &World, since: &mut String, backlog_max: u32) -> Result {
     if since != "beginning" && until <= *since {
         Err("no time has passed on the server's clock")?;
     }
+
     // A command that fails may have started its replay, so the period is not used again.
     let since = std::mem::replace(since, until.clone());
     let flags = format!("--since {since} --until {until} --backlog-max {backlog_max}");

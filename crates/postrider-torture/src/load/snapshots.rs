@@ -92,7 +92,7 @@ async fn keep_taking_snapshots(world: Rc<World>) {
     }
 }
 
-/// Finishes the snapshot of the newest table. If that has finished, nothing may be recorded.
+/// Finishes the snapshot of the newest table. If it has already finished, this must record nothing.
 pub(super) async fn finish(world: &World) -> Result {
     let newest = world.postgres.run("select max(number) from torture.item_table").await?;
     Killer::new(world, "snapshot").insist(world, &command(&newest[0][0])).await;
@@ -106,8 +106,9 @@ pub(super) async fn judge(world: &World, client: &Client) -> Result {
         journal.count("checked", "snapshot", row[0].parse()?);
         journal.count("effects", "snapshots", row[1].parse()?);
         if !row[2].is_empty() {
-            journal.find("snapshot", row[2].clone(), (journal.began, now()), Vec::new());
+            journal.find("snapshot", row[2].clone(), journal.began, now(), Vec::new());
         }
     }
+
     Ok(())
 }

@@ -1,5 +1,6 @@
-//! Senders of incoming webhooks, which repeat each until it is acknowledged, and sometimes after
-//! that or at both servers at once. Some webhooks follow a forgery with the same id.
+//! Senders of incoming webhooks. They repeat each webhook until it is acknowledged, sometimes again
+//! afterwards, and sometimes at both servers at once. Some webhooks follow a forgery with the same
+//! id.
 //!
 //! Each acknowledged webhook must be exactly one event with its body, and be handled exactly once.
 //! A SQL function handles them. Only a failover or restore excuses a missing one.
@@ -40,7 +41,7 @@ enum Forgery {
     Unsigned,
     WrongSecret,
     ChangedBody,
-    /// GitHub signs no time.
+    /// An old timestamp. This does not apply to GitHub, whose signature has none.
     HourOld,
 }
 
@@ -196,14 +197,14 @@ impl Sender {
     }
 
     fn find(&self, summary: String) {
-        self.world.journal.find("source", summary, (now(), now()), Vec::new());
+        self.world.journal.find("source", summary, now(), now(), Vec::new());
     }
 }
 
 /// Compares the events and their effects with the acknowledgements, once the run is at rest.
 pub(super) async fn judge(world: &World, client: &Client) -> Result {
     let journal = &world.journal;
-    let find = |summary| journal.find("source", summary, (journal.began, now()), Vec::new());
+    let find = |summary| journal.find("source", summary, journal.began, now(), Vec::new());
     let mut missing = world.acknowledged.0.take();
     journal.count("checked", "source", missing.len() as u64);
 
@@ -223,5 +224,6 @@ pub(super) async fn judge(world: &World, client: &Client) -> Result {
     for (id, _) in missing.iter().filter(|(_, may_be_undone)| !**may_be_undone) {
         find(format!("webhook {id} was acknowledged, but has no event"));
     }
+
     Ok(())
 }

@@ -33,9 +33,11 @@ const RULES: [&str; 4] = ["step", "wait", "group", "discard-event"];
 
 pub(super) async fn set_up(world: &World) -> Result {
     world.operate(&format!("types declare {TYPES}")).await?;
+
     for command in RECIPIENTS {
         world.operate(&format!("{command} --queue steps --backoff 200ms..2s")).await?;
     }
+
     world.postgres.run(include_str!("../sql/steps_setup.sql")).await.map(drop)
 }
 
@@ -44,6 +46,7 @@ pub(super) async fn keep_starting(world: Rc<World>) {
     let mut random = Random::new(world.plan.seed, "steps");
     let mut client = None;
     let gap_ms = 40_000 / world.plan.rate.clamp(20, 100);
+
     while world.has_load.get() {
         let mut sql = "begin; select torture.signal_late(false);".to_owned();
         for _ in 0..random.between(1, 3) {
@@ -71,12 +74,14 @@ pub(super) async fn judge(world: &World, client: &Client) -> Result {
         let rule = RULES.into_iter().find(|rule| *rule == row[0]).ok_or("a rule has no name")?;
         journal.count("checked", rule, row[1].parse()?);
         if !row[2].is_empty() {
-            journal.find(rule, row[2].clone(), (journal.began, now()), Vec::new());
+            journal.find(rule, row[2].clone(), journal.began, now(), Vec::new());
         }
     }
+
     let effects = "select count(*) from torture.step_effect having count(*) > 0";
     for count in rows(client, effects).await?.concat() {
         journal.count("effects", "steps", count.parse()?);
     }
+
     Ok(())
 }

@@ -30,7 +30,7 @@ pub(super) const ORDERED_JOBS: &str = "twin-jobs-ordered";
 /// The kind whose jobs wait for the types in their arguments, with a step after each.
 pub(super) const WAITER: &str = "twin-waiter";
 
-/// What statements have in the place of the tenant.
+/// The placeholder for the tenant in statements.
 pub(super) const TENANT: &str = "TENANT";
 
 /// Over how many transactions the statements that belong together are spread.
@@ -41,7 +41,7 @@ pub(super) struct History {
     random: Random,
     /// The number of the next transaction.
     transaction: u32,
-    /// The last number that an event, job or order got.
+    /// The number last given to an event, job or order.
     last: u32,
     /// The statements of later transactions.
     planned: BTreeMap<u32, String>,
@@ -105,7 +105,7 @@ impl History {
         self.plan(0, &enqueue(JOBS, &arguments, json!({ "delay": format!("{seconds} s") })));
     }
 
-    /// Only the first of three jobs may run. Their labels tell them apart.
+    /// Enqueues a unique job three times. Only the first may run, and the labels tell them apart.
     fn plan_unique_job(&mut self) {
         let invoice = self.number();
         let delay = format!("{} s", self.random.between(0, 3));
@@ -121,12 +121,13 @@ impl History {
         }
     }
 
-    /// The second call must record nothing.
+    /// Records an event twice with the same id. The second call must record nothing.
     fn plan_chosen_id(&mut self) {
         let data = self.payload("event with a chosen id");
-        // Of version 4, because the time in a version 7 is checked.
+        // A version 4 UUID, because the timestamp of a version 7 would be validated.
         let id =
             format!(", id => overlay(md5('{TENANT} {}') placing '4' from 13)::uuid", self.last);
+
         let statement = record(CHOSEN, "account:1", &data, &id);
         self.plan(0, &statement);
         self.plan_later(&statement);
@@ -156,7 +157,7 @@ impl History {
         );
     }
 
-    /// Adds a statement to the transaction that comes this many after the next.
+    /// Adds a statement to a later transaction. With `after` 0, that is the next one.
     fn plan(&mut self, after: u32, statement: &str) {
         *self.planned.entry(self.transaction + after).or_default() += statement;
     }
