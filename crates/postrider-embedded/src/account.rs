@@ -33,6 +33,7 @@ impl Account {
         if !geteuid().is_root() {
             return Ok(Self::Ours);
         }
+
         if let Ok(metadata) = std::fs::metadata(data)
             && metadata.uid() != 0
         {
@@ -40,6 +41,7 @@ impl Account {
             let gid = metadata.gid();
             return Ok(Self::Other { uid, gid, name: format!("user {uid}") });
         }
+
         let user = CANDIDATES.iter().find_map(|name| User::from_name(name).ok().flatten());
         let user = user.ok_or(StartError::NoAccount)?;
         Ok(Self::Other { uid: user.uid.as_raw(), gid: user.gid.as_raw(), name: user.name })
@@ -70,10 +72,12 @@ impl Account {
         let Self::Other { uid, gid, name } = self else {
             return Ok(());
         };
+
         let blocked = |directory: &&Path| !is_traversable(directory, *uid, *gid);
         let Some(denied) = path.ancestors().skip(1).find(blocked) else {
             return Ok(());
         };
+
         Err(StartError::Directory {
             path: path.to_path_buf(),
             reason: format!(
@@ -120,6 +124,7 @@ mod tests {
             std::env::temp_dir().join(format!("postrider-denied-{}", crate::random::hex(6)));
         std::fs::DirBuilder::new().mode(0o700).create(&denied).unwrap();
         let account = Account::Other { uid: 54_321, gid: 54_321, name: "somebody".into() };
+
         let error = account.check_access(&denied.join("server")).unwrap_err().to_string();
         std::fs::remove_dir(&denied).unwrap();
         let expected = format!("{} is not accessible to somebody", denied.display());

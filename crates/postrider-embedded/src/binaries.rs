@@ -76,6 +76,7 @@ pub fn find_binaries() -> Result<Binaries, FindError> {
     if let Some(directory) = configured() {
         return from_variable(directory);
     }
+
     let mut looked_at = Vec::new();
     for (origin, found) in installations() {
         match found {
@@ -86,6 +87,7 @@ pub fn find_binaries() -> Result<Binaries, FindError> {
             Err(other) => return Err(other),
         }
     }
+
     looked_at.push(format!(
         "{BIN_VARIABLE}, pg_config, PATH, and the install locations of Debian, Fedora, Homebrew \
          and Postgres.app: nothing else found"
@@ -161,6 +163,7 @@ fn version_of(directory: &Path) -> Result<Version, String> {
             return Err(format!("it does not contain `{program}`"));
         }
     }
+
     let output = Command::new(directory.join("postgres"))
         .arg("--version")
         .output()
@@ -169,6 +172,7 @@ fn version_of(directory: &Path) -> Result<Version, String> {
         let error = String::from_utf8_lossy(&output.stderr);
         return Err(format!("`postgres --version` failed ({}): {}", output.status, error.trim()));
     }
+
     let line = String::from_utf8_lossy(&output.stdout);
     let version = Version::parse(&line).ok_or_else(|| {
         format!("`postgres --version` printed {:?}, which is not a version", line.trim())

@@ -6,7 +6,7 @@
 mod programs;
 
 use std::path::{Path, PathBuf};
-use std::process::{ExitStatus, Stdio};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, killpg};
@@ -53,11 +53,13 @@ impl PrivateBroker {
     pub async fn start(kind: BrokerKind) -> Result<Self, BrokerError> {
         let program = find(kind)
             .ok_or(BrokerError::Missing { name: kind.name(), how: kind.install_hint() })?;
+
         let port = free_port()?;
         let directory = std::env::temp_dir().join(format!("postrider-{}-{port}", kind.name()));
         std::fs::create_dir_all(&directory)?;
         let log = directory.join("output.log");
         let output = std::fs::File::create(&log)?;
+
         let mut command = Command::new("/bin/sh");
         command.args(["-c", WATCHDOG, "sh"]).args(kind.launcher()).arg(program);
         kind.configure(&mut command, port, &directory)?;
@@ -68,6 +70,7 @@ impl PrivateBroker {
             .stderr(output)
             .process_group(0)
             .spawn()?;
+
         let mut broker = Self { kind, port, child, directory };
         match broker.wait_ready().await? {
             None => Ok(broker),
@@ -82,7 +85,6 @@ impl PrivateBroker {
         let begin = Instant::now();
         while TcpStream::connect(("127.0.0.1", self.port)).await.is_err() {
             if let Some(status) = self.child.try_wait()? {
-                let status: ExitStatus = status;
                 return Ok(Some(format!("exited ({status})")));
             }
             if begin.elapsed() > START_TIMEOUT {

@@ -44,8 +44,10 @@ impl Directory {
             Some(path) => absolute(path)?,
             None => absolute(parent)?.join(format!("postrider-postgres-{}", random::hex(8))),
         };
+
         let account = Account::choose(&path.join("data"))?;
         account.check_access(&path)?;
+
         create_private(&path)?;
         reject_unknown_entries(&path)?;
         let lock = lock(&path)?;
@@ -170,6 +172,7 @@ fn reject_unknown_entries(path: &Path) -> Result<(), StartError> {
         .flatten()
         .map(|entry| entry.file_name())
         .find(|name| !KNOWN_ENTRIES.iter().any(|known| name == known));
+
     let Some(name) = foreign else { return Ok(()) };
     Err(StartError::Directory {
         path: path.to_path_buf(),
@@ -191,6 +194,7 @@ fn lock(path: &Path) -> Result<File, StartError> {
         .mode(0o600)
         .open(&file)
         .map_err(StartError::io(action()))?;
+
     match lock.try_lock() {
         Ok(()) => Ok(lock),
         Err(TryLockError::WouldBlock) => Err(StartError::AlreadyRunning {

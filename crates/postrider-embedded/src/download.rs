@@ -50,11 +50,13 @@ fn fetch(source: &str, target: &Path) -> Result<(), FindError> {
     let agent = agent();
     let digest = get(&agent, &format!("{url}.sha256"))?;
     let archive = get(&agent, &url)?;
+
     let found: String = Sha256::digest(&archive).iter().map(|byte| format!("{byte:02x}")).collect();
     // The digest file contains the digest followed by the file name.
     if !digest.to_ascii_lowercase().starts_with(found.as_bytes()) {
         return Err(failed(format!("the download from {url} is corrupt: its digest is {found}")));
     }
+
     let staging = target.with_extension(format!("part-{}", crate::random::hex(6)));
     let unpacked = unpack(&archive, &staging, target);
     // A leftover is harmless, because its name is unique.
@@ -69,6 +71,7 @@ fn unpack(archive: &[u8], staging: &Path, target: &Path) -> std::io::Result<()> 
     tar::Archive::new(GzDecoder::new(archive)).unpack(staging)?;
     let inner = std::fs::read_dir(staging)?.next();
     let inner = inner.ok_or_else(|| std::io::Error::other("the archive is empty"))??.path();
+
     // The account that the server runs as when we are root must be able to enter.
     std::fs::set_permissions(&inner, Permissions::from_mode(0o755))?;
     std::fs::rename(inner, target)
@@ -140,10 +143,12 @@ mod tests {
     fn respond(mut stream: TcpStream, digest: &str) {
         let lines = BufReader::new(&stream).lines().map(Result::unwrap);
         let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-        let body = match head[0].contains(".sha256") {
-            true => format!("{digest}  postgresql.tar.gz\n").into_bytes(),
-            false => archive(),
+        let body = if head[0].contains(".sha256") {
+            format!("{digest}  postgresql.tar.gz\n").into_bytes()
+        } else {
+            archive()
         };
+
         let length = body.len();
         write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {length}\r\nconnection: close\r\n\r\n")
             .unwrap();

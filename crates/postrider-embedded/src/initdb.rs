@@ -45,9 +45,11 @@ fn create_cluster(
         std::fs::remove_dir_all(&staging)
             .map_err(StartError::io(format!("remove the unfinished {}", staging.display())))?;
     }
+
     let password = random::hex(16);
     directory.write_password(&password)?;
     run_initdb(directory, binaries, options)?;
+
     let data = directory.data();
     std::fs::rename(&staging, &data).map_err(StartError::io(format!(
         "rename {} to {}",
@@ -70,12 +72,15 @@ fn run_initdb(
         .arg(directory.password_file())
         .args(["--username", SUPERUSER, "--auth", "scram-sha-256"])
         .args(["--encoding", "UTF8", "--locale", "C"]);
+
     if !options.durable {
         command.arg("--no-sync");
     }
+
     prepare(&mut command, directory);
     let output =
         command.output().map_err(StartError::io(format!("run {}", binaries.initdb().display())))?;
+
     if output.status.success() {
         return Ok(());
     }

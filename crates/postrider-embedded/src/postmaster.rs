@@ -60,14 +60,17 @@ impl Postmaster {
         port: u16,
         settings: &BTreeMap<String, String>,
     ) -> Result<Self, StartError> {
-        let (temp_dir, stop_signal) = match directory.is_temporary() {
-            true => (directory.path().as_os_str(), "QUIT"),
-            false => ("".as_ref(), "INT"),
+        let (temp_dir, stop_signal) = if directory.is_temporary() {
+            (directory.path().as_os_str(), "QUIT")
+        } else {
+            ("".as_ref(), "INT")
         };
+
         let mut command = Command::new("/bin/sh");
         command.args(["-c", WATCHDOG, "postrider-watchdog"]).arg(temp_dir).arg(stop_signal);
         command.arg(directory.log()).arg(binaries.postgres()).arg("-D").arg(directory.data());
         command.arg("-p").arg(port.to_string());
+
         // Loopback only, and no Unix socket, whose path might exceed the system limit.
         for (name, value) in [("listen_addresses", "127.0.0.1"), ("unix_socket_directories", "")] {
             command.arg("-c").arg(format!("{name}={value}"));
@@ -75,6 +78,7 @@ impl Postmaster {
         for (name, value) in settings {
             command.arg("-c").arg(format!("{name}={value}"));
         }
+
         prepare(&mut command, directory);
         // A separate process group keeps Ctrl-C from reaching the server, so we decide when it
         // stops.
@@ -86,6 +90,7 @@ impl Postmaster {
         let mut shell = command.spawn()?;
         let pipe = shell.stdin.take();
         let output = shell.stdout.take().expect("standard output is a pipe");
+
         let mut line = String::new();
         BufReader::new(output).read_line(&mut line)?;
         let pid = line.trim().parse().map_err(|_| {

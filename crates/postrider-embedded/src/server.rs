@@ -60,10 +60,12 @@ impl PrivateServer {
             Some(binaries) => binaries,
             None => find_or_download().await?,
         };
+
         let start_timeout = options.start_timeout;
         let (directory, password, options, binaries) = blocking(move || {
             let directory =
                 Directory::acquire(options.directory.as_deref(), &options.temporary_in)?;
+
             // Existing data must stay usable after another version is installed.
             let major = directory.data_major().and_then(|major| major.parse::<u16>().ok());
             let binaries = match major {
@@ -74,10 +76,12 @@ impl PrivateServer {
                 }
                 _ => binaries,
             };
+
             let password = ensure_cluster(&directory, &binaries, &options)?;
             Ok((directory, password, options, binaries))
         })
         .await?;
+
         let mut server = Self {
             running: Running(None),
             directory,
@@ -87,6 +91,7 @@ impl PrivateServer {
             password,
             port: 0,
         };
+
         server.launch_on(options.port).await?;
         Ok(server)
     }

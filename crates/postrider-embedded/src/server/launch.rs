@@ -48,11 +48,13 @@ impl PrivateServer {
     /// Launches once and waits until the server is ready.
     async fn launch(&mut self) -> Result<(), StartError> {
         self.directory.rotate_log()?;
-        // It forks and reads one line from the child, which takes a millisecond.
+        // `spawn` blocks, but only to fork and to read one line from the child: about a
+        // millisecond.
         let postmaster =
             Postmaster::spawn(&self.directory, &self.binaries, self.port, &self.settings)?;
         // From here on, dropping the future stops the server.
         self.running = Running(Some(postmaster));
+
         let ready = self.wait_until_ready().await;
         if ready.is_err() {
             let mut failed = Running(self.running.0.take());
@@ -71,12 +73,14 @@ impl PrivateServer {
             if let Some(status) = status {
                 return Err(self.exit_error(&status.to_string()));
             }
+
             let attempt = tokio_postgres::connect(&url, tokio_postgres::NoTls);
             let last = match timeout(Duration::from_secs(2), attempt).await {
                 Ok(Ok(_)) => return Ok(()),
                 Ok(Err(error)) => error.to_string(),
                 Err(_) => "it accepted a connection but did not respond".to_owned(),
             };
+
             if Instant::now() >= deadline {
                 let log = self.directory.log_tail();
                 return Err(StartError::NotReady { limit: self.start_timeout, last, log });
@@ -88,6 +92,7 @@ impl PrivateServer {
     /// Classifies an early exit from the log, recognizing the causes that a retry can fix.
     fn exit_error(&self, status: &str) -> StartError {
         let log = self.directory.log_tail();
+
         // The first appears while a previous server runs, the second while its children linger.
         let in_use = ["lock file \"postmaster.pid\" already exists", "is still in use"];
         if in_use.iter().any(|words| log.contains(words)) {
@@ -96,6 +101,7 @@ impl PrivateServer {
             let directory = self.directory.path().to_path_buf();
             return StartError::AlreadyRunning { directory, owner };
         }
+
         if log.contains("Address already in use") {
             return StartError::NoPort { detail: format!("port {} is taken", self.port) };
         }
