@@ -15,7 +15,8 @@ use tokio::sync::{mpsc, watch};
 
 /// How many trailing lines of a log are kept.
 const LAST_LINES: usize = 8;
-/// How many lines may wait for the reader of [`Pipes::log`] before the process has to.
+/// How many lines may wait for the reader of [`Pipes::log`]. Beyond that, the process blocks when
+/// it logs.
 const LOG_LINES_MAX: usize = 1024;
 /// How long to wait for the end of a log, which a child of the process may keep open.
 const LOG_WAIT: Duration = Duration::from_secs(1);
@@ -61,11 +62,13 @@ impl Process {
         let mut child = piped.spawn()?;
         let streams = child.stdin.take().zip(child.stdout.take()).zip(child.stderr.take());
         let ((input, output), errors) = streams.ok_or(io::ErrorKind::BrokenPipe)?;
+
         let (ended, status) = watch::channel(None);
         let (lines, log) = mpsc::channel(LOG_LINES_MAX);
         let (kept, last_lines) = watch::channel(VecDeque::new());
         let this =
             Self { pid: child.id(), status, last_lines, is_exit_expected: AtomicBool::new(false) };
+
         std::thread::spawn(move || ended.send(Some(child.wait().unwrap_or_default())));
         std::thread::spawn(move || {
             for line in BufReader::new(errors).split(b'\n').map_while(Result::ok) {
@@ -77,6 +80,7 @@ impl Process {
                 let _ = lines.blocking_send(line);
             }
         });
+
         let input = ChildStdin::from_std(input)?;
         let output = ChildStdout::from_std(output)?;
         Ok((this, Pipes { input, output, log }))
@@ -110,6 +114,7 @@ impl Process {
         let mut lines = self.last_lines.clone();
         let _ =
             tokio::time::timeout(LOG_WAIT, async { lines.wait_for(|_| false).await.is_ok() }).await;
+
         let last_lines = Vec::from(lines.borrow().clone()).join("\n");
         let is_expected = self.is_exit_expected.load(Ordering::Relaxed);
         Exit { status: status.ok().flatten().unwrap_or_default(), is_expected, last_lines }

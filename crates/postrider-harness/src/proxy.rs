@@ -92,18 +92,20 @@ impl Proxy {
     ) -> io::Result<Self> {
         let link = Link(watch::Sender::new(Conditions {
             upstream,
-            refusals: Default::default(),
-            resets: Default::default(),
-            silences: Default::default(),
-            delay: Default::default(),
-            cuts: Default::default(),
+            refusals: 0,
+            resets: false,
+            silences: 0,
+            delay: Duration::ZERO,
+            cuts: 0,
         }));
+
         // This socket never listens. It reserves the port while connections are refused.
         let reserved = bind(0)?;
         let address = reserved.local_addr()?;
         let accepted = Arc::<AtomicU64>::default();
         let listen = move || bind(address.port())?.listen(1024);
         let mut listener = listen();
+
         let shared = link.clone();
         let count = Arc::clone(&accepted);
         let listening = tokio::spawn(async move {
@@ -117,6 +119,7 @@ impl Proxy {
                 listener = listen();
             }
         });
+
         Ok(Self { address, link, accepted, listening })
     }
 
@@ -153,7 +156,7 @@ impl Drop for Proxy {
 
 impl Link {
     async fn until(&self, holds: impl FnMut(&Conditions) -> bool) {
-        // `self` is a sender, so only the condition ends the wait.
+        // `wait_for` cannot fail, because `self` is a sender and keeps the channel open.
         let _ = self.0.subscribe().wait_for(holds).await;
     }
 
@@ -172,26 +175,28 @@ impl Link {
             // An error affects only one connection, such as a peer that has already disconnected.
             if let Ok((client, _)) = accepted {
                 count.fetch_add(1, Ordering::Relaxed);
-                let at_first = self.0.borrow().clone();
-                tokio::spawn(self.clone().serve(client, at_first, tap(&self.0)));
+                let at_start = self.0.borrow().clone();
+                tokio::spawn(self.clone().serve(client, at_start, tap(&self.0)));
             }
         }
     }
 
     /// Serves one connection until both sides have closed it, one has broken it, or it is cut.
-    async fn serve(self, mut client: TcpStream, at_first: Conditions, tap: Option<Tap>) {
+    async fn serve(self, mut client: TcpStream, at_start: Conditions, tap: Option<Tap>) {
         let serving = async {
-            let served = self.connect(&mut client, &at_first.upstream, tap).await;
+            let served = self.connect(&mut client, &at_start.upstream, tap).await;
             self.until(|now| now.silences == 0).await;
             served.is_ok()
         };
+
         let is_cut =
-            |now: &Conditions| at_first.resets || now.cuts != at_first.cuts || now.refusals > 0;
+            |now: &Conditions| at_start.resets || now.cuts != at_start.cuts || now.refusals > 0;
         let is_closed = tokio::select! {
             biased;
             () = self.until(is_cut) => false,
             is_closed = serving => is_closed,
         };
+
         if !is_closed {
             // Closing then sends a reset. If this fails, the connection has gone already.
             let _ = client.set_zero_linger();
@@ -252,6 +257,7 @@ impl Link {
             Some(tap) => tap(direction, bytes),
             None => Some(Message { length: bytes.len(), hold: None }),
         };
+
         let mut buffer = Vec::with_capacity(16 * 1024);
         while from.read_buf(&mut buffer).await? > 0 {
             let mut sent = 0;
@@ -264,9 +270,11 @@ impl Link {
                 }
                 passed += length;
             }
+
             self.send(&mut to, &buffer[sent..passed]).await?;
             buffer.drain(..passed);
         }
+
         self.until(|now| now.silences == 0).await;
         to.shutdown().await
     }
@@ -294,7 +302,8 @@ fn bind(port: u16) -> io::Result<TcpSocket> {
     let socket = TcpSocket::new_v4()?;
     socket.set_reuseport(port != 0)?;
     socket.bind(([127, 0, 0, 1], port).into())?;
-    // Set only now for a new port, or the system might pick one that another proxy has.
+    // For a new port, reuse is allowed only after binding, or the system might pick a port that
+    // another proxy has.
     socket.set_reuseport(true)?;
     Ok(socket)
 }
