@@ -86,6 +86,7 @@ impl TestDatabase {
                 create.push_str(" strategy file_copy");
             }
         }
+
         execute(maintenance, &create).await;
         Self { server_url, name, is_temporary: false }
     }

@@ -58,14 +58,17 @@ impl Pooler {
         let suffix = crate::database::random_hex();
         let directory = std::env::temp_dir().join(format!("postrider-pooler-{suffix}"));
         std::fs::create_dir(&directory).expect("the temporary directory can be written");
+
         let port = free_port();
         let address = url::address_of(server_url);
         let (host, server_port) = address.rsplit_once(':').expect("an address has a port");
         let (user, password) = url::credentials_of(server_url);
-        let prepared = match supports_prepared_statements() {
-            true => format!("max_prepared_statements = {prepared_statements}\n"),
-            false => String::new(),
+        let prepared = if supports_prepared_statements() {
+            format!("max_prepared_statements = {prepared_statements}\n")
+        } else {
+            String::new()
         };
+
         let settings = format!(
             "[databases]\n* = host={host} port={server_port} user={user} password={password}\n\
              [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
@@ -73,9 +76,11 @@ impl Pooler {
              max_client_conn = 500\nserver_login_retry = 1\nlog_connections = 0\n\
              log_disconnections = 0\n{prepared}",
         );
+
         let file = directory.join("pgbouncer.ini");
         let mut file = std::fs::File::create(file).expect("a new directory can be written");
         file.write_all(settings.as_bytes()).expect("a new file can be written");
+
         let child = launch(&directory);
         let pooler = Self { directory, port, child };
         pooler.wait_ready().await;
@@ -132,6 +137,7 @@ fn launch(directory: &std::path::Path) -> Process {
         let nobody = nobody.expect("every system has the user nobody");
         command.uid(nobody.uid.as_raw()).gid(nobody.gid.as_raw());
     }
+
     Process::start(&mut command).expect("PgBouncer was found a moment ago").0
 }
 
@@ -150,7 +156,8 @@ fn program() -> &'static str {
 fn supports_prepared_statements() -> bool {
     let result = Command::new(program()).arg("--version").output().expect("it ran a moment ago");
     let text = String::from_utf8_lossy(&result.stdout);
-    let version = text.split_whitespace().find(|suffix| suffix.starts_with("1."));
+
+    let version = text.split_whitespace().find(|word| word.starts_with("1."));
     let minor = version.and_then(|version| version.split('.').nth(1));
     minor.and_then(|minor| minor.parse::<u32>().ok()).is_some_and(|minor| minor >= 21)
 }

@@ -47,6 +47,7 @@ impl Proxy {
         let response_max = Arc::new(AtomicUsize::new(usize::MAX));
         let limit = Arc::clone(&response_max);
         let tap = move |link: &_| Some(stall_in_long_response(link, Arc::clone(&limit)));
+
         let proxy = postrider_harness::Proxy::start(Upstream::Tcp(target.into()), tap);
         Self { proxy: proxy.expect("127.0.0.1 has a free port"), response_max }
     }

@@ -14,13 +14,13 @@ static STATEMENTS: LazyLock<mpsc::UnboundedSender<(String, String)>> = LazyLock:
     sender
 });
 
-/// Has `statement` executed soon, whatever its outcome.
+/// Queues `statement` for execution in the background. Its result is ignored.
 pub(crate) fn execute_later(server_url: String, statement: String) {
     let _ = STATEMENTS.send((server_url, statement));
 }
 
-/// Executes each statement, on the connection of the one before if that was for the same server.
-/// Failures are ignored: the test may have stopped its server, and a leftover harms no other test.
+/// Executes the queued statements, reusing the connection while the server stays the same. Failures
+/// are ignored: the test may have stopped its server, and a leftover harms no other test.
 async fn sweep(mut statements: mpsc::UnboundedReceiver<(String, String)>) {
     let mut last: Option<(String, Client)> = None;
     while let Some((url, statement)) = statements.recv().await {

@@ -26,6 +26,7 @@ where
     // A session lock is released on disconnect, even if `prepare` panics.
     let lock = digest.cast_signed();
     execute(maintenance, &format!("select pg_advisory_lock('{lock}')")).await;
+
     if !exists(maintenance, &name).await {
         let unfinished = format!("unfinished_{digest:016x}");
         let drop = format!("drop database if exists {unfinished} with (force)");
@@ -34,6 +35,7 @@ where
         prepare(with_database(server_url, &unfinished)).await;
         finish(maintenance, &unfinished, &name).await;
     }
+
     execute(maintenance, &format!("select pg_advisory_unlock('{lock}')")).await;
     name
 }
@@ -42,10 +44,12 @@ where
 /// new sessions and terminates the open ones.
 async fn finish(maintenance: &Client, unfinished: &str, name: &str) {
     execute(maintenance, &format!("alter database {unfinished} allow_connections false")).await;
+
     let end_sessions = format!(
         "select pg_terminate_backend(pid) from pg_stat_activity where datname = '{unfinished}'"
     );
     execute(maintenance, &end_sessions).await;
+
     // The rename waits up to 5 s for the sessions to exit.
     execute(maintenance, &format!("alter database {unfinished} rename to {name}")).await;
 }

@@ -21,11 +21,13 @@ impl<'a> Parts<'a> {
         let after_scheme = url.find("://").map(|at| at + 3).unwrap_or_else(|| {
             panic!("a URL such as postgres://user@host:5432/database is needed")
         });
+
         let (scheme, rest) = url.split_at(after_scheme);
         let (rest, query) = rest.split_at(rest.find('?').unwrap_or(rest.len()));
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let (credentials, address) =
             authority.split_at(authority.rfind('@').map_or(0, |at| at + 1));
+
         Self { scheme, credentials, address, path, query }
     }
 }
@@ -53,12 +55,15 @@ pub(crate) fn credentials_of(url: &str) -> (String, String) {
 /// The address in a URL, as "host:port". The port defaults to 5432.
 pub(crate) fn address_of(url: &str) -> String {
     let address = Parts::parse(url).address;
+
     // The colons of an IPv6 address are inside brackets.
     let has_port = address.rfind(':') > address.rfind(']');
-    match (address, has_port) {
-        ("", _) => "127.0.0.1:5432".to_owned(),
-        (address, true) => address.to_owned(),
-        (address, false) => format!("{address}:5432"),
+    if address.is_empty() {
+        "127.0.0.1:5432".to_owned()
+    } else if has_port {
+        address.to_owned()
+    } else {
+        format!("{address}:5432")
     }
 }
 

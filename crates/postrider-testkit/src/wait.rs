@@ -56,17 +56,20 @@ where
     let deadline = Instant::now() + limit;
     let mut pause = FIRST_PAUSE;
     let mut state = "the first check did not finish".to_owned();
+
     loop {
         match timeout_at(deadline, pin!(check())).await {
             Ok(Ok(value)) => return value,
             Ok(Err(now)) => state = now,
             Err(_) => state.push_str(" (and the last check did not finish)"),
         }
+
         if Instant::now() >= deadline {
             panic!(
                 "timed out after {limit:?} waiting until {what}; last state: {state} (at {caller})"
             );
         }
+
         sleep(pause.min(deadline - Instant::now())).await;
         pause = (pause * 2).min(LONGEST_PAUSE);
     }
