@@ -36,11 +36,13 @@ pub fn bytes(examples: &[&[u8]], check: &dyn Fn(&[u8])) {
     let seconds = variable("POSTRIDER_FUZZ_SECONDS");
     let default_seed = seconds.map_or(1, |_| RandomState::new().hash_one(0));
     let seed = variable("POSTRIDER_FUZZ_SEED").unwrap_or(default_seed);
+
     let fails = |input: &[u8]| panic::catch_unwind(AssertUnwindSafe(|| check(input))).is_err();
     let mut corpus: Vec<Vec<u8>> = examples.iter().map(|example| example.to_vec()).collect();
     let mut mutator = Mutator::new(seed);
     let began = Instant::now();
     let mut cases = 0;
+
     while seconds.map_or(cases < CASES, |seconds| began.elapsed().as_secs() < seconds) {
         let example = examples.get(cases as usize);
         let input = example.map_or_else(|| mutator.input(&corpus), |example| example.to_vec());
@@ -52,6 +54,7 @@ pub fn bytes(examples: &[&[u8]], check: &dyn Fn(&[u8])) {
         }
         cases += 1;
     }
+
     println!("seed {seed}: {cases} inputs, {} with new coverage", corpus.len() - examples.len());
 }
 
@@ -64,6 +67,7 @@ fn variable(name: &str) -> Option<u64> {
 fn shrink(mut input: Vec<u8>, fails: &dyn Fn(&[u8]) -> bool) -> Vec<u8> {
     let hook = panic::take_hook();
     panic::set_hook(Box::new(|_| {}));
+
     for size in [256, 64, 16, 8, 4, 3, 2, 1] {
         let mut at = 0;
         while at + size <= input.len() {
@@ -75,6 +79,7 @@ fn shrink(mut input: Vec<u8>, fails: &dyn Fn(&[u8]) -> bool) -> Vec<u8> {
             }
         }
     }
+
     panic::set_hook(hook);
     input
 }

@@ -47,6 +47,7 @@ impl Mutator {
         let next = length.min(at + 1);
         let end = length.min(at + 1 + self.up_to(11));
         let piece = other[self.up_to(other.len())..].iter().copied().take(1 + self.up_to(23));
+
         let (range, replacement) = match self.up_to(9) {
             0 => (at..end, Vec::new()),
             1 => (at..length, Vec::new()),
