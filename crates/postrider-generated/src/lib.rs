@@ -29,11 +29,14 @@ pub fn assert_current(path: &str, generated: &str) {
     if stored == generated {
         return;
     }
+
     if std::env::var_os(WRITE).is_some() {
         return std::fs::write(in_repository(path), generated).expect(path);
     }
+
     let same = stored.lines().zip(generated.lines()).take_while(|(a, b)| a == b).count();
-    let [stored, generated] = [&stored, generated].map(|text| text.lines().nth(same).unwrap_or(""));
+    let stored = stored.lines().nth(same).unwrap_or("");
+    let generated = generated.lines().nth(same).unwrap_or("");
     panic!(
         "{path}:{} is out of date: run this test with {WRITE}=1\nfile: {stored}\ncode: {generated}",
         same + 1

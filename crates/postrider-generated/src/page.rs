@@ -30,11 +30,13 @@ impl Page {
         rows: impl IntoIterator<Item = [String; N]>,
     ) {
         let rows = Vec::from_iter(rows);
+
         let used = Vec::from_iter((0..N).filter(|&at| rows.iter().any(|row| !row[at].is_empty())));
         let line = |row: &[String; N]| {
             let cells = used.iter().map(|&at| row[at].trim().replace('|', "\\|"));
             format!("| {} |", Vec::from_iter(cells).join(" | "))
         };
+
         if !used.is_empty() {
             let head = [line(&head.map(str::to_owned)), "|---".repeat(used.len()) + "|"];
             self.add(Vec::from_iter(head.into_iter().chain(rows.iter().map(line))).join("\n"));
