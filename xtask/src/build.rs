@@ -26,7 +26,7 @@ pub(crate) const EVERYTHING: &[&str] = &["--lib", "--bins", "--tests", "--exampl
 /// The package whose tests run old programs. It needs all features of the libraries.
 pub(crate) const RELEASED: &str = "postrider-released";
 
-/// The variable that gives the demo and the basic tests the full build.
+/// The variable that makes the demo and the basic tests use the full build.
 const FULL_BUILD: &str = "POSTRIDER_FULL_BUILD";
 
 /// A way to compile the workspace.
@@ -129,10 +129,12 @@ impl Built {
 ///
 /// When something cannot be compiled.
 pub(crate) async fn run(subcommand: &[&str], targets: &[&str]) -> anyhow::Result<Built> {
-    let format = match std::io::stderr().is_terminal() {
-        true => "--message-format=json-diagnostic-rendered-ansi",
-        false => "--message-format=json",
+    let format = if std::io::stderr().is_terminal() {
+        "--message-format=json-diagnostic-rendered-ansi"
+    } else {
+        "--message-format=json"
     };
+
     let options = ["--workspace", "--all-features", "--locked", format];
     let mut warnings = BTreeSet::new();
     let mut artifacts = Vec::new();
@@ -147,6 +149,7 @@ pub(crate) async fn run(subcommand: &[&str], targets: &[&str]) -> anyhow::Result
         artifacts.extend(artifact(&line));
     })
     .await?;
+
     Ok(Built { artifacts, warnings: warnings.len() })
 }
 
@@ -161,7 +164,10 @@ fn artifact(message: &Value) -> Option<Artifact> {
     let is_ours = message["package_id"].as_str()?.starts_with("path+file:");
     let kind = message["target"]["kind"][0].as_str()?;
     let is_test = message["profile"]["test"].as_bool()?;
-    (is_ours && !is_test && ["bin", "lib"].contains(&kind)).then_some(())?;
+    if !is_ours || is_test || !["bin", "lib"].contains(&kind) {
+        return None;
+    }
+
     Some(Artifact {
         package: Path::new(message["manifest_path"].as_str()?).parent()?.to_owned(),
         is_program: kind == "bin",
@@ -193,6 +199,7 @@ mod tests {
                 "filenames": ["/target/debug/a"],
             }))
         };
+
         let program = parse("path+file:///a#0.1.0", "bin", false).unwrap();
         assert!(program.is_program && program.package == Path::new("/a"));
         assert!(!parse("path+file:///a#0.1.0", "lib", false).unwrap().is_program);

@@ -23,6 +23,7 @@ const CRATES_MAX: [(&str, usize); 2] = [("tokio-postgres", 80), ("engine", 130)]
 pub(crate) async fn run() -> anyhow::Result<()> {
     setup::run(Purpose::Quick, false).await?;
     let (of_sources, of_build) = tokio::join!(check_sources(), check_build());
+
     let mut failures = of_sources?;
     failures.extend(of_build?);
 
@@ -36,6 +37,7 @@ pub(crate) async fn run() -> anyhow::Result<()> {
 /// Installs all tools, and runs the checks that need no build. Returns their failures.
 async fn check_sources() -> anyhow::Result<Vec<anyhow::Error>> {
     let mut failures = Vec::new();
+
     check(&mut failures, run_command(cargo(["fmt", "--all", "--check"]))).await?;
     check(&mut failures, tidy::run()).await?;
     check(&mut failures, build::sharing::check()).await?;
@@ -48,6 +50,7 @@ async fn check_sources() -> anyhow::Result<Vec<anyhow::Error>> {
     check(&mut failures, clients::lint()).await?;
     check(&mut failures, compare::lint()).await?;
     check(&mut failures, dependencies()).await?;
+
     Ok(failures)
 }
 
@@ -58,12 +61,13 @@ async fn check_build() -> anyhow::Result<Vec<anyhow::Error>> {
     let built = build::run(&["build"], build::EVERYTHING).await?;
     check(&mut failures, async { built.without_warnings() }).await?;
 
-    // Each of them uses one core.
+    // Each of these uses one core, so they run concurrently.
     let artifacts = &built.artifacts;
     let (documented, chosen) =
         tokio::join!(documentation::run(artifacts), features::run(artifacts));
     check(&mut failures, async { documented }).await?;
     check(&mut failures, async { chosen }).await?;
+
     Ok(failures)
 }
 
@@ -91,6 +95,7 @@ async fn library_size() -> anyhow::Result<()> {
         tree.args(["--no-default-features", "--features", feature]);
         let listed = output(&mut tree).await?;
         let crates = distinct(&listed);
+
         announce(&format!("the library with `{feature}` alone: {crates} of {max} crates"));
         ensure!(crates <= max, "the library with only `{feature}` pulls in too many crates");
     }
@@ -106,12 +111,14 @@ fn distinct(listed: &str) -> usize {
 async fn dependencies() -> anyhow::Result<()> {
     let check = ["deny", "check", "--hide-inclusion-graph"];
     run_command(cargo(check.into_iter().chain(["licenses", "bans", "sources"]))).await?;
+
     // The advisory database is a git repository that is not reachable everywhere. Report that, but
     // do not fail.
     if succeeds(&["deny", "fetch", "db"]).await? {
         return run_command(cargo(check.into_iter().chain(["--disable-fetch", "advisories"])))
             .await;
     }
+
     announce("cannot fetch the advisory database, so advisories are NOT checked");
     Ok(())
 }

@@ -19,6 +19,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
     setup::postgresql().await?;
     run_command(project("build", &["--release", "--bin=compare"])).await?;
     prepare(&needs(arguments).await?).await?;
+
     let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
     let program = std::path::absolute(Path::new(&target).join("release/postrider"))?;
     let mut driver = command(DRIVER, &[]);
@@ -33,6 +34,7 @@ async fn needs(arguments: &[String]) -> anyhow::Result<Vec<String>> {
     let mut needs = Vec::new();
     run_and_read(driver, |line| needs.extend(line.strip_prefix("needs ").map(str::to_owned)))
         .await?;
+
     needs.sort();
     needs.dedup();
     Ok(needs)
@@ -40,6 +42,7 @@ async fn needs(arguments: &[String]) -> anyhow::Result<Vec<String>> {
 
 async fn prepare(needs: &[String]) -> anyhow::Result<()> {
     setup::run(Purpose::Comparison(needs), false).await?;
+
     let mut adapters = Vec::new();
     for need in needs {
         match need.as_str() {
@@ -54,10 +57,12 @@ async fn prepare(needs: &[String]) -> anyhow::Result<()> {
             adapter => adapters.extend(["--bin", adapter]),
         }
     }
+
     if !adapters.is_empty() {
         adapters.push("--release");
         run_command(project("build", &adapters)).await?;
     }
+
     Ok(())
 }
 
@@ -69,8 +74,10 @@ async fn prepare(needs: &[String]) -> anyhow::Result<()> {
 pub(crate) async fn lint() -> anyhow::Result<()> {
     install_python_peers().await?;
     install_node_peers().await?;
+
     run_command(cargo(["fmt", "--check", "--all", "--manifest-path", "compare/Cargo.toml"]))
         .await?;
+
     for check in [
         "ruff format --no-cache --config=packaging/ruff.toml --check",
         "ruff check --no-cache --config=packaging/ruff.toml",
@@ -83,10 +90,12 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
         python.env("MYPYPATH", "clients/python/src");
         run_command(python).await?;
     }
+
     let tool = |name| format!("{NODE_CLIENT}/node_modules/.bin/{name}");
     let biome = ["ci", "--error-on-warnings", "--config-path", NODE_CLIENT, "compare/node"];
     run_command(command(tool("biome"), &biome)).await?;
     run_command(command(tool("tsc"), &["--project", "compare/node"])).await?;
+
     run_command(project("clippy", &["--all-targets", "--", "--deny", "warnings"])).await
 }
 

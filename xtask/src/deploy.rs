@@ -42,14 +42,17 @@ const WORKFLOWS: &str = "target/ci-tools/bin/check-jsonschema \
 pub(crate) async fn run() -> anyhow::Result<()> {
     run_command(shell(COMPOSE)).await?;
     run_command(shell(WORKFLOWS)).await?;
+
     for (probe, check) in CHECKS {
         let mut command = shell(probe);
         command.stdout(Stdio::null()).stderr(Stdio::null());
-        match run_quietly(command).await?.success() {
-            true => run_command(shell(check)).await?,
-            false => announce(&format!("`{probe}` fails, so this is NOT checked: {check}")),
+        if run_quietly(command).await?.success() {
+            run_command(shell(check)).await?;
+        } else {
+            announce(&format!("`{probe}` fails, so this is NOT checked: {check}"));
         }
     }
+
     Ok(())
 }
 

@@ -18,12 +18,14 @@ const PAGES: &str = "target/documentation";
 /// If rustdoc emits a warning.
 pub(crate) async fn run(artifacts: &[Artifact]) -> anyhow::Result<()> {
     announce("documentation");
+
     let mut failed = Vec::new();
     for artifact in artifacts {
         if !document(artifact).await? {
             failed.push(artifact.path.display().to_string());
         }
     }
+
     ensure!(failed.is_empty(), "rustdoc failed for: {}", failed.join(", "));
     Ok(())
 }
@@ -36,15 +38,18 @@ async fn document(artifact: &Artifact) -> anyhow::Result<bool> {
         let starts = ["--emit", "--error-format", "--json", "--allow", "--warn", "--deny"];
         !compiler_only && !starts.iter().any(|start| option.starts_with(start))
     });
+
     let name = artifact.path.file_name().unwrap_or_default();
     let mut rustdoc = command("rustdoc", &arguments);
     rustdoc.args(["-D", "warnings", "--out-dir"]).arg(Path::new(PAGES).join(name));
     // The variables that cargo would provide to `env!`.
     rustdoc.env("CARGO_MANIFEST_DIR", &artifact.package);
     rustdoc.env("CARGO_PKG_NAME", "").env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
+
     if artifact.is_program {
         // Only contributors read the documentation of a binary.
         rustdoc.arg("--document-private-items");
     }
+
     Ok(run_quietly(rustdoc).await?.success())
 }

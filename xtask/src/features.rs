@@ -54,10 +54,12 @@ async fn check(artifacts: &[Artifact], name: &str, choices: &[&str]) -> anyhow::
     let library = artifacts.iter().find(is_library);
     let library = library.with_context(|| format!("{name} is not built"))?;
     let recorded = Recorded::of(&library.path)?;
+
     let metadata = workspace::metadata().await?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let package = packages.into_iter().find(|package| package["name"] == name);
     let package = package.with_context(|| format!("{name} is not a workspace member"))?;
+
     let mut failed = Vec::new();
     for choice in choices {
         let chosen = FeatureSet::of(package, choice);
@@ -67,15 +69,18 @@ async fn check(artifacts: &[Artifact], name: &str, choices: &[&str]) -> anyhow::
             "-C" | "--out-dir" => false,
             _ => !["--emit", "--error-format", "--json"].iter().any(|no| option.starts_with(no)),
         });
+
         let mut rustc = command("rustc", &arguments);
         rustc.args(["-D", "warnings", "--emit=metadata", "--out-dir", "target/features"]);
         rustc.env("CARGO_MANIFEST_DIR", &library.package);
         rustc.env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
+
         if !run_quietly(rustc).await?.success() {
             eprintln!("the errors above are with the features {choice:?}");
             failed.push(choice);
         }
     }
+
     ensure!(failed.is_empty(), "{name} does not compile with {failed:?}");
     Ok(())
 }
@@ -94,16 +99,18 @@ impl FeatureSet {
         let mut features = BTreeSet::new();
         let mut crates = BTreeSet::new();
         let mut pending: Vec<&str> = choice.split(',').filter(|name| !name.is_empty()).collect();
+
         while let Some(name) = pending.pop() {
             if let Some(name) = name.strip_prefix("dep:") {
                 crates.insert(name.to_owned());
             } else if name.contains('/') {
-                // A feature of a dependency, which is on already.
+                // A dependency's feature, which the all-features build has already enabled.
             } else if features.insert(name.to_owned()) {
                 let implied = package["features"][name].as_array().into_iter().flatten();
                 pending.extend(implied.filter_map(Value::as_str));
             }
         }
+
         let dependencies = package["dependencies"].as_array().into_iter().flatten();
         let optional = dependencies.filter(|dependency| dependency["optional"] == true);
         let names = optional.filter_map(|dependency| dependency["name"].as_str());
@@ -143,6 +150,7 @@ mod tests {
                 { "name": "serde", "optional": false },
             ],
         });
+
         let chosen = FeatureSet::of(&package, "engine");
         let has =
             ["engine", "sql", "other"].map(|f| chosen.has_feature(&format!("feature=\"{f}\"")));

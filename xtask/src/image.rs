@@ -43,6 +43,7 @@ impl Stage {
         let text = dockerfile.replace("\\\n", " ");
         let (_, text) = text.rsplit_once("\nFROM debian:").context("the base is not Debian")?;
         let (suite, text) = text.split_once("-slim\n").context("the base is not slim")?;
+
         let mut stage = Self { suite: suite.to_owned(), ..Self::default() };
         for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
             match line.split_once(' ').unwrap_or_default() {
@@ -62,6 +63,7 @@ impl Stage {
                 _ => bail!("this instruction of deploy/Dockerfile cannot be replayed: {line}"),
             }
         }
+
         Ok(stage)
     }
 
@@ -71,6 +73,7 @@ impl Stage {
         let mut bootstrap = command("debootstrap", &["--variant=minbase", &self.suite, IMAGE]);
         bootstrap.stdout(Stdio::null());
         run_command(bootstrap).await.context("the task needs debootstrap and a Debian mirror")?;
+
         // A container engine supplies this file too.
         fs::copy("/etc/hosts", format!("{IMAGE}/etc/hosts"))?;
         for script in &self.scripts {
@@ -78,11 +81,13 @@ impl Stage {
             step.env("PATH", PATH).env_remove("TMPDIR");
             run_command(step).await?;
         }
+
         for (from, to) in &self.copies {
             let from = format!("{PORTABLE}/{from}");
             let to = format!("{IMAGE}{to}");
             run_command(command("cp", &["-R", &from, &to])).await?;
         }
+
         Ok(())
     }
 
@@ -132,14 +137,17 @@ impl Stage {
 pub(crate) async fn run(program: Option<&str>) -> anyhow::Result<()> {
     ensure!(geteuid().is_root(), "`cargo xtask image` uses chroot, so it must run as root");
     let stage = Stage::parse(&fs::read_to_string(DOCKERFILE)?)?;
+
     if program.is_some() || !Path::new(PORTABLE).is_dir() {
         let mut arguments = vec!["program".to_owned()];
         arguments.extend(program.map(|path| format!("--program={path}")));
         package::build(&arguments).await?;
     }
+
     stage.assemble().await?;
     let server = PrivateServer::start(ServerOptions::fast_and_unsafe()).await?;
     timeout(LIMIT, stage.check(&server.url())).await.context("the server hangs")??;
+
     server.stop().await?;
     run_command(command("rm", &["-rf", "--one-file-system", IMAGE])).await
 }

@@ -27,6 +27,7 @@ impl Link {
             None if path.starts_with('/') => path.to_owned(),
             None => format!("{from}/../{path}"),
         };
+
         let mut parts = Vec::new();
         for part in path.split('/').filter(|part| !["", "."].contains(part)) {
             if part != ".." || parts.pop_if(|last| *last != "..").is_none() {
@@ -48,9 +49,11 @@ pub(crate) fn links(text: &str) -> Vec<Link> {
         let at = range.start + text[range].rfind(url).unwrap_or(0);
         Link { at, url: url.to_owned() }
     };
+
     let events = events(text);
     let defined = events.reference_definitions().iter();
     let mut links = Vec::from_iter(defined.map(|(_, link)| find(&link.dest, link.span.clone())));
+
     for (event, range) in events {
         match event {
             Event::Start(
@@ -66,6 +69,7 @@ pub(crate) fn links(text: &str) -> Vec<Link> {
             _ => {}
         }
     }
+
     links
 }
 
@@ -74,6 +78,7 @@ pub(crate) fn links(text: &str) -> Vec<Link> {
 pub(crate) fn anchors(text: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     let mut words = String::new();
+
     for (event, _) in events(text) {
         match event {
             Event::Start(Tag::Heading { .. }) => words.clear(),
@@ -85,5 +90,6 @@ pub(crate) fn anchors(text: &str) -> BTreeSet<String> {
             _ => {}
         }
     }
+
     anchors
 }

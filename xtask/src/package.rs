@@ -47,6 +47,7 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
 async fn script(path: &str, arguments: &[String]) -> anyhow::Result<()> {
     let version = "import sys; sys.version_info >= (3, 11) or sys.exit('requires Python 3.11')";
     run_command(command(PYTHON, &["-c", version])).await?;
+
     // No bytecode files in the repository, unbuffered output, and UTF-8 in any locale.
     let mut python = command(PYTHON, &["-Bu", "-Xutf8", path]);
     python.args(arguments);

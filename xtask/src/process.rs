@@ -126,6 +126,7 @@ pub(crate) async fn run_and_read(
 ) -> anyhow::Result<()> {
     let shown = show(&command);
     announce(&shown);
+
     let status = run_until(command, |line| {
         read(line);
         false
@@ -198,13 +199,16 @@ async fn run_with(
     let shown = command.as_std().get_program().display().to_string();
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
+
     command.process_group(0).stdin(Stdio::null()).kill_on_drop(true);
     let mut child = command.spawn().with_context(|| format!("cannot run `{shown}`"))?;
+
     tokio::select! {
         status = wait(&mut child) => return status,
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
     }
+
     kill_group(&mut child).await;
     Err(Failed { message: format!("`{shown}` was interrupted"), code: INTERRUPTED }.into())
 }
@@ -214,6 +218,7 @@ async fn kill_group(child: &mut Child) {
     let Some(group) = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw) else {
         return;
     };
+
     // Signalling fails only if the group is already empty, which is the goal.
     let _ = killpg(group, Signal::SIGTERM);
     let _ = tokio::time::timeout(GRACE_PERIOD, child.wait()).await;
@@ -257,10 +262,12 @@ mod tests {
         let mut command = shell("sleep 1000 & echo $!; wait");
         command.process_group(0).stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();
+
         let mut line = String::new();
         let output = tokio::process::ChildStdout::into_owned_fd(child.stdout.take().unwrap());
         let mut output = std::io::BufReader::new(std::fs::File::from(output.unwrap()));
         std::io::BufRead::read_line(&mut output, &mut line).unwrap();
+
         kill_group(&mut child).await;
         // The read reaches EOF only once no process holds the write end.
         assert_eq!(std::io::Read::read_to_string(&mut output, &mut line).unwrap(), 0);

@@ -34,6 +34,7 @@ pub(crate) async fn prepare() -> anyhow::Result<()> {
         announce("waiting for another run that prepares the releases");
         lock.lock()?;
     }
+
     let programs = std::env::var_os(PROGRAMS).filter(|folder| !folder.is_empty());
     for commit in commits()? {
         let release = Release { commit, cache: cache.clone() };
@@ -44,6 +45,7 @@ pub(crate) async fn prepare() -> anyhow::Result<()> {
         };
         release.part("postrider", program).await?;
     }
+
     Ok(())
 }
 
@@ -82,11 +84,13 @@ impl Release {
         if folder.join(name).exists() {
             return Ok(());
         }
+
         announce(&format!("release {}: {name}, once", self.name()));
         let unfinished = folder.join("unfinished");
         make_empty(&unfinished)?;
         make(&unfinished.join(name)).await?;
         fs::rename(unfinished.join(name), folder.join(name))?;
+
         Ok(fs::remove_dir_all(unfinished)?)
     }
 
@@ -99,10 +103,12 @@ impl Release {
                 self.name()
             );
         }
+
         make_empty(to)?;
         let archive = to.with_extension("tar");
         output(command("git", &["archive", &self.commit, "--output"]).arg(&archive)).await?;
-        // `-m` dates the files now. Cargo would take older ones for those that it built last.
+        // `-m` gives the files the current time. With older times, Cargo would consider its last
+        // build up to date.
         output(command("tar", &["-xmf"]).arg(&archive).arg("-C").arg(to)).await?;
         Ok(fs::remove_file(archive)?)
     }
@@ -114,6 +120,7 @@ impl Release {
             "{} is missing; add it, or unset {PROGRAMS} to build the program from its commit",
             packed.display()
         );
+
         let mut xz = command("xz", &["--decompress", "--stdout"]);
         xz.arg(packed).stdout(File::create(to)?);
         run_command(xz).await?;
@@ -124,14 +131,17 @@ impl Release {
     /// with today's build, whose program they would overwrite.
     async fn build_program(&self, to: &Path) -> anyhow::Result<()> {
         eprintln!("This takes minutes. {PROGRAMS} can name a folder with the programs instead.");
+
         let checkout = self.cache.join("checkout");
         let target = self.cache.join("build");
         self.unpack_source(&checkout).await?;
+
         let mut build = cargo(["build", "--locked", "--package=postrider-server", "--target-dir"]);
         build.arg(&target).current_dir(&checkout).env_remove("RUSTC_WORKSPACE_WRAPPER");
         build.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "0");
         build.env("CARGO_PROFILE_DEV_BUILD_OVERRIDE_DEBUG", "0");
         run_command(build).await?;
+
         fs::copy(target.join("debug/postrider"), to)?;
         Ok(fs::remove_dir_all(checkout)?)
     }

@@ -71,14 +71,18 @@ pub(crate) async fn start(with_brokers: bool) -> anyhow::Result<Services> {
         )?;
         Ok(vec![kafka, nats, redis, mqtt, rabbitmq, moto])
     };
+
     let (postgresql, brokers) = tokio::try_join!(postgresql(), brokers)?;
     let services = Services(std::iter::once(postgresql).chain(brokers).collect());
+
     for service in &services.0 {
         eprintln!("{}", service.report());
     }
+
     if let Some(Service { name, state: State::Missing { how } }) = services.0.first() {
         bail!("tests need {name}, which is missing: {how}");
     }
+
     Ok(services)
 }
 
@@ -89,6 +93,7 @@ async fn postgresql() -> anyhow::Result<Service> {
             location: format!("the server in {DATABASE_VARIABLE}"),
         }));
     }
+
     match PrivateServer::start(server_options()).await {
         Ok(server) => Ok(service(State::Started {
             version: server.version().to_string(),
@@ -108,9 +113,10 @@ async fn postgresql() -> anyhow::Result<Service> {
 fn server_options() -> ServerOptions {
     let free = nix::sys::statvfs::statvfs(MEMORY)
         .map(|memory| u128::from(memory.blocks_available()) * u128::from(memory.fragment_size()));
-    match free.is_ok_and(|bytes| bytes >= SERVER_BYTES) {
-        true => ServerOptions::fast_and_unsafe().temporary_in(MEMORY),
-        false => ServerOptions::fast_and_unsafe(),
+    if free.is_ok_and(|bytes| bytes >= SERVER_BYTES) {
+        ServerOptions::fast_and_unsafe().temporary_in(MEMORY)
+    } else {
+        ServerOptions::fast_and_unsafe()
     }
 }
 
@@ -120,6 +126,7 @@ async fn broker(kind: BrokerKind, variable: &'static str) -> anyhow::Result<Serv
     if is_set(variable) {
         return Ok(service(State::Configured { location: format!("the one in {variable}") }));
     }
+
     match PrivateBroker::start(kind).await {
         Ok(broker) => Ok(service(State::Started {
             version: format!("at {}", broker.url()),

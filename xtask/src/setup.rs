@@ -44,7 +44,8 @@ const FOR_QUICK: [&str; 10] = [
     "rustfmt",
     "Clippy",
 ];
-/// The requirements of `cargo xtask compare`, each after the need that its driver reports.
+/// The requirements of `cargo xtask compare`: pairs of a need that its driver reports, and a
+/// requirement.
 const FOR_COMPARISON: [(&str, &str); 4] = [
     ("python", "Python with venv"),
     ("node", "Python with venv"),
@@ -137,25 +138,30 @@ pub(crate) async fn run(purpose: Purpose<'_>, anyway: bool) -> anyhow::Result<()
     if missing.is_empty() {
         return Ok(());
     }
+
     announce("not installed yet");
     for Requirement { name, purpose, .. } in &missing {
         eprintln!("{name}: {purpose}");
     }
-    let packages = match missing.iter().any(|need| matches!(need.source, Source::System { .. })) {
-        true => install::packages(&missing).await,
-        false => Ok(()),
-    };
-    if !anyway {
-        packages?;
-        install::tools(&missing).await?;
+
+    let packages = if missing.iter().any(|need| matches!(need.source, Source::System { .. })) {
+        install::packages(&missing).await
     } else {
+        Ok(())
+    };
+    if anyway {
         let tools = install::tools(&missing).await;
         packages.and(tools)?;
+    } else {
+        packages?;
+        install::tools(&missing).await?;
     }
+
     let left: Vec<&str> = purpose.missing().iter().map(|need| need.name).collect();
     if !left.is_empty() {
         bail!("still not found after installation: {}", left.join(", "));
     }
+
     Ok(())
 }
 

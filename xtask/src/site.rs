@@ -17,7 +17,7 @@ use std::time::Duration;
 pub(crate) const CONFIG: &str = ".config/site/zensical.toml";
 /// The directory with the copy, Zensical's cache, and the site in `html`.
 const PROJECT: &str = "target/site";
-/// The files from outside `docs`, and their places in the copy.
+/// The files from outside `docs`, and their paths in the copy.
 const ADDED: [(&str, &str); 3] = [
     (CONFIG, "zensical.toml"),
     (".config/site/site.css", "docs/site.css"),
@@ -36,18 +36,22 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
         [flag, address] if flag == "--serve" => Some(address.as_str()),
         _ => bail!("usage: cargo xtask site [--serve [HOST:PORT]]"),
     };
+
     setup::run(Purpose::Site, false).await?;
     copy()?;
+
     let zensical = |arguments: &[&str]| {
         let mut zensical = command("zensical", arguments);
         zensical.current_dir(PROJECT);
         run_command(zensical)
     };
+
     let Some(address) = address else {
         zensical(&["build", "--clean", "--strict"]).await?;
         announce(&format!("the site is in {PROJECT}/html"));
         return Ok(());
     };
+
     tokio::spawn(async {
         loop {
             tokio::time::sleep(Duration::from_secs(1)).await;
@@ -63,6 +67,7 @@ fn copy() -> anyhow::Result<()> {
     let pages = files_below("docs")?;
     let sources = pages.iter().map(|path| (path.as_str(), path.as_str())).chain(ADDED);
     let sources = BTreeMap::from_iter(sources.map(|(from, to)| (format!("{PROJECT}/{to}"), from)));
+
     for (to, from) in &sources {
         let mut content = fs::read(from).with_context(|| format!("cannot read {from}"))?;
         if from.ends_with(".md") {
@@ -73,11 +78,12 @@ fn copy() -> anyhow::Result<()> {
             fs::write(to, content)?;
         }
     }
+
     let copied = files_below(&format!("{PROJECT}/docs"))?;
     Ok(copied.iter().filter(|path| !sources.contains_key(*path)).try_for_each(fs::remove_file)?)
 }
 
-/// Lists the files with an extension, which leaves out scripts, except for hidden ones.
+/// Lists the files below a directory, except hidden ones and those without an extension (scripts).
 fn files_below(directory: &str) -> std::io::Result<Vec<String>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(directory)? {
@@ -103,6 +109,7 @@ fn adapt(path: &str, text: &str) -> anyhow::Result<String> {
             changes.insert(link.at, (link.url, url.trim_end_matches('#').to_owned()));
         }
     }
+
     let mut is_in_table = false;
     for (event, range) in markdown::events(text) {
         let old = &text[range.clone()];
@@ -111,7 +118,7 @@ fn adapt(path: &str, text: &str) -> anyhow::Result<String> {
             // The site would show the backslash.
             Event::Code(_) if is_in_table => old.replace("\\|", "|"),
             Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => {
-                // It knows no attributes, as in `rust,ignore`.
+                // The site does not support attributes, as in `rust,ignore`.
                 let language = info.split([',', ' ']).next().unwrap_or_default();
                 if language == "mermaid" {
                     bail!("{path}: Mermaid needs a script from another host; use an SVG image");
@@ -122,12 +129,14 @@ fn adapt(path: &str, text: &str) -> anyhow::Result<String> {
         };
         changes.insert(range.start, (old.to_owned(), new));
     }
+
     let mut adapted = text.to_owned();
     for (at, (old, new)) in changes.into_iter().rev() {
         if adapted[at..].starts_with(&old) {
             adapted.replace_range(at..at + old.len(), &new);
         }
     }
+
     Ok(adapted)
 }
 

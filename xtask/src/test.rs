@@ -27,6 +27,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
     let (flags, arguments) = Flags::parse(arguments)?;
     let metadata = workspace::metadata().await?;
     let selection = Selection::of(arguments, workspace::test_targets(&metadata));
+
     let is_basic = flags.tier == Tier::Basic;
 
     if is_basic {
@@ -37,6 +38,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
 
     announce("services for the tests");
     let services = services::start(!is_basic && selection.needs_brokers()).await?;
+
     let mut report = Report::default();
     let tested = if is_basic {
         basic::test(&selection, &services, &mut report).await
@@ -44,6 +46,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
         let libraries = workspace::libraries(&metadata);
         full::test(&selection, flags, &libraries, &services, &mut report).await
     };
+
     let stopped = services.stop().await;
 
     let failures: Vec<_> = [tested, stopped].into_iter().filter_map(Result::err).collect();
@@ -52,6 +55,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
         "no test matches the filter{}",
         if is_basic { "; `cargo xtask test --full` has more" } else { "" }
     );
+
     eprintln!("\nafter {:.0} s:", begin.elapsed().as_secs_f64());
     for name in &report.flaky {
         eprintln!("flaky, passed on a retry: {name}");
@@ -62,6 +66,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
     if is_basic {
         eprintln!("`cargo xtask test --full` also runs the skipped tests, and those of brokers.");
     }
+
     println!("{report}");
     failures.first().map_or(Ok(()), |first| Err(Failed::reported(first)))
 }

@@ -35,6 +35,7 @@ impl Recorded {
             let value = WITH_VALUE.contains(&line).then(|| lines.next()).flatten();
             arguments.push((line.to_owned(), value.map(str::to_owned)));
         }
+
         Self(arguments)
     }
 
@@ -48,6 +49,7 @@ impl Recorded {
 /// Reads the artifact's `.args` file.
 fn read(artifact: &Path) -> anyhow::Result<String> {
     let inode = std::fs::metadata(artifact)?.ino();
+
     // Cargo builds the file in `deps` under a suffixed name and hard-links it to its final path.
     for entry in artifact.with_file_name("deps").read_dir()? {
         let entry = entry?;

@@ -15,10 +15,12 @@ use std::collections::BTreeSet;
 /// If a crate's features differ.
 pub(crate) async fn check() -> anyhow::Result<()> {
     announce("shared builds");
+
     let basic = crates(Build::Basic.packages()).await?;
     let full = crates(&["--workspace", "--all-features"]).await?;
 
     let xtask = crates(&["--package", "xtask", "--edges", "normal,build"]).await?;
+
     let advice = "give it the same features in xtask/Cargo.toml";
     is_shared(&xtask, &basic, advice)?;
     is_shared(&xtask, &full, advice)?;
@@ -51,6 +53,7 @@ fn is_shared(
             differences += &format!("\n    in the tests: {other}");
         }
     }
+
     ensure!(differences.is_empty(), "a crate is compiled twice; {advice}:{differences}");
     Ok(())
 }

@@ -20,17 +20,20 @@ pub(super) async fn start() -> anyhow::Result<Service> {
     if is_set(VARIABLE) {
         return Ok(service(State::Configured { location: format!("the one in {VARIABLE}") }));
     }
+
     let address = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
     let mut moto = command(PROGRAM, &["-H", "127.0.0.1", "-p", &address.port().to_string()]);
     // Its AWS library must not look for the credentials of this machine.
     moto.env("AWS_EC2_METADATA_DISABLED", "true").kill_on_drop(true);
     moto.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+
     let mut child = match moto.spawn() {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             return Ok(service(State::Missing { how: "run `cargo xtask setup`".to_owned() }));
         }
         spawned => spawned.with_context(|| format!("cannot start {PROGRAM}"))?,
     };
+
     let listening = async {
         while TcpStream::connect(address).await.is_err() {
             if let Some(status) = child.try_wait()? {
@@ -42,6 +45,7 @@ pub(super) async fn start() -> anyhow::Result<Service> {
     };
     let listening = tokio::time::timeout(STARTS_WITHIN, listening).await;
     listening.with_context(|| format!("{PROGRAM} did not start in time"))??;
+
     let url = format!("http://{address}");
     let version = format!("at {url}");
     let process = Process::Moto(Box::new(child));

@@ -34,22 +34,26 @@ pub(super) async fn packages(missing: &[&Requirement]) -> anyhow::Result<()> {
     let is_ubuntu = std::fs::read_to_string("/etc/os-release")
         .is_ok_and(|release| release.lines().any(|line| line == "ID=ubuntu"));
     let names = names(missing, has_apt, is_ubuntu);
+
     if !is_possible() {
         let instructions = instructions(&names, has_apt, has("brew"), has("sudo"));
         bail!(
             "install these packages and run this again; the rest is automatic:\n\n{instructions}\n"
         );
     }
+
     let apt_get = |arguments: &[&str]| {
         let mut command = command("env", &["DEBIAN_FRONTEND=noninteractive"]);
         command.args(arguments).stdout(Stdio::null());
         command
     };
     run_command(apt_get(&["apt-get", "update", "-qq"])).await?;
+
     let all = [&APT_GET[..], &names].concat();
     if run_command(apt_get(&all)).await.is_ok() {
         return Ok(());
     }
+
     // Retry one by one, so that an unavailable package does not block the others.
     let mut failed = Vec::new();
     for name in names {
@@ -57,9 +61,11 @@ pub(super) async fn packages(missing: &[&Requirement]) -> anyhow::Result<()> {
             failed.push(name);
         }
     }
+
     if !failed.is_empty() {
         bail!("apt-get could not install {}; see its output above", failed.join(", "));
     }
+
     Ok(())
 }
 
@@ -81,6 +87,7 @@ fn names(missing: &[&Requirement], has_apt: bool, is_ubuntu: bool) -> Vec<&'stat
 fn instructions(names: &[&str], has_apt: bool, has_brew: bool, has_sudo: bool) -> String {
     let names = names.join(" ");
     let apt_get = APT_GET.join(" ");
+
     match (has_apt, has_brew, has_sudo) {
         (true, _, true) => format!("    sudo apt-get update && sudo {apt_get} {names}"),
         (true, _, false) => format!("    su -c 'apt-get update && {apt_get} {names}'"),
@@ -99,6 +106,7 @@ pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
     let mut programs = Vec::new();
     let mut from_npm = Vec::new();
     let mut projects = Vec::new();
+
     for need in missing {
         match need.source {
             Source::PyPi { package, programs: inside } => {
@@ -113,6 +121,7 @@ pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
             Source::System { .. } => {}
         }
     }
+
     if !from_pypi.is_empty() {
         if !Path::new(PYTHON).exists() {
             run_command(command("python3", &["-m", "venv", TOOLS])).await?;
@@ -123,12 +132,14 @@ pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
     for (name, path) in programs {
         link(name, path)?;
     }
+
     if !from_npm.is_empty() {
         npm_install(TOOLS, &from_npm).await?;
     }
     for directory in projects {
         npm_install(directory, &[]).await?;
     }
+
     Ok(())
 }
 
@@ -146,8 +157,10 @@ fn link(name: &str, path: &str) -> anyhow::Result<()> {
     let libraries = std::fs::read_dir(Path::new(TOOLS).join("lib"))?;
     let library = libraries.flatten().map(|entry| entry.path()).find(is_library);
     let packages = library.context("the Python environment has no packages")?;
+
     let program = packages.join("site-packages").join(path).canonicalize()?;
     std::fs::set_permissions(&program, Permissions::from_mode(0o755))?;
+
     let link = Path::new(TOOLS).join("bin").join(name);
     // A dangling link may already exist.
     let _ = std::fs::remove_file(&link);

@@ -24,6 +24,7 @@ pub(super) async fn prepare(selection: &Selection) -> anyhow::Result<()> {
     if Build::chosen() == Build::Full {
         setup::run(Purpose::Quick, false).await?;
     }
+
     if selection.is_doc_only() {
         return Ok(());
     }

@@ -14,7 +14,7 @@ pub(super) enum Tier {
     Basic,
     /// All tests.
     Full,
-    /// All tests, those that have two sizes at the larger one.
+    /// All tests. Those that have two sizes run at the larger one.
     Long,
 }
 

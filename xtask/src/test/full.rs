@@ -66,6 +66,7 @@ pub(super) async fn test(
         tests.args(arguments).envs(services.environment());
         result = result.and(report.run(tests).await);
     }
+
     result
 }
 
@@ -87,11 +88,12 @@ async fn run_nextest(
 
     let mut tests = nextest(&options, selection);
     tests.envs(services.environment());
-    // Outside this task, a test of a release passes with a notice if that is not prepared.
+    // Without this variable, a test whose release is not prepared passes with a notice.
     tests.env("POSTRIDER_TEST_ALL", "yes");
     if flags.tier == Tier::Long {
         tests.env("POSTRIDER_TEST_LONG", "yes");
     }
+
     run_as("cargo nextest run", tests).await
 }
 
@@ -116,6 +118,7 @@ fn outside_basic(list: &Value) -> String {
             terms.push(format!("(binary_id(={id}) & test(/^({})$/))", names.join("|")));
         }
     }
+
     terms.join(" | ")
 }
 
@@ -135,6 +138,7 @@ mod tests {
             "b": { "binary-name": "b", "testcases": { "unit": { "ignored": false } } },
             "c::sinks": { "binary-name": "sinks", "testcases": { "z": { "ignored": false } } },
         } });
+
         let expected = "none() | (binary_id(=a::library) & test(/^(x::long|y::long)$/)) \
             | binary_id(=c::sinks)";
         assert_eq!(outside_basic(&list), expected);

@@ -34,6 +34,7 @@ impl Report {
                 self.failed += 1;
                 continue;
             }
+
             self.passed += 1;
             if case.contains("<flakyFailure") || case.contains("<flakyError") {
                 let part = |name| attribute(case, name).unwrap_or_default();
@@ -48,6 +49,7 @@ impl Report {
         else {
             return;
         };
+
         for count in counts.split("; ") {
             match count.split_once(' ') {
                 Some((number, "passed")) => self.passed += number.parse().unwrap_or(0),
@@ -88,6 +90,7 @@ mod tests {
             <testcase name="b" classname="postrider::it"><flakyFailure/></testcase>
             <testcase name="c" classname="postrider::it"><failure type="x"/></testcase>
             </testsuite></testsuites>"#;
+
         let mut report = Report::default();
         report.add_junit(junit);
         let flaky = vec!["postrider::it b".to_owned()];

@@ -57,6 +57,7 @@ impl Selection {
             Some((first, rest)) if first == "--" => rest,
             _ => arguments,
         };
+
         let mut parts = arguments.splitn(2, |argument| argument == "--");
         let mut selection = Self {
             for_cargo: parts.next().unwrap_or_default().to_vec(),
@@ -64,12 +65,14 @@ impl Selection {
             targets,
             ..Self::default()
         };
+
         let mut rest = selection.for_cargo.clone().into_iter();
         while let Some(argument) = rest.next() {
             let (name, value) = match argument.split_once('=') {
                 Some((name, value)) => (name, Some(value.to_owned())),
                 None => (argument.as_str(), None),
             };
+
             if ["-p", "--package"].contains(&name) {
                 selection.packages.extend(value.or_else(|| rest.next()));
             } else if name == "--test" {
@@ -89,6 +92,7 @@ impl Selection {
                 selection.filters.push(argument);
             }
         }
+
         selection
     }
 
@@ -173,11 +177,14 @@ impl Selection {
     pub(super) fn for_doc(&self, libraries: &[String]) -> Option<Vec<&str>> {
         let is_library = |name: &&String| is_glob(name) || libraries.contains(name);
         let named: Vec<&String> = self.packages.iter().filter(is_library).collect();
-        let mut arguments = match (self.packages.is_empty(), named.is_empty()) {
-            (true, _) => vec!["--workspace"],
-            (false, true) => return None,
-            (false, false) => named.iter().flat_map(|name| ["--package", name.as_str()]).collect(),
+        let mut arguments = if self.packages.is_empty() {
+            vec!["--workspace"]
+        } else if named.is_empty() {
+            return None;
+        } else {
+            named.iter().flat_map(|name| ["--package", name.as_str()]).collect()
         };
+
         let rest = self.options.iter().map(String::as_str).chain(["--"]);
         arguments.extend(rest.chain(self.filters.iter().map(String::as_str)));
         arguments.extend(self.for_programs.iter().map(String::as_str));
@@ -200,6 +207,7 @@ mod tests {
             let [package, kind, name] = target.map(str::to_owned);
             TestTarget { package, kind, name }
         });
+
         let arguments: Vec<String> = arguments.iter().map(ToString::to_string).collect();
         Selection::of(&arguments, targets.into())
     }
