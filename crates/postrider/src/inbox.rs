@@ -69,6 +69,7 @@ impl Inbox {
     ) -> Result<bool, Error> {
         let event = event.into();
         event.check()?;
+
         let call = Call::from(calls::FirstTime {
             consumer: Some(&self.consumer),
             event_id: Some(event.id.as_str()),
@@ -135,6 +136,7 @@ impl<'a> Received<'a> {
             ("occurred_at", self.occurred_at.as_deref()),
             ("replay", self.replay.as_deref()),
         ];
+
         for (field, text) in texts {
             if text.is_some_and(|text| text.contains('\0')) {
                 return Err(Invalid::new(field, "contains a NUL character"));

@@ -327,6 +327,7 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
     if !exists {
         return Ok(Status::Missing);
     }
+
     let text = schema.render(&version_query(version()));
     let row = only_row(client, &text).await.map_err(|error| match error.sqlstate() {
         Some("42501") => error
@@ -335,6 +336,7 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
     })?;
     let found: i32 = row.try_get("version")?;
     let revision: i32 = row.try_get("revision")?;
+
     Ok(match found.cmp(&version()) {
         std::cmp::Ordering::Less => Status::Behind { version: found },
         std::cmp::Ordering::Greater => Status::Ahead { version: found },
@@ -370,6 +372,7 @@ pub async fn require_current(client: &Client, schema: &Schema) -> Result<(), Err
             format!("the schema `{name}` is at version {found}, this program needs {needed}")
         }
     };
+
     Err(Error::new(ErrorKind::Schema, message)
         .with_hint(format!("run: {}", schema.migrate_command())))
 }
@@ -437,10 +440,12 @@ fn record_applied(migration: &Migration<'_>, schema: &Schema) -> String {
             include_str!("../sql/migrate/note_installed.sql")
         ),
     };
+
     let column = match migration.version {
         ..=LAST_IN_SCHEMA_VERSION => "schema_version",
         _ => "applied_version",
     };
+
     let text =
         text.replace("{column}", column).replace("{version}", &migration.version.to_string());
     schema.render(&text.replace("{name}", migration.name))

@@ -214,8 +214,8 @@ impl Recorder {
         transaction: &mut T,
         events: &[NewEvent],
     ) -> Result<Vec<Uuid>, Error> {
-        let batch = batch_json(events.iter())?;
-        let ids = self.call(transaction, calls::RecordMany { events: Some(&batch) }.into()).await?;
+        let json = events_json(events.iter())?;
+        let ids = self.call(transaction, calls::RecordMany { events: Some(&json) }.into()).await?;
         parse_ids(ids)
     }
 
@@ -243,7 +243,7 @@ impl Recorder {
         Ok(())
     }
 
-    /// Completes up to 1,000 jobs that are held under one token, as [`Recorder::complete`] does.
+    /// Completes up to 1,000 jobs that are leased under one token, as [`Recorder::complete`] does.
     ///
     /// # Errors
     /// [`ErrorKind::Stale`] if the lease of any was lost. The transaction is then aborted.
@@ -308,6 +308,7 @@ impl<'a> Parts<'a> {
     fn of(event: &'a NewEvent) -> Result<Self, Error> {
         event.check()?;
         let headers = headers_to_send(&event.headers).as_ref().map(to_json).transpose()?;
+
         let (data, body, content_type) = match &event.payload {
             Payload::Json(text) => (Some(text.get()), None, None),
             Payload::Bytes { content_type, body } => {
@@ -318,9 +319,9 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// One event of a batch, with the field names of `record_many`.
+/// One event in the argument of `record_many`, with that function's field names.
 #[derive(Serialize)]
-struct BatchEvent<'a> {
+struct ListedEvent<'a> {
     r#type: &'a TypeName,
     subject: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -339,14 +340,15 @@ struct BatchEvent<'a> {
     id: Option<Uuid>,
 }
 
-fn batch_json<'a>(events: impl Iterator<Item = &'a NewEvent> + Clone) -> Result<String, Error> {
+fn events_json<'a>(events: impl Iterator<Item = &'a NewEvent> + Clone) -> Result<String, Error> {
     for (position, event) in (1..).zip(events.clone()) {
         event.check().map_err(|invalid| {
             let message = format!("event {position} of the batch: {invalid}");
             Error::new(ErrorKind::Invalid, message).with_field(invalid.field())
         })?;
     }
-    let batch: Vec<BatchEvent<'_>> = events
+
+    let listed: Vec<ListedEvent<'_>> = events
         .map(|event| {
             let (data, body, content_type) = match &event.payload {
                 Payload::Json(text) => (Some(&**text), None, None),
@@ -354,7 +356,8 @@ fn batch_json<'a>(events: impl Iterator<Item = &'a NewEvent> + Clone) -> Result<
                     (None, Some(hex(body)), Some(content_type.as_str()))
                 }
             };
-            BatchEvent {
+
+            ListedEvent {
                 r#type: &event.event_type,
                 subject: &event.subject,
                 data,
@@ -367,7 +370,8 @@ fn batch_json<'a>(events: impl Iterator<Item = &'a NewEvent> + Clone) -> Result<
             }
         })
         .collect();
-    to_json(&batch)
+
+    to_json(&listed)
 }
 
 /// Returns the headers with the caller's trace, or `None` if there are none.

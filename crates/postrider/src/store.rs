@@ -116,9 +116,11 @@ pub(crate) use fanout_failure::{DueFailure, Failure};
 pub(crate) use functions::Callable;
 use guard::Guard;
 pub(crate) use job::FoundJob;
-pub(crate) use job_bulk::Jobs;
-pub(crate) use job_claim::{AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, Claimed, Found};
-pub(crate) use job_settle::{Ended, PendingAgain};
+pub(crate) use job_bulk::{IdRange, Jobs};
+pub(crate) use job_claim::{
+    AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, JobPayload,
+};
+pub(crate) use job_settle::{JobToEnd, JobToReschedule, Whereabouts};
 pub(crate) use job_step::{NextRound, Waited};
 pub(crate) use lane::{HeldLane, InLane, LaneName};
 pub(crate) use lease_batches::RecentEvents;
@@ -272,21 +274,25 @@ impl Store {
         let mut queue = self.source.database.queue();
         let permit = OptionFuture::from(source.limit.as_ref().map(PoolLimit::acquire)).await;
         let permit = permit.transpose().map_err(|error| self.checkout_error(error))?;
+
         let object = loop {
-            let had = source.pool.get().await;
-            if !matches!(&had, Err(error) if is_full(error)) || !queue.again().await {
-                break had.map_err(|error| self.checkout_error(error))?;
+            let result = source.pool.get().await;
+            if !matches!(&result, Err(error) if is_full(error)) || !queue.again().await {
+                break result.map_err(|error| self.checkout_error(error))?;
             }
         };
+
         let is_new = Object::metrics(&object).recycle_count == 0;
         let is_shared = self.mode != StatementMode::Prepared;
         let connection = PooledConnection::new(
             Arc::clone(source),
-            (object, permit),
+            object,
+            permit,
             self.limit,
             self.guard.clone(),
             is_shared,
         );
+
         if is_new || source.database.settings_known().is_none() {
             Box::pin(connection.set_up()).await?;
         }

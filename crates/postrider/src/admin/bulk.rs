@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::Admin;
 use crate::model::bulk::{BulkAction, JobSelection};
 use crate::model::job::JobView;
-use crate::store::{Jobs, Store};
+use crate::store::{IdRange, Jobs, Store};
 use crate::{Error, ErrorKind, Invalid};
 
 /// The maximum number of jobs that can be selected by id.
@@ -154,8 +154,8 @@ impl Admin {
                 continue;
             }
             for id in &ids {
-                let range = (id.saturating_sub(1), *id);
-                let chunk = store.bulk(table, (action, false), &any, &states, range).await?;
+                let range = IdRange::only(*id);
+                let chunk = store.bulk(table, action, false, &any, &states, range).await?;
                 done.jobs += chunk.changed;
                 done.left += i64::from(!chunk.left.is_empty());
             }
@@ -198,9 +198,9 @@ impl Admin {
 
             let mut locked = Vec::new();
             loop {
-                let mode = (action, dry_run);
-                let range = (at.looked_up_to, at.last_id);
-                let chunk = store.bulk(table, mode, selection, &state_names, range).await?;
+                let range = IdRange { after: at.looked_up_to, up_to: at.last_id };
+                let chunk =
+                    store.bulk(table, action, dry_run, selection, &state_names, range).await?;
                 at.jobs += chunk.changed;
                 at.looked_up_to = chunk.last_id.unwrap_or(at.last_id);
                 locked.extend(chunk.left);
@@ -256,8 +256,8 @@ async fn retry_locked(
                 break;
             }
 
-            let range = (id - 1, *id);
-            let chunk = store.bulk(table, (action, false), selection, state_names, range).await?;
+            let range = IdRange::only(*id);
+            let chunk = store.bulk(table, action, false, selection, state_names, range).await?;
             changed += chunk.changed;
             remaining.extend(chunk.left);
         }

@@ -95,7 +95,7 @@ impl From<SessionInfo> for Process {
     fn from(session: SessionInfo) -> Self {
         let state = match session.state {
             SessionState::Lives => ProcessState::Alive,
-            SessionState::Late | SessionState::Holds => ProcessState::Dead,
+            SessionState::Late | SessionState::AwaitsRescue => ProcessState::Dead,
             SessionState::Lost => ProcessState::Lost,
         };
         let over_ms = (state != ProcessState::Alive).then_some(session.over_ms);

@@ -168,9 +168,9 @@ impl Admin {
         let mut last_job = None;
 
         loop {
-            let cutoff = (newest, last_job.unwrap_or(i64::MAX));
+            let up_to_job = last_job.unwrap_or(i64::MAX);
             let (events, jobs) =
-                self.store.left_of((subscription, queue), cutoff, COUNT_MAX).await?;
+                self.store.left_of(subscription, queue, newest, up_to_job, COUNT_MAX).await?;
             let left = Left { events: Count::of(events), jobs: Count::of(jobs) };
 
             if left.is_nothing() || tokio::time::Instant::now() >= deadline {

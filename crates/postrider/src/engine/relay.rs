@@ -35,8 +35,8 @@ use crate::{Database, Error, EventType};
 /// How long the relay stays awake after the last event. Sleeping makes writers notify, which costs
 /// them more than a few extra scans cost the relay.
 const LINGER: Duration = Duration::from_millis(10);
-/// The minimum interval between passes after a partial batch. A pass costs the server nearly as
-/// much for one event as for ten, at the writers' expense. An idle relay still reacts immediately.
+/// The minimum interval after a pass that was not full. A pass costs the server nearly as much for
+/// one event as for ten, at the writers' expense. An idle relay still reacts immediately.
 const PACE_MIN: Duration = Duration::from_millis(10);
 /// On a busy server the interval grows to four times the duration of a pass, up to this limit.
 const PACE_MAX: Duration = Duration::from_millis(40);
@@ -50,8 +50,8 @@ const HELP_EVERY: Duration = Duration::from_millis(50);
 /// How long the relay fans out continuously before it attends to failed events.
 const SCAN_MAX: Duration = Duration::from_secs(1);
 /// A subscription is *special* if it filters, coalesces or has lanes. After an event for one, or
-/// for a batched one, the relay uses the general fan-out for this many passes. That statement costs
-/// more than the plain one, which however would read such events only to leave them.
+/// for a batched one, the relay uses the general fan-out for this many passes. The plain statement
+/// is cheaper, but would read such events only to decline them.
 const SPECIAL_FOR: u32 = 20;
 /// The bounds of the backoff after a failed pass.
 const BACKOFF_MIN: Duration = Duration::from_secs(2);
@@ -61,9 +61,9 @@ const BACKOFF_MAX: Duration = Duration::from_secs(60);
 #[derive(Debug, Clone)]
 pub(crate) struct RelayConfig {
     /// The maximum number of events per fan-out transaction.
-    pub(crate) batch_max: i32,
-    /// The same while events go to a batched subscription, whose batches it has to fill.
-    pub(crate) batched_max: i32,
+    pub(crate) events_max: i32,
+    /// Replaces `events_max` while events go to a batched subscription, so that its batches fill.
+    pub(crate) events_max_if_batched: i32,
     /// How often a sleeping relay scans without being notified.
     pub(crate) sweep: Duration,
     /// Whether `LISTEN` and session locks are available; otherwise the relay only polls.
@@ -91,7 +91,7 @@ pub(crate) struct Relay {
     /// Events whose attempt has yet to be refunded, for example because the database is down.
     refunds: Vec<i64>,
     retry_search: RetrySearch,
-    /// The earliest start of the next pass, after a partial batch.
+    /// The earliest start of the next pass, after one that was not full.
     rests_until: Option<Instant>,
     /// Successful fan-outs since the last failed pass or round of retries. While some events
     /// succeed, a failure is blamed on its event.
@@ -99,7 +99,7 @@ pub(crate) struct Relay {
     last_help: Instant,
     /// For how many more passes the relay expects events for a special subscription.
     special_for: u32,
-    /// For how many more passes it expects events for a batched subscription.
+    /// For how many more passes the relay expects events for a batched subscription.
     batched_for: u32,
     /// Whether a notification woke the relay and no pass has run since.
     was_notified: bool,
@@ -146,49 +146,59 @@ impl Relay {
         mut stop: watch::Receiver<bool>,
     ) {
         if self.others_may_have_died(session, lease).await.unwrap_or(true) {
-            self.suspects = self.config.batch_max;
+            self.suspects = self.config.events_max;
         }
+
         let mut backoff = BACKOFF_MIN;
         while !*stop.borrow() {
             match self.scan(&stop).await {
-                Ok(true) => {
+                Ok(has_more) => {
                     backoff = BACKOFF_MIN;
                     self.signals.health.set_ok(Part::Relay);
-                }
-                Ok(false) => {
-                    backoff = BACKOFF_MIN;
-                    self.signals.health.set_ok(Part::Relay);
-                    tokio::select! {
-                        () = self.idle() => {}
-                        _ = stop.wait_for(|stop| *stop) => {}
+
+                    if !has_more {
+                        tokio::select! {
+                            () = self.idle() => {}
+                            _ = stop.wait_for(|stop| *stop) => {}
+                        }
                     }
                 }
                 Err(error) => {
                     let wait = jittered(backoff);
-                    tracing::warn!(
-                        error = &error as &dyn std::error::Error,
-                        wait_ms = wait.as_millis(),
-                        "a relay pass failed"
-                    );
-                    self.signals.health.failed(Part::Relay, &error);
-                    if error.is_server_outage() {
-                        // After a failover, the locks may be on the old primary.
-                        self.wake_lock.forget();
-                    }
-                    self.wake_lock.release().await;
-                    self.watermark.forget();
-                    self.succeeded = 0;
+                    self.reset_after(&error, wait).await;
+
                     tokio::select! {
                         () = tokio::time::sleep(wait) => {}
                         () = self.signals.wakes.listening_again() => {}
                         _ = stop.wait_for(|stop| *stop) => {}
                     }
+
                     backoff = (backoff * 2).min(BACKOFF_MAX);
                     self.suspects = self.suspects.max(self.events_max());
                 }
             }
         }
+
         self.wake_lock.forget();
+    }
+
+    /// Reports a failed pass, releases the wake lock, and forgets what the failure may have made
+    /// untrue. `wait` is the time until the next try.
+    async fn reset_after(&mut self, error: &Error, wait: Duration) {
+        tracing::warn!(
+            error = error as &dyn std::error::Error,
+            wait_ms = wait.as_millis(),
+            "a relay pass failed"
+        );
+        self.signals.health.failed(Part::Relay, error);
+
+        if error.is_server_outage() {
+            // After a failover, the locks may be on the old primary.
+            self.wake_lock.forget();
+        }
+        self.wake_lock.release().await;
+        self.watermark.forget();
+        self.succeeded = 0;
     }
 
     /// Whether another relay may have crashed recently, possibly because of an owed event.
@@ -204,6 +214,7 @@ impl Relay {
         while self.suspects > 0 && !*stop.borrow() {
             self.try_suspects(stop).await?;
         }
+
         let until = Instant::now() + SCAN_MAX;
         let mut more = true;
         while more && Instant::now() < until && !*stop.borrow() {
@@ -213,11 +224,12 @@ impl Relay {
             // that woke the relay.
             self.wake_lock.release().await;
         }
+
         self.retry_if_due(stop).await?;
         Ok(more)
     }
 
-    /// Lets events accumulate after a partial batch.
+    /// Lets events accumulate after a pass that was not full.
     async fn keep_pace(&mut self) {
         let Some(until) = self.rests_until.take() else { return };
         tokio::time::sleep_until(until).await;
@@ -232,7 +244,7 @@ impl Relay {
         self.config.uses_sessions && self.signals.wakes.is_listening()
     }
 
-    /// Runs one batch. Returns the number of events fanned out or held back.
+    /// Runs one fan-out. Returns the number of events that were fanned out or deferred.
     async fn pass(&mut self) -> Result<i64, Error> {
         self.watermark.begin(&self.store).await?;
         if self.special_for > 0 && self.watermark.must_search() {
@@ -240,6 +252,7 @@ impl Relay {
             self.watermark.search(&self.store).await?;
             return Ok(1);
         }
+
         let claim = self.watermark.claim(self.events_max());
         let started = Instant::now();
         if std::mem::take(&mut self.was_notified)
@@ -249,29 +262,52 @@ impl Relay {
             // Other events may have committed along with this one.
             return Ok(1);
         }
+
         let mut fanned = self.fan_out(claim).await?;
         while !fanned.undeclared.is_empty() {
             self.declare_unknown(std::mem::take(&mut fanned.undeclared)).await?;
             fanned = self.fan_out(claim).await?;
         }
-        if fanned.events > 0 {
-            let next =
-                |has_met, left: u32| if has_met { SPECIAL_FOR } else { left.saturating_sub(1) };
-            self.special_for = next(fanned.has_special, self.special_for);
-            self.batched_for = next(fanned.has_batched, self.batched_for);
-        }
+        self.update_expectations(&fanned);
+
         self.watermark.passed(claim, &fanned, started.elapsed());
         if fanned.events > 0 {
             // Signal before any further query, because workers are waiting for the jobs.
             self.signals.wakes.fanned();
             self.signals.counters.fanned_out(fanned.events);
         }
+
         let session = self.handover.session();
         self.watermark.advance(&self.store, session, self.special_for > 0).await?;
-        let is_full = fanned.events >= i64::from(self.config.batch_max);
+        self.conclude_pass(&fanned, started).await?;
+
+        // Events may still lie below the scan position, so run a full scan now.
+        let found = fanned.events + fanned.deferred;
+        if found == 0 && self.watermark.leaves_some() {
+            self.watermark.reset_position();
+            return Box::pin(self.pass()).await;
+        }
+        Ok(found)
+    }
+
+    /// Notes for how many more passes special and batched subscriptions are expected.
+    fn update_expectations(&mut self, fanned: &Fanned) {
+        if fanned.events == 0 {
+            return;
+        }
+
+        let next = |has_met, left: u32| if has_met { SPECIAL_FOR } else { left.saturating_sub(1) };
+        self.special_for = next(fanned.has_special, self.special_for);
+        self.batched_for = next(fanned.has_batched, self.batched_for);
+    }
+
+    /// Paces the next pass and logs this one. After a full pass, asks the followers for help.
+    async fn conclude_pass(&mut self, fanned: &Fanned, started: Instant) -> Result<(), Error> {
+        let is_full = fanned.events >= i64::from(self.config.events_max);
         let pace = (started.elapsed() * 4).clamp(PACE_MIN, PACE_MAX);
         self.rests_until =
             (fanned.events + fanned.deferred > 0 && !is_full).then_some(started + pace);
+
         if fanned.events > 0 {
             self.succeeded += 1;
             self.wake_lock_refused = false;
@@ -280,18 +316,13 @@ impl Relay {
                 self.ask_for_help().await?;
             }
         }
+
         if fanned.filter_failed {
             tracing::warn!(
                 "the filter of a subscription failed; see `postrider subscriptions list`"
             );
         }
-        // Events may still lie below the scan position, so run a full scan now.
-        let found = fanned.events + fanned.deferred;
-        if found == 0 && self.watermark.leaves_some() {
-            self.watermark.reset_position();
-            return Box::pin(self.pass()).await;
-        }
-        Ok(found)
+        Ok(())
     }
 
     /// Fans out the events of a claim, and leaves their jobs to the workers. The plain statement is
@@ -312,7 +343,11 @@ impl Relay {
 
     /// The most events that the next pass takes.
     fn events_max(&self) -> i32 {
-        if self.batched_for > 1 { self.config.batched_max } else { self.config.batch_max }
+        if self.batched_for > 1 {
+            self.config.events_max_if_batched
+        } else {
+            self.config.events_max
+        }
     }
 
     /// Declares types on first sight, before their events are claimed.
@@ -335,6 +370,7 @@ impl Relay {
     /// Waits until the next scan is needed. Cancel-safe: the next scan releases the wake lock.
     async fn idle(&mut self) {
         self.wake_lock.release().await;
+
         let search = self.watermark.until_search().unwrap_or(Duration::MAX);
         let sweep = jittered(self.config.sweep).min(search).min(self.retry_search.sleep_max());
         if !self.config.uses_sessions {
@@ -345,22 +381,26 @@ impl Relay {
             let _ = tokio::time::timeout(sweep, self.signals.wakes.relay.notified()).await;
             return;
         }
-        // While a silent writer stays open, one scan per attempt is enough.
+
+        // Lingering is skipped while a silent writer's transaction is open, because each try for
+        // the wake lock is followed by a scan anyway.
         if !self.wake_lock_refused && !self.linger().await {
             return;
         }
+
         match self.wake_lock.acquire().await {
             Ok(true) => {
                 self.wake_lock_refused = false;
                 self.sleep_with_wake_lock(sweep).await;
             }
-            // A silent writer is open. A notification that came meanwhile has left a permit.
+            // A silent writer's transaction is open. A notification that came meanwhile is not
+            // lost: it ends this wait at once.
             Ok(false) => {
                 self.wake_lock_refused = true;
                 let _ = tokio::time::timeout(WAKE_LOCK_AGAIN, self.signals.wakes.relay.notified())
                     .await;
             }
-            // Reconnecting immediately would spin.
+            // The lock connection failed. Waits, because reconnecting immediately would spin.
             Err(error) => {
                 tracing::debug!(%error, "could not acquire the wake lock");
                 let wait = sweep.min(BACKOFF_MIN);

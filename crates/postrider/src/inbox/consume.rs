@@ -73,14 +73,14 @@ impl Inbox {
         E: From<Error>,
     {
         let mut transaction = connection.begin().await.map_err(Error::from)?;
-        let consumed = match self.first_time(&mut transaction, event).await? {
-            true => Consumed::Applied,
-            false => Consumed::AppliedBefore,
-        };
-        if consumed == Consumed::Applied {
+        let consumed = if self.first_time(&mut transaction, event).await? {
             work(&mut transaction).await?;
-        }
+            Consumed::Applied
+        } else {
+            Consumed::AppliedBefore
+        };
         C::commit(transaction).await.map_err(Error::from)?;
+
         acknowledge().await?;
         Ok(consumed)
     }

@@ -48,9 +48,11 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
             let statement: String = row.try_get("statement")?;
             if !reported && way == "alone" {
                 let bytes: Option<i64> = row.try_get("bytes_left")?;
+
                 (self.progress)(&estimate(index, bytes.unwrap_or(0)));
                 reported = true;
             }
+
             match way.as_str() {
                 "wait" => tokio::time::sleep(POLL_INTERVAL).await,
                 "transaction" => self.statement(&statement).await?,

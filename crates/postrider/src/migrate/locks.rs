@@ -62,6 +62,7 @@ pub(super) fn of_text(text: &str) -> Vec<TableLock> {
     for statement in code.join(" ").split(';') {
         let words = statement.split([' ', '(', ')', ',']);
         let words: Vec<&str> = words.filter(|word| !["", "only"].contains(word)).collect();
+
         for (at, word) in words.iter().enumerate() {
             let found = word.strip_prefix("{schema}.").zip(lock(&words[..at], &words[at + 1..]));
             let Some((table, (mode, scans))) = found else { continue };
@@ -74,7 +75,7 @@ pub(super) fn of_text(text: &str) -> Vec<TableLock> {
         }
     }
 
-    // The lock on the history includes this partition of it.
+    // `job_discarded` is a partition of `job_history`, so an exclusive lock on that includes it.
     if locks.iter().any(|it| it.table == "job_history" && it.mode == LockMode::AccessExclusive) {
         locks.retain(|it| it.table != "job_discarded");
     }

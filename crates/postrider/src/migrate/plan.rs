@@ -61,11 +61,13 @@ pub async fn plan(client: &Client, schema: &Schema) -> Result<Plan, Error> {
             (row.try_get("version")?, row.try_get("revision")?)
         }
     };
+
     let mut sizes: HashMap<String, i64> = HashMap::new();
     let query = schema.render(include_str!("../../sql/migrate/table_sizes.sql"));
     for row in client.query_typed(&query, &[]).await? {
         sizes.insert(row.try_get("name")?, row.try_get("bytes")?);
     }
+
     let open_transaction = match client.query_typed(&holder_query(schema), &[]).await?.first() {
         Some(row) if row.try_get::<_, bool>("may_be_long")? => Some(describe_holder(row)?),
         _ => None,
@@ -85,6 +87,7 @@ fn steps(from_version: i32, revision: i32, sizes: &HashMap<String, i64>) -> Vec<
         Step { name, locks, bytes, estimated_ms: CATALOG_MS + bytes / (BYTES_PER_SECOND / 1000) }
     };
     let lock = |table: &str, mode, scans| TableLock { table: table.to_owned(), mode, scans };
+
     let mut steps = Vec::new();
     for migration in MIGRATIONS.iter().filter(|migration| migration.version > from_version) {
         for index in migration.indexes {
@@ -94,6 +97,7 @@ fn steps(from_version: i32, revision: i32, sizes: &HashMap<String, i64>) -> Vec<
         let name = format!("{:04}_{}", migration.version, migration.name);
         steps.push(step(name, locks::of_text(migration.text)));
     }
+
     if revision < FUNCTIONS_REVISION {
         steps.push(step(format!("functions, revision {FUNCTIONS_REVISION}"), Vec::new()));
         let defaults = sizes.keys().filter(|table| table.ends_with("_default"));
@@ -113,6 +117,7 @@ mod tests {
     fn only_steps_that_read_a_table_take_longer_with_its_size() {
         let sizes = ["job", "endpoint"].map(|table| (table.to_owned(), 60 * BYTES_PER_SECOND));
         let steps = steps(25, FUNCTIONS_REVISION, &HashMap::from(sizes));
+
         let seconds = |name: &str| {
             steps.iter().find(|step| step.name.starts_with(name)).unwrap().estimated_ms / 1000
         };

@@ -37,12 +37,14 @@ fn script(schema: &Schema, from: i32) -> String {
     let first = from.to_string();
     let last = version().to_string();
     let mut text = statement(schema, template, &begin, &[("{first}", &first), ("{last}", &last)]);
+
     for migration in super::MIGRATIONS.iter().filter(|migration| migration.version > from) {
         let what = format!("Migration {}, {}.", migration.version, migration.name);
         // A tool may continue after an error, so each migration requires its predecessor.
         let is_missing = format!("v.version = {}", migration.version - 1);
         text.push_str(&guarded(schema, &what, &is_missing, &text_of(migration, schema)));
     }
+
     let is_current = format!("v.version = {}", version());
     let is_missing = format!("{is_current} and v.revision < {FUNCTIONS_REVISION}");
     text.push_str(&guarded(schema, "The functions.", &is_missing, &functions(schema)));
@@ -61,9 +63,13 @@ fn script(schema: &Schema, from: i32) -> String {
 fn text_of(migration: &Migration<'_>, schema: &Schema) -> String {
     let locks = locks::of_text(migration.text);
     let mut text = String::new();
+
     for index in migration.indexes {
         // Upgrading the lock after the build would deadlock with statements that began meanwhile.
-        if locks.iter().any(|l| l.table == index.table && l.mode == LockMode::AccessExclusive) {
+        if locks
+            .iter()
+            .any(|lock| lock.table == index.table && lock.mode == LockMode::AccessExclusive)
+        {
             text += &index.render(include_str!("../../sql/migrate/index_lock.sql"), schema);
         }
         text += &index.render(include_str!("../../sql/migrate/index_plain.sql"), schema);
@@ -85,6 +91,7 @@ fn guarded(schema: &Schema, what: &str, is_missing: &str, text: &str) -> String 
 
 fn statement(schema: &Schema, template: &str, text: &str, values: &[(&str, &str)]) -> String {
     let (outer, inner) = quotes(text);
+
     let version_query = super::version_query(version());
     let lines = version_query.lines().filter(|line| !line.starts_with("--")).map(str::trim);
     let mut statement = template
@@ -94,6 +101,7 @@ fn statement(schema: &Schema, template: &str, text: &str, values: &[(&str, &str)
     for (name, value) in values {
         statement = statement.replace(name, value);
     }
+
     // Render each part separately, because the schema name may look like a placeholder.
     let (before, after) = statement.split_once("{text}").unwrap_or((&statement, ""));
     let before = schema.render(before);

@@ -51,6 +51,19 @@ impl Work<'_> {
             Self::Statement(statement) => format!("`{statement}`"),
         }
     }
+
+    /// Names this work in its error. A lock conflict is left as it is, so that it is retried.
+    fn failure(self, error: Error) -> Error {
+        if is_lock_conflict(&error) {
+            return error;
+        }
+
+        let failed = Error::new(ErrorKind::Database, format!("{} failed", self.name()));
+        match error.hint().map(str::to_owned) {
+            Some(hint) => failed.with_hint(hint).with_source(error),
+            None => failed.with_source(error),
+        }
+    }
 }
 
 /// The state of one migration run.
@@ -72,6 +85,7 @@ pub(crate) async fn apply(
 ) -> Result<Vec<String>, Error> {
     let settings = Settings::ask(client).await?;
     let mut run = Run { client, schema, settings, timeout, progress };
+
     let last = migrations.last().map_or(0, |migration| migration.version);
     run.with_retries(Work::Begin, last).await?;
     let found = run.query(&schema.render(&version_query(last)), &[]).await?;
@@ -81,7 +95,7 @@ pub(crate) async fn apply(
     }
 
     let mut applied = Vec::new();
-    // A concurrent run may apply one first, so each transaction checks the version again.
+    // A concurrent run may apply a migration first, so each transaction checks the version again.
     for migration in migrations.iter().filter(|migration| migration.version > found) {
         for index in migration.indexes {
             run.build(index).await?;
@@ -90,17 +104,20 @@ pub(crate) async fn apply(
             applied.push(format!("{:04}_{}", migration.version, migration.name));
         }
     }
+
     if run.with_retries(Work::Functions, last).await? {
         applied.push(format!("functions, revision {FUNCTIONS_REVISION}"));
-        // One day at a time, so that no lock is held for long. An engine creates any that are
-        // skipped.
+        // Creates the partitions one day at a time, so that no lock is held for long. An engine
+        // creates any that are skipped.
         for days_ahead in 0..=PARTITION_DAYS_AHEAD {
             run.query(&partitions(schema, days_ahead), &[]).await?;
         }
     }
+
     if !applied.is_empty() {
         run.grant().await?;
     }
+
     run.with_retries(Work::Repair, last).await?;
     Ok(applied)
 }
@@ -151,9 +168,11 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
             SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
             _ => None,
         });
+
         let limit = format!("set lock_timeout = {}", self.timeout.as_millis().max(1));
         self.client.batch_execute(&limit).await?;
         let done = self.client.batch_execute(statement).await;
+
         self.client.batch_execute(&before.unwrap_or_default()).await?;
         match done.map_err(Error::from) {
             Err(error) if is_lock_conflict(&error) => {
@@ -169,19 +188,23 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
         let started = Instant::now();
         let mut wait = RETRY_DELAY;
         let mut tries = 0;
+
         loop {
             let error = match self.attempt(work, last).await {
                 Err(error) if is_lock_conflict(&error) => error,
                 done => return done,
             };
+
             tries += 1;
             if started.elapsed() >= self.timeout {
                 return Err(self.timeout_error(work, error).await?);
             }
+
             if tries % (REPORT_AFTER * 4) == REPORT_AFTER {
                 let holder = self.holder().await?;
                 (self.progress)(&format!("{} is waiting for {holder}", work.name()));
             }
+
             tokio::time::sleep(wait).await;
             wait = RETRY_DELAY_MAX.min(wait * 2);
         }
@@ -191,6 +214,7 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
         let seconds = self.timeout.as_secs();
         let holder = self.holder().await?;
         let message = format!("{} waited {seconds} s for {holder}", work.name());
+
         let hint = format!(
             "end that transaction or let it finish, then run again: {}; progress so far is kept",
             self.schema.migrate_command()
@@ -202,6 +226,7 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
     async fn attempt(&mut self, work: Work<'_>, last: i32) -> Result<bool, Error> {
         let schema = self.schema;
         let transaction = self.locked().await?;
+
         let text = match work {
             Work::Begin => schema.render(include_str!("../../sql/migrate/begin.sql")),
             Work::Statement(statement) => statement.to_owned(),
@@ -218,6 +243,7 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
                 if found > last {
                     return Err(newer(schema, found));
                 }
+
                 if found >= migration.version {
                     return Ok(false);
                 }
@@ -228,6 +254,7 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
                 let row = only_row(&transaction, &text).await?;
                 let found: i32 = row.try_get("version")?;
                 let revision: i32 = row.try_get("revision")?;
+
                 if found > last {
                     return Err(newer(schema, found));
                 }
@@ -237,18 +264,8 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
                 functions(schema)
             }
         };
-        transaction.batch_execute(&text).await.map_err(|error| {
-            let error = Error::from(error);
-            if is_lock_conflict(&error) {
-                return error;
-            }
-            let message = format!("{} failed", work.name());
-            let failed = Error::new(ErrorKind::Database, message);
-            match error.hint().map(str::to_owned) {
-                Some(hint) => failed.with_hint(hint).with_source(error),
-                None => failed.with_source(error),
-            }
-        })?;
+
+        transaction.batch_execute(&text).await.map_err(|error| work.failure(error.into()))?;
 
         // An older engine may have started since the run's first check.
         if let Work::Migration(Migration { version: LOCKED_OUT_BY, .. }) = work
@@ -292,6 +309,7 @@ pub(super) fn describe_holder(row: &Row) -> Result<String, Error> {
     let pid: i32 = row.try_get("pid")?;
     let who: &str = row.try_get("who")?;
     let uses: &str = row.try_get("uses")?;
+
     let mut holder = format!("process {pid} ({who}), which uses {uses}");
     if let Some(since) = row.try_get::<_, Option<&str>>("since")? {
         let _ = write!(holder, " in a transaction since {since}");

@@ -59,10 +59,12 @@ impl QueryFragment<Pg> for Call<'_> {
                 let problem = format!("placeholder ${number} is missing or out of order");
                 DieselError::QueryBuilderError(problem.into())
             })?;
+
             out.push_sql(before);
             out.push_bind_param::<Nullable<Text>, _>(text)?;
             rest = after;
         }
+
         out.push_sql(rest);
         Ok(())
     }

@@ -81,6 +81,7 @@ impl Enqueued {
                 _ => None,
             }
         });
+
         read.ok_or_else(|| {
             Error::new(ErrorKind::Bug, format!("`enqueue` unexpectedly returned {text:?}"))
                 .with_hint("report this bug with your Postrider and PostgreSQL versions")
@@ -131,6 +132,7 @@ impl Recorder {
     ) -> Result<Enqueued, Error> {
         let texts = TextParams::of(job)?;
         let headers = headers_to_send(headers).as_ref().map(to_json).transpose()?;
+
         let job_options = calls::JobOptions {
             kind: Some(job.kind.as_str()),
             arguments: Some(job.arguments.get()),
@@ -165,8 +167,8 @@ impl Recorder {
         jobs: &[NewJob],
     ) -> Result<Vec<Enqueued>, Error> {
         let none = Headers::new();
-        let batch = batch_json(jobs.iter().map(|job| BatchJob::of(job, &none, Map::new())))?;
-        self.enqueue_batch(transaction, &batch).await
+        let json = jobs_json(jobs.iter().map(|job| ListedJob::of(job, &none, Map::new())))?;
+        self.enqueue_json(transaction, &json).await
     }
 
     /// Like [`Recorder::enqueue`], for a job that may have newer options.
@@ -181,6 +183,7 @@ impl Recorder {
         if request.options.is_empty() {
             return self.enqueue_one(transaction, &request.job, &request.headers).await;
         }
+
         let mut enqueued =
             self.enqueue_requests(transaction, std::slice::from_ref(request)).await?;
         enqueued.pop().map_or_else(|| Enqueued::parse(""), Ok)
@@ -196,33 +199,32 @@ impl Recorder {
         requests: &[JobRequest],
     ) -> Result<Vec<Enqueued>, Error> {
         let jobs =
-            requests.iter().map(|new| BatchJob::of(&new.job, &new.headers, new.options.clone()));
-        let batch = batch_json(jobs)?;
-        self.enqueue_batch(transaction, &batch).await
+            requests.iter().map(|new| ListedJob::of(&new.job, &new.headers, new.options.clone()));
+        let json = jobs_json(jobs)?;
+        self.enqueue_json(transaction, &json).await
     }
 
-    async fn enqueue_batch<T: Transaction>(
+    async fn enqueue_json<T: Transaction>(
         &self,
         transaction: &mut T,
-        batch: &str,
+        json: &str,
     ) -> Result<Vec<Enqueued>, Error> {
-        let result =
-            self.call(transaction, calls::EnqueueMany { jobs: Some(batch) }.into()).await?;
+        let result = self.call(transaction, calls::EnqueueMany { jobs: Some(json) }.into()).await?;
         result.unwrap_or_default().split_terminator(',').map(Enqueued::parse).collect()
     }
 }
 
-/// Writes a batch as `enqueue_many` reads it. An error gets the position of its job.
-fn batch_json<'a>(
-    jobs: impl Iterator<Item = Result<BatchJob<'a>, Error>>,
+/// Writes jobs as `enqueue_many` reads them. An error gets the position of its job.
+fn jobs_json<'a>(
+    jobs: impl Iterator<Item = Result<ListedJob<'a>, Error>>,
 ) -> Result<String, Error> {
-    let placed = |(job, position): (Result<BatchJob<'a>, Error>, usize)| {
+    let numbered = |(job, position): (Result<ListedJob<'a>, Error>, usize)| {
         job.map_err(|error| {
             let message = format!("job {position} of the batch: {error}");
             Error::new(error.kind(), message).with_field(error.field().unwrap_or("jobs"))
         })
     };
-    to_json(&jobs.zip(1..).map(placed).collect::<Result<Vec<_>, _>>()?)
+    to_json(&jobs.zip(1..).map(numbered).collect::<Result<Vec<_>, _>>()?)
 }
 
 /// The optional parts of a job, as text parameters for the SQL function.
@@ -241,12 +243,14 @@ struct TextParams {
 impl TextParams {
     fn of(job: &NewJob) -> Result<Self, Error> {
         job.check()?;
+
         let mut texts = Self {
             run_at: job.run_at_text()?,
             delay: job.delay.map(interval),
             max_attempts: job.max_attempts.map(|attempts| attempts.to_string()),
             ..Self::default()
         };
+
         if let Some(unique) = &job.unique {
             let debounced = unique.debounced();
             texts.unique_by = Some(array(unique.names().iter().map(String::as_str)));
@@ -259,9 +263,9 @@ impl TextParams {
     }
 }
 
-/// One job of a batch, with the field names of `enqueue_many`.
+/// One job in the argument of `enqueue_many`, with that function's field names.
 #[derive(Serialize)]
-struct BatchJob<'a> {
+struct ListedJob<'a> {
     kind: &'a str,
     arguments: &'a RawValue,
     #[serde(skip_serializing_if = "str::is_empty")]
@@ -272,13 +276,14 @@ struct BatchJob<'a> {
     options: Map<String, Value>,
 }
 
-impl<'a> BatchJob<'a> {
+impl<'a> ListedJob<'a> {
     fn of(
         job: &'a NewJob,
         headers: &'a Headers,
         mut options: Map<String, Value>,
     ) -> Result<Self, Error> {
         let texts = TextParams::of(job)?;
+
         let mut put = |name: &str, value: Option<Value>| {
             options.extend(value.map(|value| (name.to_owned(), value)));
         };
@@ -293,6 +298,7 @@ impl<'a> BatchJob<'a> {
         put("unique_for", texts.unique_for.map(Into::into));
         put("debounce", texts.debounce.map(Into::into));
         put("debounce_max", texts.debounce_max.map(Into::into));
+
         Ok(Self {
             kind: &job.kind,
             arguments: &job.arguments,

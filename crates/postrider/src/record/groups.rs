@@ -59,6 +59,7 @@ impl Recorder {
             event_type: Some(event_type),
             tenant: Some(tenant),
         };
+
         self.call(transaction, call.into()).await?;
         Ok(())
     }

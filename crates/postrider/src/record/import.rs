@@ -2,7 +2,7 @@
 
 use postrider_core::{NewEvent, Uuid};
 
-use super::{Recorder, Transaction, batch_json, parse_ids};
+use super::{Recorder, Transaction, events_json, parse_ids};
 use crate::sql::calls;
 use crate::{Error, ErrorKind};
 
@@ -20,7 +20,7 @@ pub struct ImportedEvent {
 }
 
 impl Recorder {
-    /// Records a batch like [`Recorder::record_many`]. Outside a transaction, an operator's copies
+    /// Records events like [`Recorder::record_many`]. Outside a transaction, an operator's copies
     /// may also be over `data_bytes_max`, or of a type that only Postrider records.
     #[doc(hidden)]
     pub async fn import<T: Transaction>(
@@ -28,8 +28,8 @@ impl Recorder {
         connection: &mut T,
         events: &[ImportedEvent],
     ) -> Result<Vec<Uuid>, Error> {
-        let batch = batch_json(events.iter().map(|imported| &imported.event))?;
-        let call = calls::RecordMany { events: Some(&batch) };
+        let json = events_json(events.iter().map(|imported| &imported.event))?;
+        let call = calls::RecordMany { events: Some(&json) };
         let refusal = match self.call(connection, call.into()).await {
             Ok(ids) => return parse_ids(ids),
             Err(error) => error,
@@ -43,7 +43,7 @@ impl Recorder {
 
         let flags = Vec::from_iter(events.iter().map(|imported| imported.is_copy.to_string()));
         let flags = format!("{{{}}}", flags.join(","));
-        let call = calls::RecordCopies { events: Some(&batch), are_copies: Some(&flags) };
+        let call = calls::RecordCopies { events: Some(&json), are_copies: Some(&flags) };
         match self.call(connection, call.into()).await {
             Err(error) if error.sqlstate().is_some_and(|code| NOT_CALLABLE.contains(&code)) => {
                 Err(refusal)

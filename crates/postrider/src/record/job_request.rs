@@ -170,6 +170,7 @@ mod described {
             let arguments = self.typed::<Option<String>>("arguments")?.map(RawValue::from_string);
             let run_at = self.get("run_at").as_str().map(timestamp::parse).transpose();
             let arguments = arguments.transpose().map_err(|error| error.to_string());
+
             Ok(NewJob {
                 arguments: arguments
                     .map_err(|why| Invalid::new("arguments", why))?
@@ -200,9 +201,11 @@ mod described {
                     return Err(Invalid::new(needed, format!("is required with {given}")));
                 }
             }
+
             let Some(names) = self.typed::<Option<Vec<String>>>("unique_by")? else {
                 return Ok(None);
             };
+
             let mut unique = Unique::by(names);
             if let Some(states) = self.typed::<Option<Vec<JobState>>>("unique_states")? {
                 unique = unique.in_states(states);
@@ -210,6 +213,7 @@ mod described {
             if let Some(period) = self.span("unique_for_ms") {
                 unique = unique.within(period);
             }
+
             Ok(Some(match self.span("debounce_ms").zip(self.span("debounce_max_ms")) {
                 Some((wait, longest)) => unique.debounce(wait, longest),
                 None => unique,
@@ -225,6 +229,7 @@ mod described {
     fn with_key(values: &Values, invalid: Invalid) -> Invalid {
         let is_it = |field: &&Field| field.key.strip_suffix("_ms") == Some(invalid.field());
         let Some(field) = values.description().fields().find(is_it) else { return invalid };
+
         let text = invalid.to_string();
         Invalid::new(field.key, text.split_once(": ").map_or(text.as_str(), |(_, problem)| problem))
     }

@@ -70,6 +70,7 @@ async fn call<C: ConnectionTrait>(
 ) -> Result<Option<String>, TransactionError> {
     let values = params.iter().map(|text| Value::String(text.map(str::to_owned)));
     let statement = Statement::from_sql_and_values(DbBackend::Postgres, sql, values);
+
     let row = connection.query_one_raw(statement).await?;
     let row = row.ok_or_else(|| TransactionError::refused("the function returned no row"))?;
     Ok(row.try_get_by_index(0)?)

@@ -62,12 +62,14 @@ impl From<tokio_postgres::Error> for TransactionError {
     fn from(error: tokio_postgres::Error) -> Self {
         let Some(db) = error.as_db_error() else {
             // A failed conversion does not mean that the connection is broken.
-            return match is_conversion_error(&error) {
-                true => Self::refused("cannot convert a value passed to or from PostgreSQL"),
-                false => Self::new("the connection to PostgreSQL broke"),
-            }
-            .source(error);
+            let converted = if is_conversion_error(&error) {
+                Self::refused("cannot convert a value passed to or from PostgreSQL")
+            } else {
+                Self::new("the connection to PostgreSQL broke")
+            };
+            return converted.source(error);
         };
+
         // For invalid text or JSON, the detail explains the problem. Other details are omitted,
         // because that of a constraint violation contains the row.
         let is_about_input = db.code().code().starts_with("22");

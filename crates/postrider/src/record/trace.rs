@@ -26,6 +26,7 @@ fn active() -> Option<(TraceContext, String)> {
         if !span.is_valid() {
             return None;
         }
+
         let flags = u8::from(span.is_sampled());
         let parent = format!("00-{}-{}-{flags:02x}", span.trace_id(), span.span_id());
         Some((TraceContext::parse(&parent)?, span.trace_state().header()))

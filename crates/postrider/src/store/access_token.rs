@@ -31,6 +31,7 @@ impl Store {
     ) -> Result<Option<TokenInfo>, Error> {
         let lifetime = i64::try_from(new.lifetime.as_secs()).unwrap_or(i64::MAX);
         let hash: &[u8] = &new.hash;
+
         let query = sql::TokenInsert {
             name: &new.name,
             role: &new.role.as_str(),
@@ -38,6 +39,7 @@ impl Store {
             lifetime_s: &lifetime,
             handles: &handles,
         };
+
         let rows = self.query(query).await?;
         rows.first().map(token).transpose()
     }
@@ -69,8 +71,7 @@ impl Store {
 
     /// Revokes a token. Returns whether an active token had this name.
     pub(crate) async fn revoke_token(&self, name: &str) -> Result<bool, Error> {
-        let query = sql::TokenRevoke { name: &name };
-        Ok(!self.query(query).await?.is_empty())
+        Ok(!self.query(sql::TokenRevoke { name: &name }).await?.is_empty())
     }
 
     /// Creates or renews a person's token. Returns `None` if it was revoked in the meantime.
@@ -78,6 +79,7 @@ impl Store {
         let lifetime = i64::try_from(new.lifetime.as_secs()).unwrap_or(i64::MAX);
         let hash: &[u8] = &new.hash;
         self.query(sql::TokenPersonRelease { hash: &hash }).await?;
+
         let query = sql::TokenPersonPut {
             name: &new.name,
             role: &new.role.as_str(),
@@ -90,15 +92,13 @@ impl Store {
 
     /// Revokes a person's token, if it is active.
     pub(crate) async fn revoke_person(&self, hash: &[u8]) -> Result<(), Error> {
-        let query = sql::TokenPersonRevoke { hash: &hash };
-        self.query(query).await?;
+        self.query(sql::TokenPersonRevoke { hash: &hash }).await?;
         Ok(())
     }
 
     /// The holder of the active token with this hash.
     pub(crate) async fn find_token(&self, hash: &[u8]) -> Result<Option<Holder>, Error> {
-        let query = sql::TokenFind { hash: &hash };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::TokenFind { hash: &hash }).await?;
         rows.first().map(holder).transpose()
     }
 }

@@ -55,20 +55,19 @@ impl Store {
         Ok(rows.first().ok_or_else(missing)?.try_get("id")?)
     }
 
-    /// Records the rows that are unsent, waiting or set aside, one transaction for each batch.
+    /// Records the rows that are unsent, waiting or set aside, one transaction for each chunk.
     pub(crate) async fn take_over(&self, id: i32) -> Result<Adoption, Error> {
         let mut retries = true;
-        while self
-            .adoption_word(sql::AdoptionStep { adoption_id: &id, retries: &retries }.into())
-            .await?
-            == "more"
-        {
+        loop {
+            let step = sql::AdoptionStep { adoption_id: &id, retries: &retries };
+            if self.adoption_word(step.into()).await? != "more" {
+                return self.adoption(id).await;
+            }
             retries = false;
         }
-        self.adoption(id).await
     }
 
-    /// Leaves no new rows for the old relay.
+    /// Finishes an adoption, so that new rows are not left for the application's old relay.
     pub(crate) async fn finish_adoption(&self, id: i32) -> Result<AdoptionOutcome, Error> {
         outcome(&self.adoption_word(sql::AdoptionFinish { adoption_id: &id }.into()).await?)
     }
@@ -79,11 +78,8 @@ impl Store {
         id: i32,
         discards: bool,
     ) -> Result<AdoptionOutcome, Error> {
-        outcome(
-            &self
-                .adoption_word(sql::AdoptionUndo { adoption_id: &id, discards: &discards }.into())
-                .await?,
-        )
+        let query = sql::AdoptionUndo { adoption_id: &id, discards: &discards };
+        outcome(&self.adoption_word(query.into()).await?)
     }
 
     /// Deletes rows that were set aside.
@@ -92,11 +88,8 @@ impl Store {
         id: i32,
         rows: &[i64],
     ) -> Result<AdoptionOutcome, Error> {
-        outcome(
-            &self
-                .adoption_word(sql::AdoptionDiscard { adoption_id: &id, row_ids: &rows }.into())
-                .await?,
-        )
+        let query = sql::AdoptionDiscard { adoption_id: &id, row_ids: &rows };
+        outcome(&self.adoption_word(query.into()).await?)
     }
 
     async fn adoption_word(&self, query: Query<'_>) -> Result<String, Error> {
@@ -144,6 +137,7 @@ fn adoption(row: &Row) -> Result<Adoption, Error> {
     let word: &str = row.try_get("state")?;
     let mut states = [TakingOver, Forwarding, Finished, Broken, Gone].into_iter();
     let (fault, detail) = fault(row)?;
+
     Ok(Adoption {
         id: row.try_get("id")?,
         table: row.try_get("name")?,

@@ -55,12 +55,12 @@ impl Store {
     /// process handles such jobs. Returns the number of jobs.
     #[cfg(feature = "webhook")]
     pub(crate) async fn enqueue_alerts(&self, kind: &str) -> Result<usize, Error> {
-        let place = self.source.database.place();
+        let address = self.source.database.place();
         let schema = self.schema.name();
         let query = sql::AlertEnqueue {
             kind: &kind,
             limit: &ENQUEUE_MAX,
-            database: &place,
+            database: &address,
             schema: &schema,
         };
         Ok(self.query(query).await?.len())
@@ -79,22 +79,24 @@ impl Store {
         concerns: &[Concern],
         clock_shift: i64,
     ) -> Result<Vec<Transition>, Error> {
-        // Of concerns that would share an alert, the first gets it.
+        // Of several concerns with the same cause and subject, only the first raises the alert.
         let mut seen = HashSet::new();
-        let wrong: Vec<&Concern> = concerns
+        let alerting: Vec<&Concern> = concerns
             .iter()
             .filter(|one| one.raises_alert && seen.insert((one.kind.cause(), one.about.clone())))
             .collect();
-        let causes: Vec<&str> = wrong.iter().map(|wrong| wrong.kind.cause().as_str()).collect();
-        let abouts: Vec<&str> = wrong.iter().map(|wrong| wrong.about.as_str()).collect();
+
+        let causes: Vec<&str> = alerting.iter().map(|one| one.kind.cause().as_str()).collect();
+        let abouts: Vec<&str> = alerting.iter().map(|one| one.about.as_str()).collect();
         let details: Vec<Value> =
-            wrong.iter().map(|wrong| Value::Object(wrong.details.clone())).collect();
+            alerting.iter().map(|one| Value::Object(one.details.clone())).collect();
         let query = sql::AlertNote {
             causes: &causes,
             abouts: &abouts,
             details: &details,
             examined_shift: &clock_shift,
         };
+
         let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
@@ -130,12 +132,14 @@ fn alert(row: &tokio_postgres::Row) -> Result<Alert, Error> {
     let word: &str = row.try_get("cause")?;
     let unknown = || Error::new(ErrorKind::Bug, format!("unknown alert cause `{word}`"));
     let cause = AlertCause::parse(word).ok_or_else(unknown)?;
+
     let about: String = row.try_get("about")?;
     let details: Map<String, Value> = match row.try_get("details")? {
         Value::Object(details) => details,
         _ => Map::new(),
     };
     let kind = ConcernKind::of_alert(cause, &details);
+
     Ok(Alert {
         id: row.try_get("id")?,
         cause,

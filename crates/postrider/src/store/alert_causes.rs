@@ -28,7 +28,7 @@ impl Examined<'_> {
     pub(crate) const SUMMARY: Self = Self { name: None, each_max: CONCERNS_MAX as i64 };
 }
 
-/// The optional features that have anything that could need attention.
+/// For each optional feature, whether it has any object that could need attention.
 pub(crate) struct FeaturesInUse {
     pub(crate) backlog_limits: bool,
     pub(crate) erasures: bool,
@@ -63,6 +63,7 @@ impl Store {
             limit: &of.each_max,
             subscription: &of.name,
         };
+
         let rows = self.query(query).await?;
         let read = |row: &Row| {
             let name = row.try_get("subscription")?;
@@ -82,15 +83,18 @@ impl Store {
         alert_after_ms: i64,
     ) -> Result<Vec<Concern>, Error> {
         let query = sql::AlertStalled { limit: &of.each_max, subscription: &of.name };
+
         let mut concerns = Vec::new();
         for row in &self.query(query).await? {
             let name: &str = row.try_get("name")?;
             let sink: &str = row.try_get("sink")?;
             let lasts_ms: i64 = row.try_get("lasts_ms")?;
-            // A backlog may be much older than the restart of its handler.
+
+            // Counts from when the handler went missing, because the backlog may be much older.
             let unhandled_ms: Option<i64> = row.try_get("unhandled_ms")?;
             let stalled_ms = unhandled_ms.map_or(lasts_ms, |ms| ms.min(lasts_ms));
             let is_webhook = sink == "webhook" || name == "webhook.delivery";
+
             let (kind, waits_for) = match row.try_get::<_, &str>("stall")? {
                 "failing" => (ConcernKind::FailingJobs, "retry"),
                 "held" => (ConcernKind::HeldKeys, "key"),
@@ -99,6 +103,7 @@ impl Store {
                 _ if is_webhook => (ConcernKind::UnhandledJobs, "webhooks"),
                 _ => (ConcernKind::UnhandledJobs, "handler"),
             };
+
             let details = json!({"waits_for": waits_for, "owed_age_ms": lasts_ms});
             let raises_alert = kind != ConcernKind::FailingJobs && stalled_ms > alert_after_ms;
             let concern = Concern { raises_alert, ..Concern::new(kind, name, details) };
@@ -165,6 +170,7 @@ fn endpoint(row: &Row) -> Result<Concern, Error> {
     let percent: i16 = row.try_get("percent")?;
     let lasts_ms: Option<i64> = row.try_get("lasts_ms")?;
     let text = |name: &str| row.try_get::<_, Option<String>>(name);
+
     let details = json!({
         "url": text("url")?,
         "label": text("label")?,
@@ -173,6 +179,7 @@ fn endpoint(row: &Row) -> Result<Concern, Error> {
         "percent": percent,
         "lasts_ms": lasts_ms,
     });
+
     let kind = match percent {
         100 => ConcernKind::DisabledEndpoint,
         _ => ConcernKind::FailingEndpoint,

@@ -39,6 +39,7 @@ impl Store {
         let query =
             sql::AppliedPut { file: &file, section: &"endpoints", name: &name, id: &Some(id) };
         let noted = self.query_on(transaction, query).await?;
+
         if noted.is_empty() {
             let message = format!("the endpoint `{name}` in this file was created concurrently");
             let error = Error::new(crate::ErrorKind::Conflict, message);

@@ -23,6 +23,7 @@ impl Store {
             target: &filter.target,
             limit: &limit,
         };
+
         let rows = self.query(query).await?;
         let entry = |row: &Row| {
             Ok(AuditEntry {

@@ -33,7 +33,7 @@ use crate::{Database, Error, ErrorKind, FleetDatabase, TransactionError};
 const READ_ONLY: &str = "25006";
 
 /// The panic message for a missing `object`.
-const WHOLE: &str = "the connection is present until drop";
+const PRESENT_UNTIL_DROP: &str = "the connection is present until drop";
 
 /// The pool and the database that it connects to.
 pub(super) struct ConnectionPool {
@@ -42,7 +42,7 @@ pub(super) struct ConnectionPool {
     /// `None` outside a fleet.
     pub(super) limit: Option<PoolLimit>,
     /// The pool's generation, incremented whenever all connections are discarded.
-    given_up: AtomicUsize,
+    generation: AtomicUsize,
 }
 
 /// A connection of the pool.
@@ -60,8 +60,8 @@ struct Checkout {
     open: AtomicUsize,
     /// Whether the connection must not be used again.
     is_broken: AtomicBool,
-    /// The value of [`ConnectionPool::given_up`] at checkout.
-    given_up: usize,
+    /// The value of [`ConnectionPool::generation`] at checkout.
+    generation: usize,
     limit: Duration,
     guard: Guard,
     /// Whether other clients use the backend between transactions, as behind a pooler.
@@ -71,15 +71,16 @@ struct Checkout {
 impl PooledConnection {
     pub(super) fn new(
         source: Arc<ConnectionPool>,
-        (object, permit): (Object, Option<OwnedSemaphorePermit>),
+        object: Object,
+        permit: Option<OwnedSemaphorePermit>,
         limit: Duration,
         guard: Guard,
         is_shared: bool,
     ) -> Self {
         let open = AtomicUsize::new(0);
         let is_broken = AtomicBool::new(false);
-        let given_up = source.given_up.load(Ordering::Relaxed);
-        let checkout = Checkout { source, open, is_broken, given_up, limit, guard, is_shared };
+        let generation = source.generation.load(Ordering::Relaxed);
+        let checkout = Checkout { source, open, is_broken, generation, limit, guard, is_shared };
         Self { object: Some(object), checkout, _permit: permit }
     }
 
@@ -87,6 +88,7 @@ impl PooledConnection {
     pub(super) async fn set_up(&self) -> Result<(), Error> {
         let client: &Client = self.object();
         let database = &self.checkout.source.database;
+
         let result = self.answer(async {
             if !self.checkout.is_shared {
                 return database.set_up(client).await;
@@ -100,12 +102,14 @@ impl PooledConnection {
     /// statement that follows a lock wait must see the holder's changes.
     pub(crate) async fn begin(&mut self) -> Result<PooledTransaction<'_>, Error> {
         let Self { object, checkout, .. } = self;
-        let object = object.as_mut().expect(WHOLE);
+        let object = object.as_mut().expect(PRESENT_UNTIL_DROP);
         let token = object.cancel_token();
+
         let shared = checkout.shared();
         let says_writes = shared.is_some_and(Settings::is_read_only);
         let begun = checkout.guard.build(object.build_transaction(), says_writes).start();
         let inner = checkout.answer(token, begun).await?;
+
         if let Some(settings) = shared {
             connect::send(inner.batch_execute(settings.each()));
         }
@@ -120,7 +124,8 @@ impl PooledConnection {
     ) -> Result<tokio_postgres::Transaction<'_>, Error> {
         let Self { object, checkout, .. } = self;
         checkout.open.fetch_add(1, Ordering::Relaxed);
-        let client: &mut Client = object.as_mut().expect(WHOLE);
+
+        let client: &mut Client = object.as_mut().expect(PRESENT_UNTIL_DROP);
         let mut builder = client.build_transaction();
         if let Some(settings) = checkout.source.database.settings_known() {
             builder = builder.isolation_level(settings.isolation());
@@ -129,6 +134,7 @@ impl PooledConnection {
         if shared.is_some_and(Settings::is_read_only) {
             builder = builder.read_only(false);
         }
+
         let transaction = builder.start().await?;
         if let Some(settings) = shared {
             connect::send(transaction.batch_execute(settings.each()));
@@ -145,16 +151,17 @@ impl PooledConnection {
     }
 
     fn object(&self) -> &Object {
-        self.object.as_ref().expect(WHOLE)
+        self.object.as_ref().expect(PRESENT_UNTIL_DROP)
     }
 }
 
 impl Drop for PooledConnection {
     fn drop(&mut self) {
         let is_open = *self.checkout.open.get_mut() > 0;
-        let is_given_up =
-            self.checkout.given_up != self.checkout.source.given_up.load(Ordering::Relaxed);
-        if (is_open || is_given_up || *self.checkout.is_broken.get_mut())
+        let is_outdated =
+            self.checkout.generation != self.checkout.source.generation.load(Ordering::Relaxed);
+
+        if (is_open || is_outdated || *self.checkout.is_broken.get_mut())
             && let Some(object) = self.object.take()
         {
             drop(Object::take(object));
@@ -174,6 +181,7 @@ impl Checkout {
             self.give_up(token);
             return Err(silent(self.limit));
         };
+
         self.open.fetch_sub(1, Ordering::Relaxed);
         let answer = answer.map_err(Error::from);
         if let Err(error) = &answer {
@@ -194,6 +202,7 @@ impl Checkout {
             // The transaction itself was read-only, not the server.
             return;
         }
+
         if error.is_server_outage() {
             self.is_broken.store(true, Ordering::Relaxed);
         }
@@ -228,12 +237,12 @@ impl ConnectionPool {
         let pool = database.pool()?;
         let database = database.clone();
         let limit = FleetDatabase::of(&database).map(|_| PoolLimit::new(database.pool_size_max()));
-        Ok(Self { database, pool, limit, given_up: AtomicUsize::new(0) })
+        Ok(Self { database, pool, limit, generation: AtomicUsize::new(0) })
     }
 
     /// Discards idle connections now, and the others when they are returned.
     fn give_up(&self) {
-        self.given_up.fetch_add(1, Ordering::Relaxed);
+        self.generation.fetch_add(1, Ordering::Relaxed);
         self.pool.retain(|_, _| false);
     }
 }
@@ -269,6 +278,7 @@ impl crate::Transaction for PooledConnection {
         params: &[Option<&str>],
     ) -> Result<Option<String>, TransactionError> {
         let client: &Client = self.object();
+
         // The connection returns to the pool only if the response arrives.
         self.checkout.open.fetch_add(1, Ordering::Relaxed);
         let called = match self.checkout.shared() {
@@ -286,6 +296,7 @@ impl crate::Transaction for PooledConnection {
                 })
             }
         };
+
         self.checkout.open.fetch_sub(1, Ordering::Relaxed);
         called.inspect_err(|error| self.checkout.check_writable(error.code()))
     }

@@ -30,8 +30,8 @@ pub(crate) struct Redelivery<'a> {
     pub(crate) only_event: Option<i64>,
 }
 
-/// The result of one batch of a redelivery.
-pub(crate) struct RedeliveryBatch {
+/// The result of one chunk of a redelivery.
+pub(crate) struct RedeliveredChunk {
     pub(crate) looked_at: i64,
     pub(crate) last_seq: Option<i64>,
     pub(crate) meant: i64,
@@ -39,7 +39,7 @@ pub(crate) struct RedeliveryBatch {
 }
 
 /// The results of a redelivery. The index into this array is stored under the idempotency key.
-static KEPT: [Recalled; 4] = [
+static STORED_RESULTS: [Recalled; 4] = [
     Recalled::SentAgain,
     Recalled::Retried(Retried::DueNow),
     Recalled::Retried(Retried::WasDue),
@@ -73,6 +73,7 @@ impl Store {
             limit: &limit,
             seqs: &events,
         };
+
         let rows = self.query(query).await?;
         rows.iter().map(delivered).collect()
     }
@@ -92,32 +93,35 @@ impl Store {
         )))
     }
 
-    /// Redelivers the batch of events that follows `after`. `sent` counts the earlier deliveries.
+    /// Redelivers the chunk of events that follows `after`. `sent` counts the earlier deliveries.
     pub(crate) async fn send_again(
         &self,
         redelivery: &Redelivery<'_>,
         after: i64,
         most: i64,
         sent: i64,
-    ) -> Result<RedeliveryBatch, Error> {
+    ) -> Result<RedeliveredChunk, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.admit(&transaction, sql::DeliveryAgain::statement()).await?;
         self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
-        let batch = self.send_again_in(&transaction, redelivery, (after, most), sent).await?;
+
+        let chunk = self.send_again_in(&transaction, redelivery, after, most, sent).await?;
         transaction.commit().await?;
-        Ok(batch)
+        Ok(chunk)
     }
 
-    /// Redelivers a batch in the caller's transaction, which must share the routing lock.
+    /// Redelivers a chunk in the caller's transaction, which must share the routing lock.
     pub(super) async fn send_again_in(
         &self,
         transaction: &super::PooledTransaction<'_>,
         redelivery: &Redelivery<'_>,
-        (after, most): (i64, i64),
+        after: i64,
+        most: i64,
         sent: i64,
-    ) -> Result<RedeliveryBatch, Error> {
+    ) -> Result<RedeliveredChunk, Error> {
         check_time("since", Some(redelivery.since))?;
+
         let apart = micros(redelivery.apart);
         let first = apart.saturating_mul(sent);
         let query = sql::DeliveryAgain {
@@ -132,8 +136,9 @@ impl Store {
             only_seq: &redelivery.only_event,
         };
         let rows = self.query_on(transaction, query).await?;
+
         let row = one(&rows)?;
-        Ok(RedeliveryBatch {
+        Ok(RedeliveredChunk {
             looked_at: row.try_get("looked_at")?,
             last_seq: row.try_get("last_seq")?,
             meant: row.try_get("meant")?,
@@ -150,6 +155,7 @@ impl Store {
     ) -> Result<Vec<EventReceiver>, Error> {
         let query = sql::DeliveryOfEvent { seq: &seq, occurred_at: &occurred_at, limit: &limit };
         let rows = self.query(query).await?;
+
         let receiver = |row: &Row| {
             let state: Option<&str> = row.try_get("state")?;
             Ok(EventReceiver {
@@ -179,16 +185,17 @@ impl Store {
             before: &before,
             scan_max: &limit,
         };
+
         let row = self.only_row(query).await?;
         Ok((row.try_get("events")?, row.try_get("scanned_to")?))
     }
 
     /// A delivery's age, and how often its receiver has postponed it.
     pub(crate) async fn delivery_put_off(&self, job: i64) -> Result<(Duration, i32), Error> {
-        let query = sql::DeliveryPutOff { job_id: &job };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::DeliveryPutOff { job_id: &job }).await?;
         // The job was settled elsewhere, so this attempt's outcome will be stale anyway.
         let Some(row) = rows.first() else { return Ok((Duration::ZERO, 0)) };
+
         let age_us: i64 = row.try_get("age_us")?;
         let times: i64 = row.try_get("times")?;
         let age = Duration::from_micros(u64::try_from(age_us).unwrap_or(0));
@@ -206,21 +213,24 @@ impl Store {
     ) -> Result<Recalled, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+
         if let Some(key) = key
             && let Some(made) = self.take_request_key(&transaction, key).await?
         {
-            let known = usize::try_from(made.id).ok().and_then(|place| KEPT.get(place));
+            let known = usize::try_from(made.id).ok().and_then(|index| STORED_RESULTS.get(index));
             return Ok(known.copied().unwrap_or(Recalled::SentAgain));
         }
+
         let recalled = match self.retry_job_in(&transaction, job).await? {
             Retried::Conflict(JobState::Completed) => {
-                let sent = self.send_again_in(&transaction, redelivery, (0, 1), 0).await?;
+                let sent = self.send_again_in(&transaction, redelivery, 0, 1, 0).await?;
                 if sent.meant > 0 { Recalled::SentAgain } else { Recalled::NotWanted }
             }
             retried => Recalled::Retried(retried),
         };
-        let place = KEPT.iter().position(|kept| *kept == recalled);
-        if let Some(made) = place.and_then(|place| i64::try_from(place).ok()) {
+
+        let index = STORED_RESULTS.iter().position(|kept| *kept == recalled);
+        if let Some(made) = index.and_then(|index| i64::try_from(index).ok()) {
             if let Some(key) = key {
                 self.keep_request_key(&transaction, key, made).await?;
             }

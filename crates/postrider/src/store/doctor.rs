@@ -11,7 +11,7 @@ use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
 
 /// Replication slots and standbys have no start time, so their age is judged in transactions.
-const LONG_HELD_TRANSACTIONS: i64 = 100_000;
+const OLD_HORIZON_TRANSACTIONS: i64 = 100_000;
 
 /// Facts about the server and this connection.
 #[derive(Debug, Clone)]
@@ -86,7 +86,7 @@ pub(crate) enum SessionState {
     /// Past its lease, but not yet expired by another process.
     Late,
     /// Ended, with jobs that await rescue.
-    Holds,
+    AwaitsRescue,
     /// Recently lost.
     Lost,
 }
@@ -132,7 +132,7 @@ impl Holder {
     pub(crate) fn holds_for(&self, limit: Duration) -> bool {
         match self.held_ms {
             Some(ms) => u128::try_from(ms).is_ok_and(|ms| ms >= limit.as_millis()),
-            None => limit.is_zero() || self.transactions >= LONG_HELD_TRANSACTIONS,
+            None => limit.is_zero() || self.transactions >= OLD_HORIZON_TRANSACTIONS,
         }
     }
 }
@@ -173,6 +173,7 @@ impl Store {
             let most: Option<i64> = row.try_get(most)?;
             most.map(|most| Ok::<_, Error>((row.try_get(used)?, most))).transpose()
         };
+
         Ok(Connections {
             of_role: limit("role_used", "role_most")?,
             of_database: limit("database_used", "database_most")?,
@@ -192,8 +193,7 @@ impl Store {
 
     /// Counts owed and failing events.
     pub(crate) async fn backlog(&self) -> Result<Backlog, Error> {
-        let query = sql::DoctorBacklog { count_max: &COUNT_MAX };
-        let row = self.only_row(query).await?;
+        let row = self.only_row(sql::DoctorBacklog { count_max: &COUNT_MAX }).await?;
         Ok(Backlog {
             owed: Count::of(row.try_get("owed")?),
             oldest_age_ms: row.try_get("oldest_age_ms")?,
@@ -204,8 +204,7 @@ impl Store {
 
     /// Reads the inbox's retention and the age of the oldest undelivered event.
     pub(crate) async fn memory(&self) -> Result<Memory, Error> {
-        let query = sql::DoctorInbox { scan_max: &COUNT_MAX };
-        let row = self.only_row(query).await?;
+        let row = self.only_row(sql::DoctorInbox { scan_max: &COUNT_MAX }).await?;
         let remembered_ms = row.try_get("remembered_ms")?;
         let oldest_age_ms = row.try_get("oldest_age_ms")?;
         Ok(Memory { remembered_ms, oldest_age_ms })
@@ -215,6 +214,7 @@ impl Store {
     pub(crate) async fn outages(&self, of: Examined<'_>) -> Result<Vec<Outage>, Error> {
         let query = sql::DoctorOutages { limit: &of.each_max, subscription: &of.name };
         let rows = self.query(query).await?;
+
         let read = |row: &Row| {
             Ok(Outage {
                 subscription: row.try_get("name")?,
@@ -234,7 +234,7 @@ impl Store {
                 let state = match row.try_get::<_, &str>("state")? {
                     "lives" => SessionState::Lives,
                     "late" => SessionState::Late,
-                    "holds" => SessionState::Holds,
+                    "holds" => SessionState::AwaitsRescue,
                     _ => SessionState::Lost,
                 };
                 Ok(SessionInfo {

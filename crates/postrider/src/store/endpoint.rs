@@ -18,8 +18,8 @@ use crate::webhook::{
 };
 use crate::{Error, ErrorKind};
 
-/// The maximum number of sealed values per batch.
-const SEALED_BATCH: i64 = 500;
+/// The maximum number of sealed values per chunk.
+const SEALED_CHUNK: i64 = 500;
 
 impl Store {
     /// Declares the subscription and job kind that all endpoints share, and the event types that
@@ -30,8 +30,10 @@ impl Store {
         if exists(FANOUT) && exists(DELIVERY) {
             return Ok(());
         }
+
         let mut fanout = Subscription::new(FANOUT, ["**"])?;
         fanout.sink = SinkKind::Webhook;
+
         let own = |name: &str, description: &str| {
             Ok::<_, Error>(EventType {
                 name: TypeName::parse(name)?,
@@ -46,12 +48,14 @@ impl Store {
             own("postrider.endpoint.failing", "An endpoint fails and will be disabled.")?,
             own("postrider.endpoint.disabled", "An endpoint gets no webhooks any more.")?,
         ];
+
         let kind = policy::kind().into_subscription();
         self.declare(&types, &[fanout, kind], None).await?;
         Ok(())
     }
 
-    /// Declares again what endpoints share. Before schema 45, an operator could delete it.
+    /// Declares again the subscription and job kind that endpoints share. Before schema 45, an
+    /// operator could delete them.
     pub(crate) async fn restore_endpoints(&self) -> Result<(), Error> {
         if self.has_endpoints().await? { self.set_up_endpoints().await } else { Ok(()) }
     }
@@ -63,7 +67,8 @@ impl Store {
 
     /// Draws the ids of a new endpoint and of a new secret.
     pub(crate) async fn endpoint_numbers(&self) -> Result<(i64, i64), Error> {
-        // Now and then `nextval` takes a transaction id, which would count as a change.
+        // Unaudited, because `nextval` sometimes takes a transaction id, which would count as a
+        // change.
         let rows = self.unaudited().query(sql::EndpointNumber).await?;
         let row = one(&rows)?;
         Ok((row.try_get("endpoint_id")?, row.try_get("secret_id")?))
@@ -95,18 +100,18 @@ impl Store {
         id: i64,
         webhooks: &Webhooks,
     ) -> Result<SealedSettings, Error> {
-        let query = sql::EndpointRead { ids: &vec![id] };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::EndpointRead { ids: &vec![id] }).await?;
         let Some(row) = rows.first() else { return Ok(SealedSettings::default()) };
         open_settings(row, webhooks, id, row.try_get("tenant")?)
     }
 
-    /// Rewraps one batch of values sealed under older master keys. Returns the number changed and
-    /// whether more may remain.
+    /// Rewraps one chunk of the values that are sealed under older master keys. Returns the number
+    /// changed and whether more may remain.
     pub(crate) async fn rewrap(&self, keys: &MasterKeys) -> Result<(i64, bool), Error> {
         let query =
-            sql::EndpointSealed { current_key_id: &keys.current_id(), limit: &SEALED_BATCH };
+            sql::EndpointSealed { current_key_id: &keys.current_id(), limit: &SEALED_CHUNK };
         let rows = self.query(query).await?;
+
         let mut changed = 0;
         for row in &rows {
             let kind: &str = row.try_get("kind")?;
@@ -114,9 +119,11 @@ impl Store {
             let tenant: &str = row.try_get("tenant")?;
             let key_id: String = row.try_get("key_id")?;
             let bytes: Vec<u8> = row.try_get("sealed")?;
-            let place = place_of(kind, tenant, id);
+
+            let context = sealing_context(kind, tenant, id);
             let sealed = crate::webhook::Sealed { key_id, bytes };
-            let anew = keys.seal(&place, &keys.open(&place, &sealed)?);
+            let anew = keys.seal(&context, &keys.open(&context, &sealed)?);
+
             let query = sql::EndpointRewrap {
                 sort: &kind,
                 id: &id,
@@ -127,7 +134,8 @@ impl Store {
             let rows = self.query(query).await?;
             changed += one(&rows)?.try_get::<_, i64>("changed")?;
         }
-        Ok((changed, i64::try_from(rows.len()).unwrap_or(0) == SEALED_BATCH))
+
+        Ok((changed, i64::try_from(rows.len()).unwrap_or(0) == SEALED_CHUNK))
     }
 
     /// Loads and decrypts endpoints by id. An endpoint that cannot be decrypted maps to its error;
@@ -137,8 +145,7 @@ impl Store {
         ids: &[i64],
         webhooks: &Webhooks,
     ) -> Result<HashMap<i64, Result<Loaded, Error>>, Error> {
-        let query = sql::EndpointRead { ids: &ids };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::EndpointRead { ids: &ids }).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, loaded(row, webhooks)))).collect()
     }
 }
@@ -150,6 +157,7 @@ pub(super) fn stored_endpoint(row: &Row) -> Result<Endpoint, Error> {
     let format: &str = row.try_get("format")?;
     let own = row.try_get::<_, Option<i32>>("rate_jobs")?.zip(row.try_get("rate_per_ms")?);
     let own_rate = own.map(|(jobs, per_ms)| Rate { jobs, per_ms });
+
     Ok(Endpoint {
         id: row.try_get("id")?,
         tenant: row.try_get("tenant")?,
@@ -188,36 +196,20 @@ pub(super) fn one(rows: &[Row]) -> Result<&Row, Error> {
 }
 
 /// The associated data that binds a sealed secret or sealed headers to their row.
-pub(crate) fn place_of(kind: &str, tenant: &str, id: i64) -> String {
+pub(crate) fn sealing_context(kind: &str, tenant: &str, id: i64) -> String {
     format!("{kind} {id} {tenant}")
 }
 
+/// Reads a row of `endpoint_read`, and decrypts all that a request needs.
 fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
     let id: i64 = row.try_get("id")?;
-    let tenant: String = row.try_get("tenant")?;
+    let tenant: &str = row.try_get("tenant")?;
     let format: &str = row.try_get("format")?;
     let url: &str = row.try_get("url")?;
-    let secrets: Option<Vec<i64>> = row.try_get("ids")?;
-    let key_ids: Option<Vec<String>> = row.try_get("key_ids")?;
-    let sealed: Option<Vec<Vec<u8>>> = row.try_get("sealed")?;
-    let keys = webhooks.keys()?;
-    let secrets = secrets.unwrap_or_default().into_iter();
-    let sealed = key_ids.unwrap_or_default().into_iter().zip(sealed.unwrap_or_default());
-    let mut secrets = secrets.zip(sealed).map(|(secret, (key_id, bytes))| {
-        let place = place_of("secret", &tenant, secret);
-        let text = keys.open(&place, &Sealed { key_id, bytes })?;
-        let text = String::from_utf8_lossy(&text);
-        SigningSecret::parse(&text)
-            .map_err(|error| Error::new(ErrorKind::Conflict, error.to_string()))
-    });
-    // Only the current secret must decrypt, so that a rotation replaces one whose key is lost.
-    let current = secrets.next().transpose()?;
-    let secrets: Vec<_> = current.into_iter().chain(secrets.filter_map(Result::ok)).collect();
-    if secrets.is_empty() {
-        return Err(Error::new(ErrorKind::Conflict, format!("endpoint {id} has no secret"))
-            .with_hint(format!("create one: postrider endpoints rotate {id}")));
-    }
-    let sealed = open_settings(row, webhooks, id, &tenant)?;
+
+    let secrets = open_secrets(row, webhooks.keys()?, id, tenant)?;
+    let sealed = open_settings(row, webhooks, id, tenant)?;
+
     Ok(Loaded {
         id,
         target: Target::parse(url, webhooks.client.guard()),
@@ -231,6 +223,35 @@ fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
     })
 }
 
+/// Decrypts an endpoint's signing secrets, the current one first.
+fn open_secrets(
+    row: &Row,
+    keys: &MasterKeys,
+    id: i64,
+    tenant: &str,
+) -> Result<Vec<SigningSecret>, Error> {
+    let secret_ids: Option<Vec<i64>> = row.try_get("ids")?;
+    let key_ids: Option<Vec<String>> = row.try_get("key_ids")?;
+    let sealed: Option<Vec<Vec<u8>>> = row.try_get("sealed")?;
+
+    let secret_ids = secret_ids.unwrap_or_default().into_iter();
+    let sealed = key_ids.unwrap_or_default().into_iter().zip(sealed.unwrap_or_default());
+    let mut secrets = secret_ids.zip(sealed).map(|(secret_id, (key_id, bytes))| {
+        let context = sealing_context("secret", tenant, secret_id);
+        let text = keys.open(&context, &Sealed { key_id, bytes })?;
+        let text = String::from_utf8_lossy(&text);
+        SigningSecret::parse(&text)
+            .map_err(|error| Error::new(ErrorKind::Conflict, error.to_string()))
+    });
+
+    // Only the current secret must decrypt, so that a rotation replaces one whose key is lost.
+    let Some(current) = secrets.next().transpose()? else {
+        return Err(Error::new(ErrorKind::Conflict, format!("endpoint {id} has no secret"))
+            .with_hint(format!("create one: postrider endpoints rotate {id}")));
+    };
+    Ok(std::iter::once(current).chain(secrets.filter_map(Result::ok)).collect())
+}
+
 /// Decrypts an endpoint's custom headers and login.
 pub(super) fn open_settings(
     row: &Row,
@@ -240,9 +261,12 @@ pub(super) fn open_settings(
 ) -> Result<SealedSettings, Error> {
     let sealed: Option<Vec<u8>> = row.try_get("headers_sealed")?;
     let key_id: Option<String> = row.try_get("headers_key_id")?;
-    let (Some(bytes), Some(key_id)) = (sealed, key_id) else { return Ok(Default::default()) };
-    let place = place_of("headers", tenant, id);
-    let text = webhooks.keys()?.open(&place, &Sealed { key_id, bytes })?;
+    let (Some(bytes), Some(key_id)) = (sealed, key_id) else {
+        return Ok(SealedSettings::default());
+    };
+
+    let context = sealing_context("headers", tenant, id);
+    let text = webhooks.keys()?.open(&context, &Sealed { key_id, bytes })?;
     serde_json::from_slice(&text).map_err(|error| {
         Error::new(ErrorKind::Bug, "the decrypted headers are not JSON").with_source(error)
     })

@@ -56,8 +56,7 @@ impl Store {
     /// Postpones the job whose expansion fails.
     pub(crate) async fn put_off_expansion(&self, error: &str) -> Result<(), Error> {
         let error = postrider_core::text::storable(error);
-        let query = sql::EndpointExpandPutOff { error: &error };
-        self.query(query).await?;
+        self.query(sql::EndpointExpandPutOff { error: &error }).await?;
         Ok(())
     }
 }

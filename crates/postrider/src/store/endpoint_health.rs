@@ -16,7 +16,7 @@ use crate::webhook::health::{Failing, Step};
 /// The maximum number of failing endpoints evaluated per round of housekeeping.
 const JUDGED_MAX: i64 = 1_000;
 /// The maximum number of deliveries discarded per statement.
-const BATCH: i64 = 1_000;
+const DISCARD_CHUNK: i64 = 1_000;
 /// Housekeeping skips endpoints that have been failing for less than this, in microseconds.
 const JUDGED_AFTER_US: i64 = 60 * 60 * 60 * 1_000_000;
 
@@ -38,8 +38,7 @@ impl Store {
         id: i64,
         error: &str,
     ) -> Result<Option<EndpointFailures>, Error> {
-        let query = sql::EndpointFailed { id: &id, error: &error };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::EndpointFailed { id: &id, error: &error }).await?;
         rows.first().map(failures).transpose()
     }
 
@@ -50,9 +49,10 @@ impl Store {
         if failing.step(failures.now) != Step::Wait {
             // Time in which no engine ran does not count, because no delivery could succeed.
             let first_at = failing.first_at;
-            let rests = self.engine_downtime(std::iter::once(first_at)).await?;
-            failing.first_at += rests.get(&first_at).copied().unwrap_or_default();
+            let downtime = self.engine_downtime(std::iter::once(first_at)).await?;
+            failing.first_at += downtime.get(&first_at).copied().unwrap_or_default();
         }
+
         match failing.step(failures.now) {
             Step::Wait => {}
             Step::Warn(percent) => {
@@ -110,8 +110,10 @@ impl Store {
         };
         let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(false) };
+
         tracing::warn!(endpoint = id, reason, "an endpoint is disabled");
         self.notify("owed").await?;
+
         let tenant: String = row.try_get("tenant")?;
         self.discard_deliveries(id, &tenant, &format!("the endpoint is disabled: {reason}"))
             .await?;
@@ -132,10 +134,10 @@ impl Store {
                 endpoint_id: &id,
                 tenant: &tenant,
                 reason: &reason,
-                limit: &BATCH,
+                limit: &DISCARD_CHUNK,
             };
             let rows = self.query(query).await?;
-            if one(&rows)?.try_get::<_, i64>("ended")? < BATCH {
+            if one(&rows)?.try_get::<_, i64>("ended")? < DISCARD_CHUNK {
                 break;
             }
         }

@@ -34,11 +34,13 @@ impl EndpointLane {
         settings: &EndpointSettings,
         per_minute: Option<i32>,
     ) -> Self {
-        let tenant = tenant.to_owned();
-        let key = id.to_string();
-        let is_failing = false;
-        let rate = allowed_rate(settings.rate, per_minute);
-        Self { tenant, key, is_failing, running_max: settings.running_max, rate }
+        Self {
+            tenant: tenant.to_owned(),
+            key: id.to_string(),
+            is_failing: false,
+            running_max: settings.running_max,
+            rate: allowed_rate(settings.rate, per_minute),
+        }
     }
 
     /// Reads a row of `endpoint_lock`, `endpoint_recovered` or `endpoint_enable`.
@@ -101,12 +103,15 @@ impl Store {
     ) -> Result<(), Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+
         let rows = self.query_on(&transaction, sql::EndpointLock { id: &id }).await?;
         let lane = rows.first().map(EndpointLane::of).transpose()?;
         let Some(lane) = lane.filter(|lane| lane.is_failing) else { return Ok(()) };
+
         if lane.running_max != 1 {
             self.put_endpoint_lane(&transaction, kind, &lane).await?;
         }
+
         let until = Some(until);
         let query = sql::LaneHold {
             subscription_id: &kind,
@@ -144,6 +149,7 @@ impl Store {
     ) -> Result<bool, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+
         // Lock in a separate statement, so that the next sees the previous holder's changes.
         self.query_on(&transaction, sql::EndpointLock { id: &id }).await?;
         let query = sql::EndpointDelete { id: &id, tenant: &tenant };
@@ -156,11 +162,13 @@ impl Store {
     async fn free_endpoint(&self, kind: i32, query: Query<'_>) -> Result<(), Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+
         let rows = self.query_on(&transaction, query).await?;
         let Some(lane) = rows.first().map(EndpointLane::of).transpose()? else { return Ok(()) };
         if lane.running_max != 1 {
             self.put_endpoint_lane(&transaction, kind, &lane).await?;
         }
+
         let why = Some(FAILING);
         let query = sql::LaneRelease {
             subscription_id: &kind,

@@ -29,13 +29,16 @@ impl Store {
     pub(crate) async fn retry_endpoint(&self, kind: i32, endpoint: &Endpoint) -> Result<(), Error> {
         let tenant = &endpoint.tenant;
         let key = endpoint.id.to_string();
+
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.query_on(&transaction, sql::EndpointLock { id: &endpoint.id }).await?;
+
         let query = sql::LaneRelease { subscription_id: &kind, tenant, key: &key, cause: &FAILING };
         self.query_on(&transaction, query).await?;
         let query = sql::EndpointRunNow { kind_id: &kind, tenant, key: &key, limit: &RUN_NOW_MAX };
         self.query_on(&transaction, query).await?;
+
         self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
         transaction.commit().await
     }

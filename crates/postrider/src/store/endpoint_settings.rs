@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::json;
 use time::format_description::well_known::Rfc3339;
 
-use super::endpoint::{one, open_settings, place_of, stored_endpoint};
+use super::endpoint::{one, open_settings, sealing_context, stored_endpoint};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::StoredType;
 use super::{PooledTransaction, Store, micros};
@@ -77,6 +77,7 @@ impl Store {
         // Query the kind first: taking a second connection while holding one could deadlock.
         let keys = webhooks.keys()?;
         let kind = self.delivery_kind().await?;
+
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         if let Some(request) = put.request {
@@ -85,9 +86,11 @@ impl Store {
             }
             self.keep_request_key(&transaction, request, put.id).await?;
         }
+
         if let Some(most) = put.of_portal_max {
             self.check_endpoint_quota(&transaction, put.tenant, most).await?;
         }
+
         // Keeps matching types from being declared concurrently.
         self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
         let id = put.id;
@@ -96,6 +99,7 @@ impl Store {
         let settings = &EndpointSettings::of(values)?;
         let per_minute = put.consent.and_then(|consent| consent.per_minute);
         let has_consented = put.consent.is_some();
+
         self.check_filter(&transaction, settings.filter.as_deref(), None).await?;
         let row = EndpointRow { id, tenant, values, has_consented, per_minute };
         self.put_row(&transaction, &row, keys).await?;
@@ -103,10 +107,12 @@ impl Store {
         if let Some((file, name)) = put.file {
             self.note_endpoint(&transaction, file, name, id).await?;
         }
+
         let lane = EndpointLane::new(id, tenant, settings, per_minute);
         if !lane.is_plain() {
             self.put_endpoint_lane(&transaction, kind, &lane).await?;
         }
+
         transaction.commit().await?;
         Ok(None)
     }
@@ -120,11 +126,13 @@ impl Store {
         most: i64,
     ) -> Result<(), Error> {
         self.query_on(transaction, sql::EndpointQuotaLock { tenant: &tenant }).await?;
+
         // A separate statement, so that it sees the previous lock holder's changes.
         let rows = self.query_on(transaction, sql::AuditEndpoints { tenant: &tenant }).await?;
         if one(&rows)?.try_get::<_, i64>("made")? < most {
             return Ok(());
         }
+
         let message = format!("the limit of {most} endpoints has been reached");
         Err(Error::new(ErrorKind::Conflict, message).with_hint("delete one first"))
     }
@@ -138,47 +146,57 @@ impl Store {
         let id = change.id;
         let keys = webhooks.keys()?;
         let kind = self.delivery_kind().await?;
+
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
         let locked = self.query_on(&transaction, sql::EndpointLock { id: &id }).await?;
         let Some(locked) = locked.first() else { return Ok(false) };
         let lane = EndpointLane::of(locked)?;
-        let (tenant, stands, allowed) = self.standing(&transaction, id, webhooks).await?;
-        let values = &mut stands.clone().with(change.changes);
+
+        let (tenant, stored, allowed) = self.stored_settings(&transaction, id, webhooks).await?;
+        let values = &mut stored.clone().with(change.changes);
         login::check(values, webhooks.client.guard())?;
         let settings = &EndpointSettings::of(values)?;
-        change.access.check(&stands, change.changes, webhooks.client.guard())?;
-        let filters = (settings.filter.as_deref(), stands.get("filter").as_str());
-        self.check_filter(&transaction, filters.0, filters.1).await?;
-        let per_minute = match change.changes.has("url") {
-            true => change.consent.and_then(|consent| consent.per_minute),
-            false => allowed,
+        change.access.check(&stored, change.changes, webhooks.client.guard())?;
+        self.check_filter(&transaction, settings.filter.as_deref(), stored.get("filter").as_str())
+            .await?;
+
+        let per_minute = if change.changes.has("url") {
+            change.consent.and_then(|consent| consent.per_minute)
+        } else {
+            allowed
         };
         let has_consented = change.consent.is_some();
         let row = EndpointRow { id, tenant: &tenant, values, has_consented, per_minute };
         self.put_row(&transaction, &row, keys).await?;
+
         let limited = lane.with(settings, per_minute);
         if !lane.is_plain() || !limited.is_plain() {
             self.put_endpoint_lane(&transaction, kind, &limited).await?;
         }
+
         transaction.commit().await?;
         Ok(true)
     }
 
     /// Reads a locked endpoint's tenant, settings and permitted requests per minute. This is a
     /// separate statement so that it sees the previous lock holder's changes.
-    async fn standing(
+    async fn stored_settings(
         &self,
         transaction: &PooledTransaction<'_>,
         id: i64,
         webhooks: &Webhooks,
     ) -> Result<(String, Values, Option<i32>), Error> {
-        let tenant = None::<&str>;
-        let before = None::<i64>;
-        let query = sql::EndpointList { tenant: &tenant, id: &id, before: &before, limit: &1_i64 };
+        let query = sql::EndpointList {
+            tenant: &None::<&str>,
+            id: &id,
+            before: &None::<i64>,
+            limit: &1_i64,
+        };
         let rows = self.query_on(transaction, query).await?;
         let row = one(&rows)?;
+
         let endpoint = stored_endpoint(row)?;
         let settings = endpoint.values_with(&open_settings(row, webhooks, id, &endpoint.tenant)?);
         Ok((endpoint.tenant, settings, row.try_get("allowed_per_minute")?))
@@ -194,10 +212,12 @@ impl Store {
         let settings = EndpointSettings::of(row.values)?;
         let secret = SealedSettings::of(row.values)?;
         let expires_at = secret.login.certificate_expires_at()?;
+
         let sealed = (!secret.is_empty()).then(|| {
             let text = serde_json::to_vec(&secret).unwrap_or_default();
-            keys.seal(&place_of("headers", row.tenant, row.id), &text)
+            keys.seal(&sealing_context("headers", row.tenant, row.id), &text)
         });
+
         let globs = settings.types.to_texts();
         let subjects = (!settings.subjects.is_empty()).then_some(&settings.subjects);
         // A setting goes to the column of its name, except for these.
@@ -220,6 +240,7 @@ impl Store {
         ] {
             columns[column] = value;
         }
+
         let bytes = sealed.as_ref().map(|sealed| &sealed.bytes);
         let query = sql::EndpointPut {
             columns: &columns,
@@ -240,6 +261,7 @@ impl Store {
         let query =
             sql::EndpointGlobsPut { endpoint_id: &row.id, tenant: &row.tenant, globs: &globs };
         self.query_on(transaction, query).await?;
+
         let rows = self.query_on(transaction, sql::TypeList).await?;
         let types =
             rows.iter().map(super::event_type::stored_type).collect::<Result<Vec<_>, _>>()?;
@@ -255,8 +277,10 @@ impl Store {
         secret: &SecretPut<'_>,
         keys: &MasterKeys,
     ) -> Result<(), Error> {
-        let sealed = keys.seal(&place_of("secret", tenant, secret.id), secret.text.as_bytes());
+        let sealed =
+            keys.seal(&sealing_context("secret", tenant, secret.id), secret.text.as_bytes());
         let overlap = micros(secret.overlap);
+
         let query = sql::EndpointSecretPut {
             secret_id: &secret.id,
             endpoint_id: &endpoint,
@@ -283,6 +307,7 @@ impl Store {
         if self.query_on(&transaction, lock).await?.is_empty() {
             return Ok(false);
         }
+
         self.put_secret(&transaction, endpoint, tenant, secret, keys).await?;
         transaction.commit().await?;
         Ok(true)

@@ -26,6 +26,7 @@ impl Store {
         if changed.is_empty() {
             return Ok(());
         }
+
         let rows = self.query_on(transaction, sql::EndpointGlobsKnown).await?;
         let globs =
             rows.iter().map(|row| row.try_get("glob")).collect::<Result<Vec<String>, _>>()?;
@@ -41,6 +42,7 @@ impl Store {
     ) -> Result<(), Error> {
         let mut matched: Vec<&str> = Vec::new();
         let mut by: Vec<&str> = Vec::new();
+
         for text in globs {
             let glob = Glob::parse(text)?;
             for declared in types.iter().filter(|declared| glob.matches(&declared.name)) {
@@ -48,6 +50,7 @@ impl Store {
                 by.push(text);
             }
         }
+
         if matched.is_empty() {
             return Ok(());
         }

@@ -101,6 +101,7 @@ impl Store {
             EventRef::Id(id) => (Some(id), None),
             EventRef::Seq(seq) => (None, Some(seq)),
         };
+
         let rows = self.query(sql::EventFind { id: &id, seq: &seq }).await?;
         rows.first().map(found).transpose()
     }
@@ -132,8 +133,7 @@ impl Store {
 
     /// Requeues a failing or poisoned event. Returns `false` for any other event.
     pub(crate) async fn requeue_event(&self, seq: i64) -> Result<bool, Error> {
-        let query = sql::EventRequeue { seq: &seq };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::EventRequeue { seq: &seq }).await?;
         if rows.is_empty() {
             return Ok(false);
         }
@@ -145,9 +145,9 @@ impl Store {
     pub(crate) async fn skip_event(&self, seq: i64) -> Result<bool, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+
         self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
-        let query = sql::EventSkip { seq: &seq };
-        let rows = self.query_on(&transaction, query).await?;
+        let rows = self.query_on(&transaction, sql::EventSkip { seq: &seq }).await?;
         self.query_on(&transaction, sql::Notify { payload: &"fanned" }).await?;
         transaction.commit().await?;
         Ok(!rows.is_empty())
@@ -207,6 +207,7 @@ pub(super) fn event_with(row: &Row, payload: &Row) -> Result<Event, Error> {
     if row.try_get::<_, Option<Uuid>>("event_id")?.is_none() {
         return Err(event_gone());
     }
+
     let data: Option<Json<Box<RawValue>>> = payload.try_get("data")?;
     let headers: Option<Json<BTreeMap<String, String>>> = row.try_get("headers")?;
     let body: Option<Vec<u8>> = payload.try_get("body")?;
@@ -220,6 +221,7 @@ pub(super) fn event_with(row: &Row, payload: &Row) -> Result<Event, Error> {
         (None, Some(Json(text))) => Payload::Json(text),
         (None, None) => Payload::Json(RawValue::NULL.to_owned()),
     };
+
     Ok(Event {
         id: row.try_get("event_id")?,
         seq: row.try_get("seq")?,

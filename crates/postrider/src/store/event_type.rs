@@ -97,47 +97,61 @@ impl Store {
         types: &[EventType],
     ) -> Result<Vec<String>, Error> {
         let mut changed = Vec::new();
-        // A statement cannot declare a type twice. The higher version wins, as it would in
-        // sequence.
-        let mut distinct: BTreeMap<&str, &EventType> = BTreeMap::new();
-        for declared in types {
-            let one = distinct.entry(declared.name.as_str()).or_insert(declared);
-            if declared.version >= one.version {
-                *one = declared;
-            }
-        }
-        let distinct: Vec<&EventType> = distinct.into_values().collect();
-        for chunk in distinct.chunks(CHUNK) {
-            let names: Vec<&str> = chunk.iter().map(|declared| declared.name.as_str()).collect();
-            let descriptions: Vec<&str> =
-                chunk.iter().map(|declared| declared.description.as_str()).collect();
-            let exposures: Vec<&str> =
-                chunk.iter().map(|declared| declared.exposure.as_str()).collect();
-            let versions: Vec<i32> = chunk.iter().map(|declared| declared.version).collect();
-            let schemas: Vec<Option<Json<&Value>>> = chunk
-                .iter()
-                .map(|declared| declared.schema.as_ref().map(|schema| Json(schema.as_json())))
-                .collect();
-            let checks: Vec<&str> = chunk.iter().map(|declared| declared.check.as_str()).collect();
-            let rules: Vec<Option<Json<Value>>> = chunk
-                .iter()
-                .map(|declared| declared.schema.as_ref().map(|schema| Json(schema.rules())))
-                .collect();
-            let query = sql::TypeDeclare {
-                types: &names,
-                descriptions: &descriptions,
-                exposures: &exposures,
-                versions: &versions,
-                schemas: &schemas,
-                schema_checks: &checks,
-                rules: &rules,
-            };
-            for row in self.query_on(transaction, query).await? {
+        for chunk in latest_versions(types).chunks(CHUNK) {
+            for row in self.declare_chunk(transaction, chunk).await? {
                 changed.push(row.try_get("type")?);
             }
         }
         Ok(changed)
     }
+
+    /// Declares distinct types in one statement. Returns a row for each that is new or changed.
+    async fn declare_chunk(
+        &self,
+        transaction: &PooledTransaction<'_>,
+        chunk: &[&EventType],
+    ) -> Result<Vec<Row>, Error> {
+        let names: Vec<&str> = chunk.iter().map(|declared| declared.name.as_str()).collect();
+        let descriptions: Vec<&str> =
+            chunk.iter().map(|declared| declared.description.as_str()).collect();
+        let exposures: Vec<&str> =
+            chunk.iter().map(|declared| declared.exposure.as_str()).collect();
+        let versions: Vec<i32> = chunk.iter().map(|declared| declared.version).collect();
+
+        let schemas: Vec<Option<Json<&Value>>> = chunk
+            .iter()
+            .map(|declared| declared.schema.as_ref().map(|schema| Json(schema.as_json())))
+            .collect();
+        let checks: Vec<&str> = chunk.iter().map(|declared| declared.check.as_str()).collect();
+        let rules: Vec<Option<Json<Value>>> = chunk
+            .iter()
+            .map(|declared| declared.schema.as_ref().map(|schema| Json(schema.rules())))
+            .collect();
+
+        let query = sql::TypeDeclare {
+            types: &names,
+            descriptions: &descriptions,
+            exposures: &exposures,
+            versions: &versions,
+            schemas: &schemas,
+            schema_checks: &checks,
+            rules: &rules,
+        };
+        self.query_on(transaction, query).await
+    }
+}
+
+/// Keeps one declaration of each type, because a statement cannot declare a type twice. The highest
+/// version wins, as it would if they were declared one after another.
+fn latest_versions(types: &[EventType]) -> Vec<&EventType> {
+    let mut by_name: BTreeMap<&str, &EventType> = BTreeMap::new();
+    for declared in types {
+        let latest = by_name.entry(declared.name.as_str()).or_insert(declared);
+        if declared.version >= latest.version {
+            *latest = declared;
+        }
+    }
+    by_name.into_values().collect()
 }
 
 pub(super) fn stored_type(row: &Row) -> Result<StoredType, Error> {

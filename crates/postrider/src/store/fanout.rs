@@ -21,7 +21,7 @@ use tokio_postgres::types::Json;
 
 use super::fanout_failure::Failure;
 use super::lease::started;
-use super::{Claimed, Store};
+use super::{ClaimedJob, Store};
 use crate::Error;
 use crate::sql::{self, Query};
 
@@ -62,7 +62,7 @@ type FilterErrors = Json<Box<RawValue>>;
 /// Jobs that the fan-out of a single event started.
 pub(crate) enum Started {
     /// The jobs came with the response.
-    Here(Vec<Claimed>),
+    Here(Vec<ClaimedJob>),
     /// The jobs are large and must be read by this lease token.
     Apart(i64),
 }
@@ -93,8 +93,8 @@ impl Store {
         keys_max: i64,
         events_max: i32,
     ) -> Result<Fanned, Error> {
-        self.fan_out(sql::FanoutBehind { keys_max: &keys_max, events_max: &events_max }.into())
-            .await
+        let query = sql::FanoutBehind { keys_max: &keys_max, events_max: &events_max };
+        self.fan_out(query.into()).await
     }
 
     /// Retries the fan-out of a claimed `failure` whose attempt is committed.
@@ -177,9 +177,11 @@ impl Store {
 pub(crate) fn fanned_single(rows: &[Row]) -> Result<(Fanned, Started), Error> {
     let none = Started::Here(Vec::new());
     let Some(row) = rows.first() else { return Ok((Fanned::default(), none)) };
+
     let jobs: i32 = row.try_get("jobs")?;
     let last_seq = Some(row.try_get("last_seq")?);
     let fanned = Fanned { events: 1, jobs: jobs.into(), last_seq, ..Fanned::default() };
+
     let started = match (row.try_get("lease_token")?, row.try_get::<_, Option<i64>>("id")?) {
         (None, _) => none,
         (Some(token), None) => Started::Apart(token),

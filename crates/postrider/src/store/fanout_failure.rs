@@ -53,6 +53,7 @@ impl Store {
         let rows = self.query(query).await?;
         let row =
             rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "a claim returned no row"))?;
+
         Ok(match row.try_get::<_, Option<i64>>("seq")? {
             Some(_) => DueFailure::Claimed(failure(row)?),
             None => DueFailure::None { has_behind: row.try_get("has_behind")? },

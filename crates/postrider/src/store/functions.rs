@@ -25,6 +25,7 @@ impl Store {
     pub(crate) async fn find_function(&self, name: &str) -> Result<Callable, Error> {
         let refused =
             |message: String| Error::new(ErrorKind::Invalid, message).with_field("function");
+
         let rows = match self.query(sql::FunctionFind { name: &name }).await {
             Err(error) => match error.sqlstate() {
                 Some(DENIED) => {
@@ -38,15 +39,18 @@ impl Store {
             },
             Ok(rows) => rows,
         };
+
         let Some(row) = rows.first() else {
             let hint = format!("create function {name}(event jsonb) returns void …");
             return Err(refused(format!("there is no function {name}(jsonb)")).with_hint(hint));
         };
+
         let found: String = row.try_get("name")?;
         if !row.try_get::<_, bool>("can_take")? {
             let message = format!("{found}(jsonb) is not a plain function that returns one value");
             return Err(refused(message));
         }
+
         if !row.try_get::<_, bool>("may_call")? {
             let role: String = row.try_get("role")?;
             let hint = format!(
@@ -54,6 +58,7 @@ impl Store {
             );
             return Err(refused(format!("the role {role} may not call {found}")).with_hint(hint));
         }
+
         let gives_output = row.try_get("gives_output")?;
         Ok(Callable { name: found, gives_output })
     }

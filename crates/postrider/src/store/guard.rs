@@ -63,10 +63,12 @@ impl Guard {
         says_writes: bool,
     ) -> TransactionBuilder<'a> {
         let builder = builder.isolation_level(IsolationLevel::ReadCommitted);
-        match self.may_write() {
-            true if says_writes => builder.read_only(false),
-            true => builder,
-            false => builder.read_only(true),
+        if !self.may_write() {
+            builder.read_only(true)
+        } else if says_writes {
+            builder.read_only(false)
+        } else {
+            builder
         }
     }
 
@@ -113,6 +115,7 @@ impl Store {
     /// Returns a store that logs its changes as the named action, if auditing is on.
     pub(crate) fn acting(&self, action: &'static str, target: impl Display) -> Self {
         let Guard::Audited(note) = &self.guard else { return self.clone() };
+
         let mut target = target.to_string();
         target.truncate(target.floor_char_boundary(TARGET_BYTES_MAX));
         let guard = Guard::Audited(self.note(note.actor.clone(), note.via, action, target));

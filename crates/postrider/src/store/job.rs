@@ -59,9 +59,9 @@ impl Store {
 
     /// Finds a job and its result.
     pub(crate) async fn find_job(&self, id: i64) -> Result<Option<FoundJob>, Error> {
-        let query = sql::JobOne { id: &id };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::JobOne { id: &id }).await?;
         let Some(row) = rows.first() else { return Ok(None) };
+
         let output: Option<Json<Box<RawValue>>> = row.try_get("output")?;
         let arguments: Option<Json<Box<RawValue>>> = row.try_get("arguments")?;
         Ok(Some(FoundJob {
@@ -77,6 +77,7 @@ impl Store {
     pub(crate) async fn job_context(&self, id: i64) -> Result<JobContext, Error> {
         let rows = self.query(sql::JobContext { id: &id }).await?;
         let Some(row) = rows.first() else { return Ok(JobContext::default()) };
+
         let headers: Option<Json<Headers>> = row.try_get("headers")?;
         Ok(JobContext {
             headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
@@ -91,9 +92,11 @@ impl Store {
             Error::new(ErrorKind::NotFound, format!("there is no job {id}"))
                 .with_hint("commit the transaction that enqueued it before you wait")
         })?;
+
         let word: &str = row.try_get("state")?;
         let state = JobState::ALL.into_iter().find(|known| known.as_str() == word);
         let Some(state) = state.filter(|state| state.is_final()) else { return Ok(None) };
+
         let output: Option<Json<Box<RawValue>>> = row.try_get("output")?;
         let output = output.map(|Json(output)| output);
         Ok(Some(JobEnd { state, output, last_error: row.try_get("last_error")? }))
@@ -122,6 +125,7 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.admit(&transaction, sql::JobRetry::statement()).await?;
+
         let retried = self.retry_job_in(&transaction, id).await?;
         if matches!(retried, Retried::DueNow | Retried::WasDue | Retried::Revived) {
             self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
@@ -142,6 +146,7 @@ impl Store {
             let was_due: bool = row.try_get("was_due")?;
             return Ok(if was_due { Retried::WasDue } else { Retried::DueNow });
         }
+
         self.query_on(transaction, sql::RoutingShare { is_durable: &true }).await?;
         let retried = self.query_on(transaction, sql::JobRetry { id: &id }).await?;
         if let Some(row) = retried.first() {
@@ -149,6 +154,7 @@ impl Store {
             self.recheck_lanes(transaction, lane.as_slice()).await?;
             return Ok(Retried::Revived);
         }
+
         let rows = self.query_on(transaction, sql::JobOne { id: &id }).await?;
         let Some(row) = rows.first() else { return Ok(Retried::NotFound) };
         let job = summary(row)?;
@@ -175,14 +181,17 @@ impl Store {
     ) -> Result<Option<JobState>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        let query = sql::BatchSplit { ids: &vec![id], tokens: &None::<&[i64]>, together: &false };
-        self.query_on(&transaction, query).await?;
-        let query = sql::JobCancel { id: &id, reason: &reason };
-        let rows = self.query_on(&transaction, query).await?;
+
+        let split = sql::BatchSplit { ids: &vec![id], tokens: &None::<&[i64]>, together: &false };
+        self.query_on(&transaction, split).await?;
+        let cancel = sql::JobCancel { id: &id, reason: &reason };
+        let rows = self.query_on(&transaction, cancel).await?;
+
         let Some(row) = rows.first() else { return Ok(None) };
         let was: &str = row.try_get("was")?;
         let lane: Option<i64> = row.try_get("lane_id")?;
         self.recheck_lanes(&transaction, lane.as_slice()).await?;
+
         transaction.commit().await?;
         Ok(JobState::ALL.into_iter().find(|state| state.as_str() == was))
     }

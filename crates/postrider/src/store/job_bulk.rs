@@ -1,7 +1,7 @@
 //! Tables `job` and `job_history`: bulk actions.
 //!
-//! Each batch scans a bounded number of rows in its own transaction, so an error leaves earlier
-//! batches committed. Locked jobs and unique keys are skipped rather than waited for.
+//! Each chunk scans a bounded number of rows in its own transaction, so an error leaves earlier
+//! chunks committed. Locked jobs and unique keys are skipped rather than waited for.
 
 use tokio_postgres::Row;
 
@@ -10,27 +10,41 @@ use crate::Error;
 use crate::model::bulk::{BulkAction, JobSelection};
 use crate::sql::{self, Query};
 
-/// The maximum number of rows scanned per batch.
-const BATCH: i64 = 1_000;
+/// The maximum number of rows scanned per chunk.
+const CHUNK: i64 = 1_000;
 
-/// The result of one batch.
+/// The result of one chunk.
 #[derive(Debug, Clone)]
-pub(crate) struct Batch {
+pub(crate) struct BulkChunk {
     /// The last id scanned, if any.
     pub(crate) last_id: Option<i64>,
     /// The number of jobs that were changed, or would be in a dry run.
     pub(crate) changed: i64,
     /// Matching jobs that were skipped because they are locked.
     pub(crate) left: Vec<i64>,
-    /// Whether no batch follows.
+    /// Whether no chunk follows.
     pub(crate) is_last: bool,
 }
 
-/// The table that a batch scans.
+/// The table that a chunk scans.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Jobs {
     Unfinished,
     Finished,
+}
+
+/// The ids that a chunk may scan.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct IdRange {
+    pub(crate) after: i64,
+    pub(crate) up_to: i64,
+}
+
+impl IdRange {
+    /// The range that contains only `id`.
+    pub(crate) fn only(id: i64) -> Self {
+        Self { after: id.saturating_sub(1), up_to: id }
+    }
 }
 
 impl Store {
@@ -45,11 +59,12 @@ impl Store {
     pub(crate) async fn bulk(
         &self,
         jobs: Jobs,
-        (action, only_counts): (BulkAction, bool),
+        action: BulkAction,
+        only_counts: bool,
         selection: &JobSelection,
         states: &[&str],
-        (after, up_to): (i64, i64),
-    ) -> Result<Batch, Error> {
+        ids: IdRange,
+    ) -> Result<BulkChunk, Error> {
         let run_at = match action {
             BulkAction::Move { run_at } => Some(run_at),
             _ => None,
@@ -58,9 +73,9 @@ impl Store {
         check_time("created_before", selection.created_before)?;
 
         let job_selection = sql::JobSelection {
-            after_id: &after,
-            up_to_id: &up_to,
-            jobs_max: &BATCH,
+            after_id: &ids.after,
+            up_to_id: &ids.up_to,
+            jobs_max: &CHUNK,
             subscription: &selection.subscription,
             tenant: &selection.tenant,
             error: &selection.error,
@@ -74,17 +89,17 @@ impl Store {
         };
 
         let Some(row) = rows.first() else {
-            return Ok(Batch { last_id: None, changed: 0, left: Vec::new(), is_last: true });
+            return Ok(BulkChunk { last_id: None, changed: 0, left: Vec::new(), is_last: true });
         };
         let looked_at: i64 = row.try_get("looked_at")?;
         let is_purge = matches!(action, BulkAction::Purge);
         let skips_locked = !only_counts && (jobs == Jobs::Unfinished || is_purge);
 
-        Ok(Batch {
+        Ok(BulkChunk {
             last_id: row.try_get("last_id")?,
             changed: row.try_get("changed")?,
             left: if skips_locked { row.try_get("locked_by_others")? } else { Vec::new() },
-            is_last: looked_at < BATCH,
+            is_last: looked_at < CHUNK,
         })
     }
 
@@ -99,7 +114,7 @@ impl Store {
             (_, BulkAction::Retry) => {}
             (Jobs::Unfinished, _) => drop(self.query(sql::BulkSplit { job_selection }).await?),
             (Jobs::Finished, _) => {
-                drop(self.query(sql::BulkSplitCompleted { job_selection }).await?)
+                drop(self.query(sql::BulkSplitCompleted { job_selection }).await?);
             }
         }
 

@@ -11,7 +11,7 @@ use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use super::lane::LaneClaim;
-use super::lease::Taken;
+use super::lease::ClaimedLease;
 use super::{InLane, RecentEvents, Store};
 use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::{Scope, Since};
@@ -20,7 +20,7 @@ use crate::{Error, JobLease};
 
 /// A job that this session just claimed.
 #[derive(Debug)]
-pub(crate) struct Claimed {
+pub(crate) struct ClaimedJob {
     pub(crate) lease: JobLease,
     pub(crate) subscription_id: i32,
     /// The number of this attempt, 1 for the first.
@@ -35,7 +35,7 @@ pub(crate) struct Claimed {
     /// The job's lane, if any.
     pub(crate) lane: Option<InLane>,
     /// The job's payload, or a read error that affects only this job.
-    pub(crate) found: Result<Found, Error>,
+    pub(crate) payload: Result<JobPayload, Error>,
     /// The job's own key, such as the endpoint of a webhook delivery.
     pub(crate) key: Option<String>,
     /// Whether the job may be in a batch.
@@ -58,15 +58,15 @@ pub(crate) struct BatchRow {
     pub(crate) size: i16,
 }
 
-impl Claimed {
+impl ClaimedJob {
     /// The payload's size in bytes.
     pub(crate) fn payload_bytes(&self) -> usize {
-        match &self.found {
-            Ok(Found::Event(event)) => match &event.payload {
+        match &self.payload {
+            Ok(JobPayload::Event(event)) => match &event.payload {
                 Payload::Json(text) => text.get().len(),
                 Payload::Bytes { body, .. } => body.len(),
             },
-            Ok(Found::Enqueued(job)) => job.arguments.get().len(),
+            Ok(JobPayload::Enqueued(job)) => job.arguments.get().len(),
             Err(_) => 0,
         }
     }
@@ -79,14 +79,14 @@ impl Claimed {
 
 /// The payload of a claimed job.
 #[derive(Debug)]
-pub(crate) enum Found {
+pub(crate) enum JobPayload {
     /// A delivery has an event.
     Event(Event),
     /// An enqueued job has arguments.
     Enqueued(EnqueuedJob),
 }
 
-impl Found {
+impl JobPayload {
     /// The headers of the event, or of the enqueued job.
     pub(crate) fn headers(&self) -> &Headers {
         match self {
@@ -95,7 +95,7 @@ impl Found {
         }
     }
 
-    /// Returns the key that a handler passes to other systems; see [`Claimed::own_key`].
+    /// Returns the key that a handler passes to other systems; see [`ClaimedJob::own_key`].
     pub(crate) fn idempotency_key(&self, subscription: &str, own_key: Option<Uuid>) -> Uuid {
         match self {
             Self::Event(event) => delivery_key(event, subscription, own_key),
@@ -154,9 +154,9 @@ pub(crate) struct ClaimRequest<'a> {
     pub(crate) scope: Scope<'a>,
     /// The maximum number of jobs or, in ordered lanes, of lanes.
     pub(crate) most: usize,
-    /// How many more jobs may come, rather than that a batch is split.
+    /// How many more jobs than `most` may come, so that a batch need not be split.
     pub(crate) surplus: usize,
-    /// Where the events of batches are shared with other claims.
+    /// The events that this process has just read, which claims of batches share.
     pub(crate) recent: Option<&'a RecentEvents>,
     /// The maximum number of jobs from each ordered lane.
     pub(crate) depth: usize,
@@ -169,7 +169,8 @@ pub(crate) struct ClaimRequest<'a> {
 }
 
 impl<'a> ClaimRequest<'a> {
-    /// No job starts before its whole claim is read, and the queue's next claim waits for that too.
+    /// The default of `bytes_max`. It bounds the wait, because no job starts before its whole claim
+    /// is read, and the queue's next claim waits for that too.
     const BYTES_MAX: usize = 32 << 20;
 
     pub(crate) fn new(session: Uuid, scope: Scope<'a>, most: usize) -> Self {
@@ -187,11 +188,11 @@ impl<'a> ClaimRequest<'a> {
     }
 }
 
-/// The answer to a claim, which has committed. [`Store::read_taken`] gets its jobs.
+/// The answer to a claim, which has committed. [`Store::read_claimed`] gets its jobs.
 pub(crate) struct ClaimAnswer {
     /// The rows of [`ClaimRequest::first`].
     pub(crate) first: Vec<Row>,
-    pub(crate) taken: Option<Taken>,
+    pub(crate) lease: Option<ClaimedLease>,
     pub(crate) lanes: LaneClaim,
 }
 
@@ -227,14 +228,17 @@ impl Store {
             queries.push(sql::ClaimJobs { session, subscriptions, jobs_max, scan_bounds }.into());
         }
 
+        // The answers are taken from the end: the claim's, the drain's, and that of `first`.
         let mut answers = self.alone_or_together(&queries).await?;
         let mut last = || answers.pop().unwrap_or_default();
         let claimed = last();
-        let (taken, lanes) = match in_lanes {
-            true => (Taken::in_lanes(claimed.first())?, LaneClaim::of(&last(), &claimed)?),
-            false => (Taken::of(claimed.first())?, LaneClaim::default()),
+        let (lease, lanes) = if *in_lanes {
+            (ClaimedLease::in_lanes(claimed.first())?, LaneClaim::of(&last(), &claimed)?)
+        } else {
+            (ClaimedLease::of(claimed.first())?, LaneClaim::default())
         };
-        Ok(ClaimAnswer { first: last(), taken, lanes })
+
+        Ok(ClaimAnswer { first: last(), lease, lanes })
     }
 }
 

@@ -19,7 +19,8 @@ const MEMBERS_NAMED: i32 = 50;
 const GROUPS_NAMED: i64 = 20;
 
 impl Store {
-    /// Answers some calls above the id `after`. Returns where to continue: 0 after the last.
+    /// Checks some of the groups whose calls have an id above `after`, and finishes those whose
+    /// jobs have all ended. Returns where to continue: 0 after the last call.
     pub(crate) async fn finish_groups(&self, after: i64) -> Result<i64, Error> {
         Ok(self.only_row(sql::GroupsFinish { after_id: &after }).await?.try_get("after")?)
     }
@@ -27,10 +28,13 @@ impl Store {
     /// A page of groups with one extra row, newest first. The limit must be positive.
     pub(crate) async fn groups(&self, filter: &GroupFilter) -> Result<Vec<GroupSummary>, Error> {
         let GroupFilter { tenant, name, unfinished, before, limit } = filter;
-        // No index finds a name in all tenants.
+        // A name without a tenant means the empty tenant, because no index finds a name in all
+        // tenants.
         let tenant = tenant.as_deref().or(name.as_ref().map(|_| ""));
+
         let rows = limit + 1;
         let members = PAGE_MEMBERS_MAX / limit;
+
         let query = sql::GroupList {
             id: &None::<i64>,
             tenant: &tenant,
@@ -57,6 +61,7 @@ impl Store {
             named_max: &MEMBERS_NAMED,
         };
         let rows = self.query(query).await?;
+
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(GroupDetail {
             summary: summary(row)?,
@@ -91,9 +96,9 @@ impl Store {
     /// Looks for stalled waits and groups. A thorough search includes open and larger groups.
     pub(crate) async fn stalls(&self, is_thorough: bool) -> Result<Stalls, Error> {
         let members: i64 = if is_thorough { 10_000 } else { 1_000 };
-        let row = self
-            .only_row(sql::AlertWaits { includes_uncalled: &is_thorough, members_max: &members })
-            .await?;
+        let query = sql::AlertWaits { includes_uncalled: &is_thorough, members_max: &members };
+        let row = self.only_row(query).await?;
+
         let overdue_ms: i64 = row.try_get("overdue_ms")?;
         Ok(Stalls {
             overdue_ms: (overdue_ms > Stalls::AFTER_MS).then_some(overdue_ms),

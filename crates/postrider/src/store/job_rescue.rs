@@ -16,6 +16,7 @@ impl Store {
         let query = sql::ClaimsReturn { session: &session, known_tokens: &known };
         let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(0) };
+
         self.let_go(&row.try_get::<_, Vec<i64>>("tokens")?).await?;
         Ok(row.try_get("jobs")?)
     }
@@ -39,8 +40,10 @@ impl Store {
             let row = self.only_row(query).await?;
             self.count_untimed(row.try_get("retried")?, AttemptOutcome::Retry);
             self.count_untimed(row.try_get("discarded")?, AttemptOutcome::Discarded);
+
             let tokens: Vec<i64> = row.try_get("tokens")?;
             self.let_go(&tokens).await?;
+
             leases = tokens.len().max(leases);
             jobs += row.try_get::<_, i64>("rescued")?;
             if !row.try_get::<_, bool>("has_split")? {
@@ -54,7 +57,7 @@ impl Store {
         if tokens.is_empty() {
             return Ok(());
         }
-        // Lanes first, because only the leases record them.
+        // Frees the lanes before it deletes the leases, because only the leases record them.
         let row = self.only_row(sql::LeaseLanes { tokens: &tokens }).await?;
         self.free_lanes(&row.try_get::<_, Vec<i64>>("lanes")?).await?;
         self.release_leases(&row.try_get::<_, Vec<i64>>("emptied")?).await

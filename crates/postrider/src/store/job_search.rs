@@ -13,7 +13,7 @@ use crate::sql::{self, Query};
 
 /// The maximum number of jobs whose errors are grouped.
 const GROUPED_MAX: i64 = 1_000;
-/// The same for a summary of one subscription.
+/// The maximum number of jobs whose errors are grouped for the summary of one subscription.
 const SUMMARIZED_MAX: i64 = 500;
 /// The rows read to count a state that has no index of its own.
 const STATE_SCAN_MAX: i64 = 2_000;
@@ -93,6 +93,7 @@ impl Store {
             Some(JobView::Retryable) => (Some("later"), Some(true)),
             _ => (None, None),
         };
+
         let scanned_to = match filter.look_max {
             Some(most) if searches(filter, search) => {
                 let query = sql::JobScanBound {
@@ -104,6 +105,7 @@ impl Store {
             }
             _ => None,
         };
+
         let arguments = search.arguments.as_deref();
         let object = arguments.filter(|text| is_json_object(text));
         let text = arguments.filter(|_| object.is_none());
@@ -160,6 +162,7 @@ fn remove_ambiguous_texts(groups: &mut [ErrorGroup]) {
         .iter()
         .map(|group| (group.job_id, group.subscription.clone(), group.error.to_lowercase()))
         .collect();
+
     for group in groups {
         let Some(text) = group.common_text.as_deref().map(str::to_lowercase) else { continue };
         let is_ambiguous = errors.iter().any(|(job_id, subscription, error)| {

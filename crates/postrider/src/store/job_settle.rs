@@ -1,6 +1,6 @@
 //! Table `job`: writing the outcomes of attempts.
 //!
-//! A settle changes a job only while the job is held under the given token. A failed settle has
+//! A settle changes a job only while the job is leased under the given token. A failed settle has
 //! changed nothing and may be repeated.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -17,7 +17,7 @@ use crate::{Error, JobLease};
 
 /// A running job that goes back to pending.
 #[derive(Debug, Clone)]
-pub(crate) struct PendingAgain {
+pub(crate) struct JobToReschedule {
     pub(crate) lease: JobLease,
     pub(crate) delay_us: i64,
     /// Any outcome except the final ones, `Completed` and `Discarded`.
@@ -33,7 +33,7 @@ pub(crate) struct PendingAgain {
     pub(crate) has_crashed: bool,
 }
 
-impl PendingAgain {
+impl JobToReschedule {
     /// Returns the outcome as `settle_pending` takes it.
     fn outcome_name(&self) -> &'static str {
         match self.outcome {
@@ -46,7 +46,7 @@ impl PendingAgain {
 
 /// A running job that ends without success.
 #[derive(Debug, Clone)]
-pub(crate) struct Ended {
+pub(crate) struct JobToEnd {
     pub(crate) lease: JobLease,
     /// A final outcome, whose name is also the job's last state.
     pub(crate) outcome: AttemptOutcome,
@@ -64,23 +64,34 @@ pub(super) struct FailedHead<'a> {
     pub(super) lane: i64,
     pub(super) job: i64,
     /// `blocked` or `parked`.
-    pub(super) held: &'static str,
+    pub(super) cause: &'static str,
     pub(super) error: &'a str,
 }
 
-/// The lanes of the jobs to settle, and whether any of the jobs may be in a batch.
-pub(crate) type Whereabouts<'a> = (&'a [i64], bool);
+/// What a settle must do besides changing its jobs.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Whereabouts<'a> {
+    /// The lanes of the jobs, whose slots are freed.
+    pub(crate) lanes: &'a [i64],
+    /// Whether any of the jobs may be in a batch, which must then be split.
+    pub(crate) in_batches: bool,
+}
 
-/// The ids and tokens of the jobs that leave their batches: first one by one, and then those that
-/// have nothing of their own to store, and so stay together.
+/// The ids and tokens of the jobs that leave their batches.
 #[derive(Default)]
-struct Splits([(Vec<i64>, Vec<i64>); 2]);
+struct Splits {
+    /// The jobs that each get a row of their own.
+    singly: (Vec<i64>, Vec<i64>),
+    /// The jobs that have nothing of their own to store, and so can share a new row.
+    together: (Vec<i64>, Vec<i64>),
+}
 
 impl Splits {
     fn of(in_batches: bool, jobs: impl Iterator<Item = (JobLease, bool)>) -> Self {
         let mut splits = Self::default();
         for (lease, stays_together) in jobs.take_while(|_| in_batches) {
-            splits.0[usize::from(stays_together)].extend([(lease.job_id, lease.token)]);
+            let part = if stays_together { &mut splits.together } else { &mut splits.singly };
+            part.extend([(lease.job_id, lease.token)]);
         }
         splits
     }
@@ -94,7 +105,7 @@ impl Store {
         session: Uuid,
         done: &[(JobLease, Option<Box<RawValue>>)],
         over: &[i64],
-        (lanes, in_batches): Whereabouts<'_>,
+        Whereabouts { lanes, in_batches }: Whereabouts<'_>,
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = done.iter().map(|(lease, _)| lease.job_id).collect();
         let tokens: Vec<i64> = done.iter().map(|(lease, _)| lease.token).collect();
@@ -135,8 +146,8 @@ impl Store {
             batches.iter().map(|batch| (batch.id, batch.token, batch.size)).collect();
         let query =
             sql::SettleBatches { ids: &ids, tokens: &tokens, sizes: &sizes, session: &session };
-        let settle = vec![query.into()];
-        let answers = self.freeing(settle, lanes, &[]).await?;
+
+        let answers = self.freeing(vec![query.into()], lanes, &[]).await?;
         answers[0].iter().map(|row| Ok((row.try_get("id")?, row.try_get("is_released")?))).collect()
     }
 
@@ -144,15 +155,16 @@ impl Store {
     pub(crate) async fn settle_pending(
         &self,
         session: Uuid,
-        back: &[PendingAgain],
-        (lanes, in_batches): Whereabouts<'_>,
+        back: &[JobToReschedule],
+        Whereabouts { lanes, in_batches }: Whereabouts<'_>,
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = back.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = back.iter().map(|job| job.lease.token).collect();
         let delays: Vec<i64> = back.iter().map(|job| job.delay_us).collect();
-        let outcomes: Vec<&str> = back.iter().map(PendingAgain::outcome_name).collect();
+        let outcomes: Vec<&str> = back.iter().map(JobToReschedule::outcome_name).collect();
         let errors: Vec<Option<&str>> = back.iter().map(|job| job.error.as_deref()).collect();
         let reports = reports(back.iter().map(|job| job.report.as_deref()));
+
         let query = sql::SettlePending {
             ids: &ids,
             tokens: &tokens,
@@ -167,11 +179,12 @@ impl Store {
             Some(FailedHead {
                 lane: job.blocks?,
                 job: job.lease.job_id,
-                held: "blocked",
+                cause: "blocked",
                 error: job.error.as_deref().unwrap_or_default(),
             })
         });
         let failed: Vec<FailedHead<'_>> = blocked.collect();
+
         let unstarted =
             back.iter().map(|job| (job.lease, job.outcome == AttemptOutcome::Unstarted));
         let splits = Splits::of(in_batches, unstarted);
@@ -182,14 +195,15 @@ impl Store {
     pub(crate) async fn settle_ended(
         &self,
         session: Uuid,
-        ended: &[Ended],
-        (lanes, in_batches): Whereabouts<'_>,
+        ended: &[JobToEnd],
+        Whereabouts { lanes, in_batches }: Whereabouts<'_>,
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = ended.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = ended.iter().map(|job| job.lease.token).collect();
         let states: Vec<&str> = ended.iter().map(|job| job.outcome.as_str()).collect();
         let errors: Vec<Option<&str>> = ended.iter().map(|job| job.error.as_deref()).collect();
         let reports = reports(ended.iter().map(|job| job.report.as_deref()));
+
         let query = sql::SettleDiscarded {
             ids: &ids,
             tokens: &tokens,
@@ -203,7 +217,7 @@ impl Store {
             Some(FailedHead {
                 lane: job.parks?,
                 job: job.lease.job_id,
-                held: "parked",
+                cause: "parked",
                 error: job.error.as_deref().unwrap_or_default(),
             })
         });
@@ -221,7 +235,7 @@ impl Store {
         failed: &[FailedHead<'_>],
     ) -> Result<HashSet<i64>, Error> {
         let mut queries = Vec::new();
-        for ((ids, tokens), together) in splits.0.iter().zip(&[false, true]) {
+        for ((ids, tokens), together) in [(&splits.singly, &false), (&splits.together, &true)] {
             if !ids.is_empty() {
                 queries.push(sql::BatchSplit { ids, tokens, together }.into());
             }
@@ -242,7 +256,7 @@ impl Store {
     /// Runs statements, and frees the slots in `lanes` in their transaction.
     async fn freeing(
         &self,
-        queries: Vec<Query<'_>>,
+        mut queries: Vec<Query<'_>>,
         lanes: &[i64],
         failed: &[FailedHead<'_>],
     ) -> Result<Vec<Vec<Row>>, Error> {
@@ -254,11 +268,10 @@ impl Store {
         let note_failures = sql::LanesFail {
             lanes: &Vec::from_iter(failed.iter().map(|head| head.lane)),
             heads: &Vec::from_iter(failed.iter().map(|head| head.job)),
-            causes: &Vec::from_iter(failed.iter().map(|head| head.held)),
+            causes: &Vec::from_iter(failed.iter().map(|head| head.cause)),
             errors: &Vec::from_iter(failed.iter().map(|head| head.error)),
         };
 
-        let mut queries = queries;
         queries.push(sql::LanesLock { lanes: &lanes }.into());
         if !failed.is_empty() {
             queries.push(note_failures.into());

@@ -1,6 +1,6 @@
 //! Table `job_step`: the steps, waits and progress of running jobs.
 //!
-//! A call with a lease fails with [`ErrorKind::Stale`] once that is lost.
+//! A call with a lease fails with [`ErrorKind::Stale`] once that lease is lost.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::{Error, ErrorKind, JobLease};
 
 /// The state of a sleep or wait.
 pub(crate) enum Waited {
-    /// With its event, or null.
+    /// The wait has ended. The value is its event, or null.
     Over(Box<RawValue>),
     /// The job should be snoozed for this long.
     Lasts(Duration),
@@ -46,6 +46,7 @@ impl Store {
         job: JobLease,
     ) -> Result<Vec<(String, Box<RawValue>)>, Error> {
         let rows = self.query(sql::StepLoad { job_id: &job.job_id, token: &job.token }).await?;
+
         let mut steps = Vec::new();
         for row in rows {
             let output = RawValue::from_string(row.try_get("output")?).map_err(|error| {
@@ -93,6 +94,7 @@ impl Store {
         check_time("since", wait.since)?;
         let (event_type, subject) = wait.event.unzip();
         let timeout = micros(bounded(wait.timeout));
+
         let query = sql::WaitBegin {
             job_id: &job.job_id,
             token: &job.token,
@@ -103,6 +105,7 @@ impl Store {
             since: &wait.since,
         };
         let row = self.only_row(query).await?;
+
         if let Some(Json(result)) = row.try_get("result")? {
             return Ok(Waited::Over(result));
         }

@@ -21,12 +21,12 @@ impl Store {
         let mut found = JobSteps { groups: self.groups_of_job(id).await?, ..JobSteps::default() };
         for row in &self.query(sql::StepList { job_id: &id, bytes_max: &RESULT_BYTES_MAX }).await? {
             let step = step(row)?;
-            match step.name.is_empty() {
-                true => {
-                    found.progress = step.result;
-                    found.progress_at = step.finished_at;
-                }
-                false => found.steps.push(step),
+            // The row with an empty name stores the job's progress.
+            if step.name.is_empty() {
+                found.progress = step.result;
+                found.progress_at = step.finished_at;
+            } else {
+                found.steps.push(step);
             }
         }
         Ok(found)
@@ -37,6 +37,7 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.admit(&transaction, sql::StepsReset::statement()).await?;
+
         let retried = self.retry_job_in(&transaction, id).await?;
         let is_locked = match retried {
             Retried::DueNow | Retried::Revived => true,
@@ -47,6 +48,7 @@ impl Store {
             }
             refused => return Ok(refused),
         };
+
         let query = sql::StepsReset { job_id: &id, name: &step };
         let reset = self.query_on(&transaction, query).await?;
         if reset.is_empty() {
@@ -55,9 +57,11 @@ impl Store {
                     "name a stored step; a plain retry continues with the one that failed",
                 ));
         }
+
         if !is_locked {
             return Ok(Retried::Conflict(JobState::Running));
         }
+
         self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
         transaction.commit().await?;
         Ok(retried)
@@ -71,6 +75,7 @@ fn step(row: &Row) -> Result<JobStep, Error> {
     let event_type: Option<String> = row.try_get("type")?;
     let event_seq: Option<i64> = row.try_get("event_seq")?;
     let has_job_ended: bool = row.try_get("has_job_ended")?;
+
     let state = match (finished_at.is_some(), event_type.is_some()) {
         _ if deadline.is_none() => StepState::Completed,
         (false, _) if has_job_ended => StepState::Interrupted,
@@ -80,12 +85,14 @@ fn step(row: &Row) -> Result<JobStep, Error> {
         (true, true) if event_seq.is_some() => StepState::Received,
         (true, true) => StepState::TimedOut,
     };
+
     let mut result = None::<Json<Box<RawValue>>>;
     let mut event = None::<Json<CopiedEvent>>;
     match state {
         StepState::Received => event = row.try_get("output")?,
         _ => result = row.try_get("output")?,
     }
+
     let duration = finished_at.map(|end| (end - started_at).whole_milliseconds());
     Ok(JobStep {
         name: row.try_get("name")?,

@@ -12,8 +12,7 @@ use crate::sql;
 impl Store {
     /// What each of these jobs is waiting for. Omits jobs that are not pending.
     pub(crate) async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
-        let query = sql::JobWaiting { ids: &jobs };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::JobWaiting { ids: &jobs }).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, pending(row)?.waiting()))).collect()
     }
 }

@@ -15,7 +15,7 @@ use crate::model::count::COUNT_MAX;
 use crate::sql;
 
 /// The number of jobs scanned per statement when a lane definition changes.
-const CHANGE_BATCH: i64 = 2_000;
+const CHANGE_CHUNK: i64 = 2_000;
 
 /// The result of a claim in lanes.
 #[derive(Debug, Default)]
@@ -37,13 +37,17 @@ pub(crate) struct LaneClaim {
 impl LaneClaim {
     /// Reads the results of `lanes_drain_calls` and `claim_lanes`.
     pub(super) fn of(drained: &[Row], rows: &[Row]) -> Result<Self, Error> {
-        let left_alone = drained.first().map_or(Ok(0), |row| row.try_get("left_alone"))?;
-        let lanes = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
-        let next_turn_us = rows.first().map_or(Ok(None), |row| row.try_get("next_turn_us"))?;
-        let first_call_at = drained.first().map_or(Ok(None), |row| row.try_get("first_call_at"))?;
-        let turn_at = rows.first().map_or(Ok(None), |row| row.try_get("turn_at"))?;
-        let more = rows.first().map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
+        let drained = drained.first();
+        let left_alone = drained.map_or(Ok(0), |row| row.try_get("left_alone"))?;
+        let first_call_at = drained.map_or(Ok(None), |row| row.try_get("first_call_at"))?;
+
+        let claimed = rows.first();
+        let lanes = claimed.map_or(Ok(0), |row| row.try_get("looked_at"))?;
+        let next_turn_us = claimed.map_or(Ok(None), |row| row.try_get("next_turn_us"))?;
+        let turn_at = claimed.map_or(Ok(None), |row| row.try_get("turn_at"))?;
+        let more = claimed.map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
         let more = usize::try_from(more).unwrap_or(0);
+
         Ok(Self { lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
     }
 }
@@ -110,26 +114,29 @@ impl Store {
     /// all have moved. Running jobs must finish first; a later call scans only up to the last of
     /// them.
     pub(crate) async fn change_lanes(&self, subscription: i32, up_to: i64) -> Result<bool, Error> {
-        // All jobs after `left` have moved.
         let mut after = 0_i64;
+        // The end of the last chunk in which a job stayed behind. All later jobs have moved.
         let mut left = None::<i64>;
+
         loop {
             let query = sql::LanesChange {
                 subscription_id: &subscription,
                 after_id: &after,
-                jobs_max: &CHANGE_BATCH,
+                jobs_max: &CHANGE_CHUNK,
             };
             let rows = self.query(query).await?;
             let Some(row) = rows.first() else { break };
+
             let last: Option<i64> = row.try_get("last_id")?;
             if row.try_get::<_, i64>("left_over")? > 0 {
                 left = last;
             }
             match last {
-                Some(last) if row.try_get::<_, i64>("looked_at")? == CHANGE_BATCH => after = last,
+                Some(last) if row.try_get::<_, i64>("looked_at")? == CHANGE_CHUNK => after = last,
                 _ => break,
             }
         }
+
         match left {
             None => {
                 let query = sql::LanesChanged { subscription_id: &subscription, up_to_id: &up_to };
@@ -169,8 +176,7 @@ impl Store {
     ) -> Result<(), Error> {
         if !lanes.is_empty() {
             self.query_on(transaction, sql::LanesLock { lanes: &lanes }).await?;
-            let query = sql::LanesFree { lanes: &lanes };
-            self.query_on(transaction, query).await?;
+            self.query_on(transaction, sql::LanesFree { lanes: &lanes }).await?;
         }
         Ok(())
     }
@@ -185,6 +191,7 @@ impl Store {
     ) -> Result<bool, Error> {
         let jobs = rate.map(|rate| rate.jobs);
         let per_ms = rate.map(|rate| rate.per_ms);
+
         let query = sql::LanePut {
             subscription_id: &lane.subscription_id,
             tenant: &lane.tenant,
@@ -233,6 +240,7 @@ impl Store {
             after_id: &id,
         };
         let rows = self.query(query).await?;
+
         let held = rows.iter().map(|row| {
             Ok(HeldLane {
                 id: row.try_get("id")?,

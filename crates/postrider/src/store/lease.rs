@@ -7,8 +7,8 @@
 //! statement, whose rows are wider.
 //!
 //! If the read fails, the worker returns the jobs as it does after a lost claim. A damaged payload
-//! fails only its own job. A response holds at most [`ANSWER_BYTES`] of large payloads, or a single
-//! payload.
+//! fails only its own job. A response contains at most [`ANSWER_BYTES`] of large payloads, or a
+//! single payload.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -22,7 +22,10 @@ use tokio_postgres::types::{FromSql, Json, Type};
 
 use super::event::event_with;
 use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
-use super::{ClaimPolicy, ClaimRequest, Claimed, Found, InLane, PendingAgain, Store, micros};
+use super::job_settle::Whereabouts;
+use super::{
+    ClaimPolicy, ClaimRequest, ClaimedJob, InLane, JobPayload, JobToReschedule, Store, micros,
+};
 use crate::model::attempt::AttemptOutcome;
 use crate::sql;
 use crate::{Error, JobLease};
@@ -34,7 +37,7 @@ const ANSWER_JOBS: usize = 32;
 
 /// The lease of one claim, with the policy of its subscription.
 #[derive(Debug)]
-pub(crate) struct Taken {
+pub(crate) struct ClaimedLease {
     pub(super) token: i64,
     pub(super) policy: Arc<ClaimPolicy>,
     pub(super) is_in_lanes: bool,
@@ -47,41 +50,41 @@ pub(crate) struct Taken {
     /// Without lanes: the earliest due time at the claim's priority, in any of its subscriptions.
     pub(crate) first_due_at: Option<OffsetDateTime>,
     /// The only job, if it came with the lease.
-    lone: Option<Box<Claimed>>,
+    lone: Option<Box<ClaimedJob>>,
 }
 
-impl Taken {
+impl ClaimedLease {
     /// Reads the result of a claim; `None` if it took no jobs.
     pub(super) fn of(row: Option<&Row>) -> Result<Option<Self>, Error> {
-        let (Some(row), Some(taken)) = (row, Self::lease_of(row)?) else { return Ok(None) };
+        let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
         let first_due_at = row.try_get("first_due_at")?;
         let is_kind = row.try_get("is_kind")?;
-        let read = || claimed_with(row, &taken.policy, found(row, row)).map(Box::new);
+
+        let read = || claimed_with(row, &lease.policy, found(row, row)).map(Box::new);
         let lone = has(row, "id")?.then(read).transpose()?;
-        Ok(Some(Self { first_due_at, is_kind, lone, ..taken }))
+        Ok(Some(Self { first_due_at, is_kind, lone, ..lease }))
     }
 
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
     pub(super) fn in_lanes(row: Option<&Row>) -> Result<Option<Self>, Error> {
-        let (Some(row), Some(taken)) = (row, Self::lease_of(row)?) else { return Ok(None) };
+        let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
         let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
         let on_failure = on_failure.map(str::parse).transpose()?;
-        Ok(Some(Self { is_in_lanes: true, on_failure, ..taken }))
+        Ok(Some(Self { is_in_lanes: true, on_failure, ..lease }))
     }
 
     fn lease_of(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let Some(row) = row else { return Ok(None) };
         let Some(token) = row.try_get("lease_token")? else { return Ok(None) };
         let policy = Arc::new(policy(row)?);
-        let is_in_lanes = false;
-        let is_kind = false;
         let is_batched = row.try_get("is_batched")?;
+
         Ok(Some(Self {
             token,
             policy,
-            is_in_lanes,
+            is_in_lanes: false,
             is_batched,
-            is_kind,
+            is_kind: false,
             on_failure: None,
             first_due_at: None,
             lone: None,
@@ -114,7 +117,7 @@ impl FromSql<'_> for Anything {
 }
 
 impl Store {
-    /// Deletes the given leases unless they still hold a job.
+    /// Deletes the given leases unless a job still runs under them.
     pub(crate) async fn release_leases(&self, tokens: &[i64]) -> Result<(), Error> {
         self.query(sql::LeaseRelease { tokens: &tokens }).await?;
         Ok(())
@@ -122,58 +125,66 @@ impl Store {
 
     /// Reads the jobs of a claim in execution order, until their payloads reach the request's
     /// limit. The rest return to pending.
-    pub(crate) async fn read_taken(
+    pub(crate) async fn read_claimed(
         &self,
-        taken: Option<Taken>,
+        lease: Option<ClaimedLease>,
         request: &ClaimRequest<'_>,
-    ) -> Result<Vec<Claimed>, Error> {
-        let Some(taken) = taken else { return Ok(Vec::new()) };
-        if let Some(job) = taken.lone {
+    ) -> Result<Vec<ClaimedJob>, Error> {
+        let Some(lease) = lease else { return Ok(Vec::new()) };
+        if let Some(job) = lease.lone {
             return Ok(vec![*job]);
         }
-        if taken.is_batched {
-            return self.read_batches(&taken, request).await;
+        if lease.is_batched {
+            return self.read_batches(&lease, request).await;
         }
 
         let Read { rows, mut large, unread } =
-            self.read_lease(taken.token, taken.is_kind, false, request.bytes_max).await?;
+            self.read_lease(lease.token, lease.is_kind, false, request.bytes_max).await?;
+
         let mut jobs = Vec::with_capacity(rows.len());
         let mut left = Vec::new();
         let mut lanes = Vec::new();
         for row in &rows {
-            // A prefetched job must not overtake one of its lane that returns.
+            // A prefetched job returns to pending too if an earlier job of its lane does, because
+            // it must not overtake that job.
             let is_behind = request.depth > 1
                 && !lanes.is_empty()
                 && row.try_get::<_, Option<i64>>("lane_id")?.is_some_and(|id| lanes.contains(&id));
             if is_behind || unread.contains(&row.try_get("id")?) {
                 left.push(as_it_was(row)?);
                 lanes.extend(row.try_get::<_, Option<i64>>("lane_id")?);
-            } else if let Some(mut job) = claimed(row, &taken.policy, &mut large)? {
-                if taken.is_in_lanes {
+            } else if let Some(mut job) = claimed(row, &lease.policy, &mut large)? {
+                if lease.is_in_lanes {
                     let id = row.try_get("lane_id")?;
-                    job.lane = Some(InLane { id, on_failure: taken.on_failure, is_crowded: false });
+                    job.lane = Some(InLane { id, on_failure: lease.on_failure, is_crowded: false });
                     job.key = row.try_get("job_key")?;
                 }
                 jobs.push(job);
             }
         }
+
         self.add_replay_ids(&mut jobs).await?;
         if !left.is_empty() {
-            self.settle_pending(request.session, &left, (&lanes, false)).await?;
+            self.settle_pending(
+                request.session,
+                &left,
+                Whereabouts { lanes: &lanes, in_batches: false },
+            )
+            .await?;
         }
         Ok(jobs)
     }
 
     /// Reads the jobs that a fan-out started, which may belong to several subscriptions.
-    pub(crate) async fn read_started(&self, token: i64) -> Result<Vec<Claimed>, Error> {
+    pub(crate) async fn read_started(&self, token: i64) -> Result<Vec<ClaimedJob>, Error> {
         let Read { rows, mut large, .. } = self.read_lease(token, false, true, usize::MAX).await?;
         let mut started = started(&rows, &mut large)?;
         started.sort_by_key(|job| (job.priority, job.lease.job_id));
         Ok(started)
     }
 
-    /// Reads the jobs of a lease, optionally with a policy per job. If `statement` misses an event,
-    /// they are read again in a slower way that finds it.
+    /// Reads the jobs of a lease, optionally with a policy per job. If the usual statement misses
+    /// an event, the jobs are read again by a slower one that finds events of any age.
     async fn read_lease(
         &self,
         token: i64,
@@ -190,16 +201,19 @@ impl Store {
             let query = sql::LeaseJobsAnyAge { token: &token, with_policies: &with_policies };
             rows = self.query(query).await?;
         }
+
         if rows.is_empty() {
             // Every job changed during the claim, or the session has since ended.
             self.release_leases(&[token]).await?;
             return Ok(Read::default());
         }
+
         let mut placed: Vec<((Option<i64>, i64), Row)> = Vec::with_capacity(rows.len());
         for row in rows {
             placed.push(((row.try_get("place")?, row.try_get("id")?), row));
         }
         placed.sort_by_key(|(place, _)| *place);
+
         let mut apart = Vec::new();
         let mut bytes = 0;
         for ((_, id), row) in &placed {
@@ -208,6 +222,7 @@ impl Store {
                 apart.push(*id);
             }
         }
+
         let large = self.read_large(token, &mut apart, bytes_max.saturating_sub(bytes)).await?;
         let rows = placed.into_iter().map(|(_, row)| row).collect();
         Ok(Read { rows, large, unread: apart })
@@ -224,6 +239,7 @@ impl Store {
         let mut large = HashMap::new();
         let mut at_once = ANSWER_JOBS;
         let mut bytes = 0;
+
         while !apart.is_empty() && bytes < bytes_max {
             let count = apart.len().min(at_once);
             let query = sql::LeasePayloads {
@@ -231,6 +247,7 @@ impl Store {
                 ids: &&apart[..count],
                 bytes_max: &ANSWER_BYTES,
             };
+
             match self.query(query).await {
                 Ok(found) if found.is_empty() => {
                     // The jobs were rescued meanwhile.
@@ -266,9 +283,10 @@ fn lacks_event(row: &Row) -> bool {
 pub(super) fn started(
     rows: &[Row],
     large: &mut HashMap<i64, Result<Row, Error>>,
-) -> Result<Vec<Claimed>, Error> {
+) -> Result<Vec<ClaimedJob>, Error> {
     let mut by_subscription: HashMap<i32, Arc<ClaimPolicy>> = HashMap::new();
     let mut started = Vec::new();
+
     for row in rows {
         let subscription: i32 = row.try_get("subscription_id")?;
         let policy = match by_subscription.get(&subscription) {
@@ -286,7 +304,7 @@ fn claimed(
     row: &Row,
     policy: &Arc<ClaimPolicy>,
     large: &mut HashMap<i64, Result<Row, Error>>,
-) -> Result<Option<Claimed>, Error> {
+) -> Result<Option<ClaimedJob>, Error> {
     let job_id = row.try_get("id")?;
     let found = match large.remove(&job_id) {
         Some(payload) => payload.and_then(|payload| found(row, &payload)),
@@ -300,9 +318,9 @@ fn claimed(
 pub(super) fn claimed_with(
     row: &Row,
     policy: &Arc<ClaimPolicy>,
-    found: Result<Found, Error>,
-) -> Result<Claimed, Error> {
-    Ok(Claimed {
+    payload: Result<JobPayload, Error>,
+) -> Result<ClaimedJob, Error> {
+    Ok(ClaimedJob {
         lease: JobLease { job_id: row.try_get("id")?, token: row.try_get("lease_token")? },
         subscription_id: row.try_get("subscription_id")?,
         attempt: row.try_get("attempt")?,
@@ -313,7 +331,7 @@ pub(super) fn claimed_with(
         due_at: row.try_get("due_at")?,
         policy: Arc::clone(policy),
         lane: None,
-        found,
+        payload,
         key: None,
         is_batched: false,
         batch: None,
@@ -324,13 +342,14 @@ pub(super) fn claimed_with(
 }
 
 /// Reads a job's payload, which may come from a separate row.
-fn found(row: &Row, payload: &Row) -> Result<Found, Error> {
+fn found(row: &Row, payload: &Row) -> Result<JobPayload, Error> {
     let arguments: Option<Json<Box<RawValue>>> = payload.try_get("arguments")?;
     let Some(Json(arguments)) = arguments else {
-        return event_with(row, payload).map(Found::Event);
+        return event_with(row, payload).map(JobPayload::Event);
     };
+
     let headers: Option<Json<Headers>> = row.try_get("headers")?;
-    Ok(Found::Enqueued(EnqueuedJob {
+    Ok(JobPayload::Enqueued(EnqueuedJob {
         arguments,
         headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
         idempotency_key: row.try_get("idempotency_key")?,
@@ -340,12 +359,14 @@ fn found(row: &Row, payload: &Row) -> Result<Found, Error> {
     }))
 }
 
-/// Returns an unread job to pending without changing its position among the due jobs.
-pub(super) fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
+/// Describes how to return an unread job to pending without changing its position among the due
+/// jobs.
+pub(super) fn as_it_was(row: &Row) -> Result<JobToReschedule, Error> {
     let due_at: OffsetDateTime = row.try_get("due_at")?;
     let started_at: OffsetDateTime = row.try_get("started_at")?;
     let waited = Duration::try_from(started_at - due_at).unwrap_or_default();
-    Ok(PendingAgain {
+
+    Ok(JobToReschedule {
         has_crashed: false,
         lease: JobLease { job_id: row.try_get("id")?, token: row.try_get("lease_token")? },
         delay_us: -micros(waited),
@@ -369,6 +390,7 @@ fn is_apart(row: &Row) -> Result<bool, Error> {
     if has("data")? || has("body")? || has("arguments")? {
         return Ok(false);
     }
+
     Ok(has("event_id")? || row.try_get::<_, &str>("origin")? == "enqueue")
 }
 

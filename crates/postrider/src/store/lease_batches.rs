@@ -12,8 +12,9 @@ use time::{Date, OffsetDateTime};
 use tokio_postgres::Row;
 
 use super::event::{event_gone, event_with};
-use super::lease::{Taken, as_it_was, claimed_with, has};
-use super::{BatchRow, ClaimRequest, Claimed, Found, InLane, PendingAgain, Store};
+use super::job_settle::Whereabouts;
+use super::lease::{ClaimedLease, as_it_was, claimed_with, has};
+use super::{BatchRow, ClaimRequest, ClaimedJob, InLane, JobPayload, JobToReschedule, Store};
 use crate::Error;
 use crate::sql;
 
@@ -28,8 +29,8 @@ const SURPLUS_BYTES: usize = 4 * 1024 * 1024;
 /// An event's seq and time. The seq alone may be drawn again after a restore.
 type EventKey = (i64, OffsetDateTime);
 
-/// The events that a session has just read. Only an erasure changes an event, and it first ends
-/// all of its jobs.
+/// The events that a session has just read. They cannot be stale: only an erasure changes an event,
+/// and it first ends all of the event's jobs.
 #[derive(Debug, Default)]
 pub(crate) struct RecentEvents(Mutex<Option<(Instant, HashMap<EventKey, Event>)>>);
 
@@ -69,57 +70,62 @@ impl Store {
     /// Reads the jobs of a claim in execution order. Those beyond its limits return to pending.
     pub(super) async fn read_batches(
         &self,
-        taken: &Taken,
+        claimed: &ClaimedLease,
         request: &ClaimRequest<'_>,
-    ) -> Result<Vec<Claimed>, Error> {
-        let rows = self.query(sql::LeaseBatches { token: &taken.token }).await?;
+    ) -> Result<Vec<ClaimedJob>, Error> {
+        let rows = self.query(sql::LeaseBatches { token: &claimed.token }).await?;
         if rows.is_empty() {
-            self.release_leases(&[taken.token]).await?;
+            self.release_leases(&[claimed.token]).await?;
         }
+
         let mut members = members(&rows)?;
         let wanted = members.len().min(request.most + request.surplus);
-        self.read_events(taken.token, &mut members[..wanted], request).await?;
+        self.read_events(claimed.token, &mut members[..wanted], request).await?;
+
         let mut jobs = Vec::with_capacity(wanted);
         let mut left = Vec::new();
         let mut lanes = Vec::new();
-        let mut crowds: HashMap<i64, usize> = HashMap::new();
+        let mut jobs_per_lane: HashMap<i64, usize> = HashMap::new();
         for of_row in members.chunk_by_mut(|one, next| one.row == next.row) {
             let row = &rows[of_row[0].row];
-            let first = first_of(row, taken)?;
+            let first = first_of(row, claimed)?;
             let unread = as_it_was(row)?;
-            let read = of_row.iter().take_while(|member| member.event.is_some()).count();
-            // The unread jobs leave the row below.
-            let is_prefix = of_row[read..].iter().all(|member| member.event.is_none());
-            let size = i16::try_from(read).ok().filter(|size| is_prefix && *size > 1);
-            let batch =
-                size.map(|size| BatchRow { id: first.lease.job_id, token: taken.token, size });
+            let batch = batch_of(of_row, first.lease.job_id, claimed.token);
+
             for member in of_row {
                 let lease = crate::JobLease { job_id: member.id, ..first.lease };
                 let lane = first.lane;
                 let Some(event) = member.event.take() else {
-                    left.push(PendingAgain { lease, ..unread.clone() });
+                    left.push(JobToReschedule { lease, ..unread.clone() });
                     lanes.extend(lane.map(|lane| lane.id));
                     continue;
                 };
-                lane.inspect(|lane| *crowds.entry(lane.id).or_default() += 1);
+                lane.inspect(|lane| *jobs_per_lane.entry(lane.id).or_default() += 1);
                 let origin = first.origin.clone();
                 let policy = Arc::clone(&first.policy);
-                let found = event.map(Found::Event);
-                jobs.push(Claimed { lease, origin, policy, found, batch, key: None, ..first });
+                let payload = event.map(JobPayload::Event);
+                jobs.push(ClaimedJob { lease, origin, policy, payload, batch, key: None, ..first });
             }
         }
+
         for lane in jobs.iter_mut().filter_map(|job| job.lane.as_mut()) {
-            lane.is_crowded = crowds[&lane.id] > 1;
+            lane.is_crowded = jobs_per_lane[&lane.id] > 1;
         }
+
         self.add_replay_ids(&mut jobs).await?;
         if !left.is_empty() {
-            self.settle_pending(request.session, &left, (&lanes, true)).await?;
+            self.settle_pending(
+                request.session,
+                &left,
+                Whereabouts { lanes: &lanes, in_batches: true },
+            )
+            .await?;
         }
         Ok(jobs)
     }
 
     /// Gives each of these claimed jobs a row of its own.
-    pub(crate) async fn split_claimed(&self, jobs: &[Claimed]) -> Result<(), Error> {
+    pub(crate) async fn split_claimed(&self, jobs: &[ClaimedJob]) -> Result<(), Error> {
         let (ids, tokens): (Vec<i64>, Vec<i64>) =
             jobs.iter().map(|job| (job.lease.job_id, job.lease.token)).unzip();
         self.query(sql::BatchSplit { ids: &ids, tokens: &tokens, together: &false }).await.map(drop)
@@ -132,28 +138,15 @@ impl Store {
         members: &mut [Member],
         request: &ClaimRequest<'_>,
     ) -> Result<(), Error> {
-        let mut days: BTreeMap<Date, Vec<EventKey>> = BTreeMap::new();
         for member in members.iter_mut() {
             member.event = request.recent.and_then(|recent| recent.get(&member.key)).map(Ok);
-            if member.event.is_none() {
-                days.entry(member.key.1.date()).or_default().push(member.key);
-            }
         }
-        let mut rows: HashMap<i64, Row> = HashMap::new();
-        for keys in days.into_values() {
-            let (seqs, times): (Vec<i64>, Vec<OffsetDateTime>) = keys.into_iter().unzip();
-            let query = sql::LeaseEvents {
-                seqs: &seqs,
-                earliest: &times.iter().min(),
-                latest: &times.iter().max(),
-            };
-            rows.reserve(seqs.len());
-            for row in self.query(query).await? {
-                rows.insert(row.try_get("seq")?, row);
-            }
-        }
+        let rows = self.event_rows(members).await?;
+
+        // The jobs with large payloads, which are read separately.
         let mut apart = Vec::new();
-        let mut ids = [Vec::new(), Vec::new()];
+        let mut in_slots = Vec::new();
+        let mut surplus = Vec::new();
         for (at, member) in members.iter_mut().enumerate().filter(|(_, it)| it.event.is_none()) {
             match rows.get(&member.key.0) {
                 None => member.event = Some(Err(event_gone())),
@@ -164,20 +157,47 @@ impl Store {
                     }
                 }
                 Some(row) => {
-                    ids[usize::from(at >= request.most)].push(member.id);
+                    let ids = if at < request.most { &mut in_slots } else { &mut surplus };
+                    ids.push(member.id);
                     apart.push((member, row));
                 }
             }
         }
-        let [in_slots, surplus] = &mut ids;
+
         let room = request.bytes_max.saturating_sub(rows.values().map(Row::raw_size_bytes).sum());
-        let mut large = self.read_large(token, in_slots, room).await?;
-        large.extend(self.read_large(token, surplus, SURPLUS_BYTES).await?);
+        let mut large = self.read_large(token, &mut in_slots, room).await?;
+        large.extend(self.read_large(token, &mut surplus, SURPLUS_BYTES).await?);
+
         for (member, row) in apart {
             let payload = large.remove(&member.id);
             member.event = payload.map(|payload| event_with(row, &payload?));
         }
         Ok(())
+    }
+
+    /// Reads the events that the members lack, by sequence number. One statement reads each day,
+    /// so that it touches a single partition.
+    async fn event_rows(&self, members: &[Member]) -> Result<HashMap<i64, Row>, Error> {
+        let mut days: BTreeMap<Date, Vec<EventKey>> = BTreeMap::new();
+        for member in members.iter().filter(|member| member.event.is_none()) {
+            days.entry(member.key.1.date()).or_default().push(member.key);
+        }
+
+        let mut rows = HashMap::new();
+        for keys in days.into_values() {
+            let (seqs, times): (Vec<i64>, Vec<OffsetDateTime>) = keys.into_iter().unzip();
+            let query = sql::LeaseEvents {
+                seqs: &seqs,
+                earliest: &times.iter().min(),
+                latest: &times.iter().max(),
+            };
+
+            rows.reserve(seqs.len());
+            for row in self.query(query).await? {
+                rows.insert(row.try_get("seq")?, row);
+            }
+        }
+        Ok(rows)
     }
 }
 
@@ -189,7 +209,8 @@ fn members(rows: &[Row]) -> Result<Vec<Member>, Error> {
         let seqs: Vec<Option<i64>> = row.try_get("seqs")?;
         let times: Vec<Option<OffsetDateTime>> = row.try_get("times")?;
         for ((id, seq), time) in ids.into_iter().zip(seqs).zip(times) {
-            // A job without an event, which only a manual edit can cause, finds none.
+            // Only a manual edit leaves a job without an event. This key matches no event, so the
+            // job fails.
             let key = seq.zip(time).unwrap_or((0, OffsetDateTime::UNIX_EPOCH));
             members.push(Member { id, row: at, key, event: None });
         }
@@ -197,13 +218,23 @@ fn members(rows: &[Row]) -> Result<Vec<Member>, Error> {
     Ok(members)
 }
 
+/// The batch that a row is once its unread jobs have returned to pending. Returns `None` unless
+/// the jobs that were read are its first ones, and more than one.
+fn batch_of(members: &[Member], id: i64, token: i64) -> Option<BatchRow> {
+    let read = members.iter().take_while(|member| member.event.is_some()).count();
+    let is_prefix = members[read..].iter().all(|member| member.event.is_none());
+
+    let size = i16::try_from(read).ok().filter(|size| is_prefix && *size > 1)?;
+    Some(BatchRow { id, token, size })
+}
+
 /// Reads what the jobs of a row have in common.
-fn first_of(row: &Row, taken: &Taken) -> Result<Claimed, Error> {
-    let lane = row.try_get::<_, Option<i64>>("lane_id")?.filter(|_| taken.is_in_lanes);
-    Ok(Claimed {
-        lane: lane.map(|id| InLane { id, on_failure: taken.on_failure, is_crowded: false }),
+fn first_of(row: &Row, claimed: &ClaimedLease) -> Result<ClaimedJob, Error> {
+    let lane = row.try_get::<_, Option<i64>>("lane_id")?.filter(|_| claimed.is_in_lanes);
+    Ok(ClaimedJob {
+        lane: lane.map(|id| InLane { id, on_failure: claimed.on_failure, is_crowded: false }),
         is_batched: true,
         runs_alone: row.try_get("has_failed")?,
-        ..claimed_with(row, &taken.policy, Err(event_gone()))?
+        ..claimed_with(row, &claimed.policy, Err(event_gone()))?
     })
 }

@@ -14,14 +14,14 @@ use crate::sql::{self, Param, Query};
 
 /// The maximum number of pinned events moved during a drop; larger numbers are copied beforehand.
 const PINNED_MAX: i32 = 2_000;
-/// The maximum number of rows per statement in a batched step.
-const BATCH: i64 = 1_000;
+/// The maximum number of rows per statement in a step that works in chunks.
+const CHUNK: i64 = 1_000;
 
 /// How often a drop is attempted when its locks are unavailable.
 const DROP_TRIES: u32 = 5;
 /// The delay before retrying a drop, doubled each time.
 const DROP_AGAIN: Duration = Duration::from_millis(100);
-/// How long a batched step may run before yielding to the other steps.
+/// How long a step that works in chunks may run before it yields to the other steps.
 const STEP_LIMIT: Duration = Duration::from_secs(30);
 
 /// Makes a statement that deletes at most `rows_max` rows. Some start their scan at `scan_bound`.
@@ -72,6 +72,7 @@ impl Store {
             let deleted = this.delete_in_chunks(deletion).await;
             steps.push((step, deleted.map(|is_all| is_done &= is_all)));
         }
+
         let mut first = Ok(());
         for (step, outcome) in steps {
             if let Err(error) = outcome {
@@ -83,6 +84,7 @@ impl Store {
                 first = first.and(Err(error));
             }
         }
+
         first.map(|()| is_done)
     }
 
@@ -93,6 +95,7 @@ impl Store {
         for days in 0..=crate::migrate::PARTITION_DAYS_AHEAD {
             self.make_partitions_up_to(days).await?;
         }
+
         while started.elapsed() < STEP_LIMIT {
             if self.make_partitions_up_to(crate::migrate::PARTITION_DAYS_AHEAD).await? == 0 {
                 return Ok(true);
@@ -102,8 +105,7 @@ impl Store {
     }
 
     async fn make_partitions_up_to(&self, days_ahead: i32) -> Result<i32, Error> {
-        let query = sql::PartitionsMake { days_ahead: &days_ahead };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::PartitionsMake { days_ahead: &days_ahead }).await?;
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("made")?))
     }
 
@@ -112,11 +114,13 @@ impl Store {
     async fn drop_old_days(&self) -> Result<bool, Error> {
         let mut first = Ok(());
         let mut is_done = true;
+
         for row in self.query(sql::PartitionsOld).await? {
             let parent: String = row.try_get("parent")?;
             let day: Date = row.try_get("day")?;
             let dropped = match parent.as_str() {
-                // One copy at a time, to limit the extra disk space.
+                // Waits until the previous day's retained events are copied, to limit the extra
+                // disk space.
                 "event" if !is_done => continue,
                 "event" => self.drop_event_day(day).await.map(|in_time| is_done = in_time),
                 _ => self.drop_history_day(&parent, day).await,
@@ -151,6 +155,7 @@ impl Store {
         let started = Instant::now();
         let mut wait = DROP_AGAIN;
         let mut tries = 0;
+
         while tries < DROP_TRIES {
             if started.elapsed() >= STEP_LIMIT {
                 return Ok(false);
@@ -158,6 +163,7 @@ impl Store {
             let query = sql::EventDayDrop { day: &day, pinned_max: &PINNED_MAX };
             let rows = self.query(query).await?;
             let Some(row) = rows.first() else { return Ok(true) };
+
             let result: &str = row.try_get("result")?;
             let pinned: i64 = row.try_get("pinned")?;
             match result {
@@ -186,18 +192,19 @@ impl Store {
     async fn forget_kept_events(&self) -> Result<(), Error> {
         let started = Instant::now();
         while started.elapsed() < STEP_LIMIT {
-            let query = sql::EventKeptScan { rows_max: &BATCH };
-            let rows = self.query(query).await?;
+            let rows = self.query(sql::EventKeptScan { rows_max: &CHUNK }).await?;
             let Some(row) = rows.first() else { break };
             let seqs: Option<Vec<i64>> = row.try_get("seqs")?;
             let times: Option<Vec<OffsetDateTime>> = row.try_get("times")?;
             let (Some(seqs), Some(times)) = (seqs, times) else { break };
+
             let mut connection = self.connection().await?;
             let transaction = connection.begin().await?;
             self.lock_routing(&transaction).await?;
             let forget = sql::EventKeptForget { seqs: &seqs, times: &times };
             let rows = self.query_on(&transaction, forget).await?;
             transaction.commit().await?;
+
             if rows.first().map_or(Ok(0_i64), |row| row.try_get("forgotten"))? == 0 {
                 break;
             }
@@ -214,7 +221,7 @@ impl Store {
         let mut bound: Option<OffsetDateTime> = None;
 
         while started.elapsed() < STEP_LIMIT {
-            let query = deletion(&BATCH, &bound);
+            let query = deletion(&CHUNK, &bound);
             let is_bounded = query.statement.parameters.contains(&"scan_bound");
 
             let rows = self.query(query).await?;
@@ -231,10 +238,9 @@ impl Store {
     /// Deletes expired inbox entries, skipping days that are in use.
     async fn forget_inbox(&self) -> Result<(), Error> {
         let started = Instant::now();
-        let batch = i32::try_from(BATCH).unwrap_or(i32::MAX);
+        let rows_max = i32::try_from(CHUNK).unwrap_or(i32::MAX);
         while started.elapsed() < STEP_LIMIT {
-            let query = sql::InboxForget { rows_max: &batch };
-            let rows = self.query(query).await?;
+            let rows = self.query(sql::InboxForget { rows_max: &rows_max }).await?;
             let result: &str = rows.first().map_or(Ok("done"), |row| row.try_get("result"))?;
             if result != "more" {
                 break;
@@ -246,7 +252,7 @@ impl Store {
     async fn forget_lanes(&self) -> Result<(), Error> {
         let started = Instant::now();
         while started.elapsed() < STEP_LIMIT {
-            if is_last(&self.query(sql::LanesForget { rows_max: &BATCH }).await?)? {
+            if is_last(&self.query(sql::LanesForget { rows_max: &CHUNK }).await?)? {
                 break;
             }
         }
@@ -258,13 +264,12 @@ impl Store {
         Ok(())
     }
 
-    /// Cancels the jobs of deleted subscriptions in batches, until done or out of time.
+    /// Cancels the jobs of deleted subscriptions in chunks, until done or out of time.
     pub(crate) async fn cancel_jobs_of_deleted(&self) -> Result<i64, Error> {
         let started = Instant::now();
         let mut cancelled = 0;
         while started.elapsed() < STEP_LIMIT {
-            let query = sql::DeletedCancel { jobs_max: &BATCH };
-            let rows = self.query(query).await?;
+            let rows = self.query(sql::DeletedCancel { jobs_max: &CHUNK }).await?;
             cancelled += rows.first().map_or(Ok(0_i64), |row| row.try_get("cancelled"))?;
             if is_last(&rows)? {
                 break;
@@ -274,8 +279,8 @@ impl Store {
     }
 }
 
-/// Whether a batched statement found less than a full batch.
+/// Whether a statement found less than a full chunk.
 fn is_last(rows: &[tokio_postgres::Row]) -> Result<bool, Error> {
     let looked_at: i64 = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
-    Ok(looked_at < BATCH)
+    Ok(looked_at < CHUNK)
 }

@@ -69,6 +69,7 @@ impl Store {
         if of_engines.iter().any(|id| id == current) {
             return Ok(());
         }
+
         let is_stored = |id: &str| of_secrets.iter().any(|stored| stored == id);
         // If stored secrets use this key too, the engines are the ones that lack a key.
         if !of_engines.is_empty() && !is_stored(current) {
@@ -77,6 +78,7 @@ impl Store {
         if !of_secrets.is_empty() && !keys.ids().any(is_stored) {
             return Err(mismatch(current, "the stored secrets", &of_secrets));
         }
+
         if engines_have_none || !of_engines.is_empty() {
             tracing::warn!(
                 "no running server has the master key {current}; nothing that needs this secret \

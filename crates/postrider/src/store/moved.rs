@@ -29,6 +29,7 @@ impl Store {
         for row in self.query(sql::DoctorMoved).await? {
             let names = row.try_get::<_, Vec<&str>>("names")?.join(", ");
             let fault = row.try_get("fault")?;
+
             let unlisted = |what: &str, command: &str| MoveFault {
                 found: format!("tables have the triggers of {what} that is not stored: {names}"),
                 advice: format!(
@@ -45,6 +46,7 @@ impl Store {
                 check: "move",
                 is_warning: false,
             };
+
             faults.push(match fault {
                 "sequence" => repairable("sequences are behind their tables, as after a move"),
                 "row" => repairable("tables that need a row are empty"),
@@ -69,7 +71,7 @@ impl Store {
                     is_warning: fault == "tenant",
                     ..MoveFault::default()
                 },
-                // A newer program's functions know more.
+                // A newer program's functions may report faults that this one does not know.
                 _ => continue,
             });
         }
@@ -78,11 +80,13 @@ impl Store {
 
     /// Fails if a move or a load has left the database unfit for an engine, and logs lesser faults.
     pub(crate) async fn check_not_moved(&self) -> Result<(), Error> {
-        // A table that is locked for now must not keep an engine from starting.
+        // A failed check only warns, because a briefly locked table must not keep an engine from
+        // starting.
         let faults = self.move_faults().await.unwrap_or_else(|error| {
             tracing::warn!(%error, "could not check the sequences; run: postrider doctor");
             Vec::new()
         });
+
         let problems = faults.into_iter().filter(|fault| !fault.is_warning);
         for MoveFault { found, advice, stops_engines, .. } in problems {
             if stops_engines {

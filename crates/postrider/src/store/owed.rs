@@ -38,6 +38,7 @@ impl Store {
         let connection = self.connection().await?;
         let query = sql::WatermarkSnapshot { watermark: &watermark };
         let rows = self.query_on(&connection, query).await?;
+
         let row = rows.first().ok_or_else(|| {
             Error::new(crate::ErrorKind::Bug, "watermark_snapshot returned no row")
         })?;
@@ -69,11 +70,13 @@ impl Store {
     /// Finds at most `most` visible owed rows in `(from, to]`.
     pub(crate) async fn owed_between(
         &self,
-        (from, to): (i64, i64),
+        from: i64,
+        to: i64,
         most: i64,
     ) -> Result<Option<OwedRows>, Error> {
         let query = sql::WatermarkSearch { after_seq: &from, last_seq: &to, rows_max: &most };
         let rows = self.query(query).await?;
+
         let Some(row) = rows.first() else { return Ok(None) };
         let first: Option<i64> = row.try_get("first")?;
         let last: Option<i64> = row.try_get("last")?;
@@ -84,11 +87,14 @@ impl Store {
     /// The lowest visible number up to `watermark` in a range of pages, and the table's page count.
     pub(crate) async fn scan_owed_pages(
         &self,
-        (page, end): (i64, i64),
+        pages: std::ops::Range<i64>,
         watermark: i64,
     ) -> Result<(Option<i64>, i64), Error> {
-        let query =
-            sql::WatermarkTableScan { first_page: &page, end_page: &end, watermark: &watermark };
+        let query = sql::WatermarkTableScan {
+            first_page: &pages.start,
+            end_page: &pages.end,
+            watermark: &watermark,
+        };
         let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok((None, 0)) };
         Ok((row.try_get("first")?, row.try_get("pages")?))

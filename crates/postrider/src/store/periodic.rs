@@ -66,6 +66,7 @@ impl Store {
         let priority = new.priority.map(postrider_core::Priority::number);
         let arguments = Json(&*new.arguments);
         let catch_up = new.catch_up.as_str();
+
         let query = sql::PeriodicPut {
             name: &new.name,
             kind: &new.kind,
@@ -78,13 +79,16 @@ impl Store {
             version: &new.version,
             next_due_at: &next,
         };
+
         let rows = self.query(query).await?;
         let row = one(&rows)?;
+
         let bytes: i32 = row.try_get("arguments_bytes")?;
         let bytes_max: i32 = row.try_get("arguments_bytes_max")?;
         if bytes > bytes_max {
             return Err(too_large(bytes, bytes_max));
         }
+
         Ok(Put {
             stood_at: row.try_get("stood_at")?,
             kind_is_known: row.try_get("kind_is_known")?,
@@ -99,6 +103,7 @@ impl Store {
     ) -> Result<Vec<DuePeriodic>, Error> {
         let overdue_max_us = overdue_max.map(micros);
         let rows = self.query(sql::PeriodicDue { overdue_max_us: &overdue_max_us }).await?;
+
         let due = rows.iter().map(|row| {
             Ok(DuePeriodic {
                 id: row.try_get("id")?,
@@ -145,8 +150,7 @@ impl Store {
     /// Enqueues a job outside the schedule. Returns `None` for an unknown periodic job, and
     /// `Some(None)` if its kind was deleted.
     pub(crate) async fn run_periodic(&self, name: &str) -> Result<Option<Option<i64>>, Error> {
-        let query = sql::PeriodicRun { name: &name };
-        ran(&self.query(query).await?)
+        ran(&self.query(sql::PeriodicRun { name: &name }).await?)
     }
 
     /// Pauses a periodic job. Returns whether it exists.
@@ -171,9 +175,8 @@ impl Store {
 
     /// All periodic jobs ordered by name, or only the named job.
     pub(crate) async fn periodic(&self, name: Option<&str>) -> Result<Vec<PeriodicInfo>, Error> {
-        let after: Option<&str> = None;
-        let limit: Option<i64> = None;
-        let query = sql::PeriodicList { name: &name, after_name: &after, rows_max: &limit };
+        let query =
+            sql::PeriodicList { name: &name, after_name: &None::<&str>, rows_max: &None::<i64> };
         let rows = self.query(query).await?;
         rows.iter().map(info).collect()
     }
@@ -184,9 +187,7 @@ impl Store {
         after: Option<&str>,
         limit: i64,
     ) -> Result<Vec<PeriodicInfo>, Error> {
-        let name: Option<&str> = None;
-        let limit: Option<i64> = Some(limit);
-        let query = sql::PeriodicList { name: &name, after_name: &after, rows_max: &limit };
+        let query = sql::PeriodicList { name: &None::<&str>, after_name: &after, rows_max: &limit };
         let rows = self.query(query).await?;
         rows.iter().map(info).collect()
     }

@@ -51,15 +51,17 @@ mod tests {
         let list = fleet.list(&main).await.unwrap();
         let store = Store::new(list.databases[0].database(), &Schema::default()).unwrap();
         let open = || store.source.pool.status().size;
-        let hold = async |n| try_join_all((0..n).map(|_| store.connection())).await.unwrap();
+        let check_out = async |n| try_join_all((0..n).map(|_| store.connection())).await.unwrap();
+
         for size in [2, 4, 2, 4] {
             assert_eq!(store.resize(size), size);
-            let held = hold(size).await;
+            let connections = check_out(size).await;
             // One more user waits for these, and opens no connection.
-            futures_util::join!(hold(1), async { drop(held) });
+            futures_util::join!(check_out(1), async { drop(connections) });
             assert_eq!(open(), size);
         }
-        let _held = hold(3).await;
+
+        let _connections = check_out(3).await;
         assert_eq!((store.resize(2), open()), (3, 3));
     }
 }

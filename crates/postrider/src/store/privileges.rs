@@ -42,9 +42,11 @@ impl Store {
     pub(crate) async fn check_privileges(&self, kind: &str) -> Result<(), Error> {
         let lacking = self.lacking(kind).await?;
         let Some(first) = lacking.first() else { return Ok(()) };
+
         let named: Vec<String> =
             lacking.iter().map(|lack| format!("{} on {}", lack.privileges, lack.object)).collect();
         let grants: Vec<String> = lacking.iter().map(Lacking::grant).collect();
+
         let message = format!("the role {} lacks privileges: {}", first.role, named.join("; "));
         Err(Error::new(ErrorKind::Configuration, message)
             .with_hint(format!("as the owner of the schema, run: {}", grants.join("; "))))

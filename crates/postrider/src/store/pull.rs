@@ -1,10 +1,10 @@
-//! The sessions of pull clients, and the jobs that they hold.
+//! The sessions of pull clients, and the jobs that are leased to them.
 //!
-//! A pull holds its jobs under its worker's session, or else under its own. If the client stops
+//! A pull leases its jobs under its worker's session, or else under its own. If the client stops
 //! renewing, the jobs are rescued and their lane slots freed. An empty pull leaves no rows behind.
 //!
 //! Job ids, tokens and lane ids are predictable, so they authorize nothing. A client can affect
-//! only jobs held under the random session id in its receipt, and only if that is a pull session.
+//! only jobs leased under the random session id in its receipt, and only if that is a pull session.
 //! Everything else, such as the lane to free, is read from the job.
 
 use std::sync::Arc;
@@ -29,7 +29,7 @@ const TIMEOUT_GRACE: Duration = Duration::from_secs(5);
 pub(crate) struct Pullable {
     pub(crate) id: i32,
     pub(crate) sink: String,
-    /// The timeout per attempt, if this is a job kind. Only their lease limits pulled events.
+    /// The timeout per attempt, if this is a job kind. Pulled events have no limit but their lease.
     pub(crate) job_timeout: Option<Duration>,
     /// The subscription's queue, if that queue has a limit.
     pub(crate) limited_queue: Option<Arc<str>>,
@@ -42,7 +42,7 @@ pub(crate) struct Pullable {
     pub(crate) worker_name: Option<String>,
 }
 
-/// The jobs that a worker still holds from one claim.
+/// The jobs of one claim that are still leased to a worker.
 #[derive(Debug)]
 pub(crate) struct WorkerLease {
     pub(crate) session: Uuid,
@@ -59,7 +59,7 @@ pub(crate) struct WorkerLease {
 pub(crate) struct RetryState {
     pub(crate) subscription_id: i32,
     /// The time since the job was pulled.
-    pub(crate) held_for: Option<Duration>,
+    pub(crate) leased_for: Option<Duration>,
     pub(crate) budget: AttemptBudget,
     pub(crate) policy: ClaimPolicy,
     /// The job's lane, if any.
@@ -126,6 +126,7 @@ impl Store {
         let query = sql::PullCheck { name: &name, scan_bounds: &from.as_slice(), worker: &worker };
         let rows = self.query(query).await?;
         let Some(row) = rows.first() else { return Ok(None) };
+
         let queue: &str = row.try_get("queue")?;
         let has_limit: bool = row.try_get("has_limit")?;
         let timeout_ms: Option<i64> = row.try_get("job_timeout_ms")?;
@@ -145,7 +146,8 @@ impl Store {
     pub(crate) async fn open_worker(
         &self,
         id: Uuid,
-        (name, client): (&str, &str),
+        name: &str,
+        client: &str,
         lease: Duration,
         handled: &[i32],
     ) -> Result<(), Error> {
@@ -163,20 +165,19 @@ impl Store {
 
     /// Extends a worker's sessions to `lease` from now. Returns whether its own is alive.
     pub(crate) async fn renew_worker(&self, id: Uuid, lease: Duration) -> Result<bool, Error> {
-        Ok(!self
-            .query(sql::WorkerRenew { worker: &id, lease_us: &micros(lease) })
-            .await?
-            .is_empty())
+        let query = sql::WorkerRenew { worker: &id, lease_us: &micros(lease) };
+        Ok(!self.query(query).await?.is_empty())
     }
 
-    /// The leases of a worker. They are old from the age `old`.
+    /// The leases of a worker. A lease counts as old once it has reached the age `old`.
     pub(crate) async fn worker_leases(
         &self,
         id: Uuid,
         old: Duration,
     ) -> Result<Vec<WorkerLease>, Error> {
-        let rows =
-            self.query(sql::WorkerLeases { worker: &id, old_after_us: &micros(old) }).await?;
+        let query = sql::WorkerLeases { worker: &id, old_after_us: &micros(old) };
+        let rows = self.query(query).await?;
+
         rows.iter()
             .map(|row| {
                 Ok(WorkerLease {
@@ -190,8 +191,9 @@ impl Store {
             .collect()
     }
 
-    /// The retry state of the jobs that a pull still holds under the given session and token.
-    pub(crate) async fn held_by_clients(
+    /// The retry state of the jobs that are still leased to a pull under the given session and
+    /// token.
+    pub(crate) async fn leased_to_clients(
         &self,
         named: &[(Uuid, JobLease)],
     ) -> Result<Vec<((Uuid, JobLease), RetryState)>, Error> {
@@ -205,6 +207,7 @@ impl Store {
             pull_version: &PULL_VERSION,
         };
         let rows = self.query(query).await?;
+
         rows.iter()
             .map(|row| {
                 let policy = policy(row)?;
@@ -212,9 +215,9 @@ impl Store {
                 let lane: Option<i64> = row.try_get("lane_id")?;
                 let lane = lane.map(|_| in_lane(row)).transpose()?;
                 let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
-                let left = RetryState {
+                let state = RetryState {
                     subscription_id: row.try_get("subscription_id")?,
-                    held_for: Duration::try_from_secs_f64(row.try_get("leased_s")?).ok(),
+                    leased_for: Duration::try_from_secs_f64(row.try_get("leased_s")?).ok(),
                     budget,
                     policy,
                     lane,
@@ -223,7 +226,7 @@ impl Store {
                     is_batched: row.try_get("is_batched")?,
                     takes_batches: row.try_get("takes_batches")?,
                 };
-                Ok(((row.try_get("session_id")?, lease), left))
+                Ok(((row.try_get("session_id")?, lease), state))
             })
             .collect()
     }

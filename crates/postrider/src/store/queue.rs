@@ -75,6 +75,7 @@ impl Store {
         if known.is_empty() {
             return Ok(HashMap::new());
         }
+
         if let Some(sinks) = sinks {
             let limited: Vec<&str> =
                 known.iter().map(|row| row.try_get("name")).collect::<Result<_, _>>()?;
@@ -90,6 +91,7 @@ impl Store {
         };
         let answers = self.together(&[lock.into(), share.into()]).await?;
         let rows = answers.into_iter().nth(1).unwrap_or_default();
+
         rows.iter()
             .map(|row| {
                 let slots: i32 = row.try_get("slots")?;
@@ -119,6 +121,7 @@ impl Store {
     ) -> Result<(), Error> {
         let changes = running_max.is_some();
         let limit = running_max.flatten();
+
         let query = sql::QueuePut {
             name: &name,
             changes_limit: &changes,
@@ -147,8 +150,10 @@ impl Store {
     /// Capped counts of the unfinished events up to `seq` and jobs up to `job`.
     pub(crate) async fn left_of(
         &self,
-        (subscription, queue): (Option<&str>, Option<&str>),
-        (seq, job): (i64, i64),
+        subscription: Option<&str>,
+        queue: Option<&str>,
+        seq: i64,
+        job: i64,
         most: i64,
     ) -> Result<(i64, i64), Error> {
         let query = sql::DrainLeft {
@@ -159,6 +164,7 @@ impl Store {
             count_max: &most,
         };
         let rows = self.query(query).await?;
+
         let Some(row) = rows.first() else { return Ok((0, 0)) };
         Ok((row.try_get("events")?, row.try_get("jobs")?))
     }

@@ -1,6 +1,6 @@
 //! Tables `replay` and `replay_job`: starting, advancing, reading and changing replays.
 //!
-//! The work itself is in `sql/functions/replay.sql`. A batch is a single statement, so a process
+//! The work itself is in `sql/functions/replay.sql`. A chunk is a single statement, so a process
 //! that freezes holds no lock.
 
 use std::collections::HashMap;
@@ -11,18 +11,18 @@ use time::format_description::well_known::Rfc3339;
 use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::Row;
 
-use super::{Claimed, Connection, Found, PooledTransaction, Store};
+use super::{ClaimedJob, Connection, JobPayload, PooledTransaction, Store};
 use crate::model::event::EventRef;
 use crate::model::replay::{NewReplay, Replay, ReplayFilter, ReplayPreview, Since};
 use crate::sql;
 use crate::{Error, ErrorKind, Glob, Invalid};
 
 /// The number of jobs cancelled per transaction.
-const CANCEL_BATCH: i64 = 2_000;
+const CANCEL_CHUNK: i64 = 2_000;
 /// How far the caller's clock may be ahead of the database's.
 const CLOCK_SKEW: Duration = Duration::from_secs(60);
 
-/// The result of one batch.
+/// The result of one chunk of a replay.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Advanced {
     /// The time until a replay is due; `None` if none is running.
@@ -42,8 +42,10 @@ impl Store {
         let transaction = connection.begin().await?;
         let columns = self.replay_columns(&transaction, subscription, new, false).await?;
         self.lock_routing(&transaction).await?;
+
         let rows = self.query_on(&transaction, sql::ReplayInsert { replay: &columns }).await?;
         let Some(row) = rows.first() else { return Ok(None) };
+
         self.query_on(&transaction, sql::RoutingBump).await?;
         self.query_on(&transaction, sql::Notify { payload: &"replay" }).await?;
         transaction.commit().await?;
@@ -63,7 +65,7 @@ impl Store {
         Ok(())
     }
 
-    /// Counts the events of a replay in batches, until all are counted or `within` has passed.
+    /// Counts the events of a replay in chunks, until all are counted or `within` has passed.
     pub(crate) async fn preview_replay(
         &self,
         subscription: i32,
@@ -74,6 +76,7 @@ impl Store {
         let connection = self.connection().await?;
         let mut state = self.replay_columns(&connection, subscription, new, false).await?;
         drop(connection);
+
         loop {
             let row = self.only_row(sql::ReplayPreview { replay: &state }).await?;
             let is_complete: bool = row.try_get("is_complete")?;
@@ -109,6 +112,7 @@ impl Store {
                     EventRef::Id(id) => (Some(id), None),
                     EventRef::Seq(seq) => (None, Some(seq)),
                 };
+
                 let rows = self.query_on(client, sql::EventFind { id: &id, seq: &seq }).await?;
                 let row = rows.first().ok_or_else(|| {
                     let message = format!("{field}: event {event} does not exist or has expired");
@@ -119,9 +123,11 @@ impl Store {
                 (None, Some(row.try_get::<_, i64>("seq")?))
             }
         };
+
         let until = new.until.map(|until| timestamp("until", until)).transpose()?;
         let patterns: Vec<String> = new.types.iter().map(Glob::to_regex).collect();
         let pattern = (!patterns.is_empty()).then(|| patterns.join("|"));
+
         Ok(json!({
             "subscription_id": subscription, "is_backfill": is_backfill,
             "since": since, "since_seq": since_seq, "until": until,
@@ -130,7 +136,8 @@ impl Store {
         }))
     }
 
-    /// Runs one batch of the replay that has been due longest. With `yields`, it then rests.
+    /// Runs one chunk of the replay that has been due longest. With `yields`, that replay then
+    /// pauses.
     pub(crate) async fn advance_replay(&self, yields: bool) -> Result<Advanced, Error> {
         let row = self.only_row(sql::ReplayAdvance { yields: &yields }).await?;
         let wait_us: Option<i64> = row.try_get("wait_us")?;
@@ -163,42 +170,50 @@ impl Store {
 
     /// Cancels a replay, and then its jobs. A repeated call finishes an interrupted one.
     pub(crate) async fn cancel_replay(&self, id: i64) -> Result<(), Error> {
-        let mut after = Some(0_i64);
         self.query(sql::ReplayCancel { id: &id }).await?;
+
+        let mut after = Some(0_i64);
+
         while after.is_some() {
             let mut connection = self.connection().await?;
             let transaction = connection.begin().await?;
             let query =
-                sql::ReplayCancelJobs { replay_id: &id, after_id: &after, jobs_max: &CANCEL_BATCH };
+                sql::ReplayCancelJobs { replay_id: &id, after_id: &after, jobs_max: &CANCEL_CHUNK };
             let rows = self.query_on(&transaction, query).await?;
             let Some(row) = rows.first() else { break };
+
             let lanes: Vec<i64> = row.try_get("lanes")?;
             self.recheck_lanes(&transaction, &lanes).await?;
             transaction.commit().await?;
             after = row.try_get("last_id")?;
         }
+
         self.notify("due").await
     }
 
     /// Gives replayed jobs the id of their replay. Other jobs cost no statement.
-    pub(super) async fn add_replay_ids(&self, jobs: &mut [Claimed]) -> Result<(), Error> {
+    pub(super) async fn add_replay_ids(&self, jobs: &mut [ClaimedJob]) -> Result<(), Error> {
         let mut ids = Vec::new();
         let mut seqs = Vec::new();
         for job in jobs.iter() {
             // A job with its own key is a webhook delivery, which belongs to no replay.
-            if let (Ok(Found::Event(event)), "replay", None) = (&job.found, &*job.origin, &job.key)
+            if let (Ok(JobPayload::Event(event)), "replay", None) =
+                (&job.payload, &*job.origin, &job.key)
             {
                 ids.push(job.lease.job_id);
                 seqs.push(event.seq);
             }
         }
+
         if ids.is_empty() {
             return Ok(());
         }
+
         let mut replays: HashMap<i64, i64> = HashMap::new();
         for row in self.query(sql::ReplayOfJobs { job_ids: &ids, event_seqs: &seqs }).await? {
             replays.insert(row.try_get("job_id")?, row.try_get("replay_id")?);
         }
+
         for job in jobs {
             job.replay_id = replays.get(&job.lease.job_id).copied();
         }

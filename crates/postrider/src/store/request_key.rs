@@ -31,15 +31,18 @@ impl Store {
         if !self.query_on(transaction, query).await?.is_empty() {
             return Ok(None);
         }
+
         let query = sql::RequestKeyFind { key_hash: &hash, request_hash: &request };
         let rows = self.query_on(transaction, query).await?;
         let Some(row) = rows.first() else {
             return Err(Error::new(ErrorKind::Busy, "the idempotency key has just expired"));
         };
+
         if !row.try_get::<_, bool>("is_same")? {
             let message = "the idempotency key was used for another request";
             return Err(Error::new(ErrorKind::Conflict, message).with_field("idempotency-key"));
         }
+
         let id: Option<i64> = row.try_get("made")?;
         let result = row.try_get("result")?;
         Ok(id.map(|id| StoredResult { id, result }))
@@ -109,11 +112,13 @@ impl Store {
     ) -> Result<Enqueued, Error> {
         let mut connection = self.connection().await?;
         let mut transaction = connection.begin().await?;
+
         if let Some(made) = self.take_request_key(&transaction, key).await? {
-            // Earlier versions did not keep the result.
+            // A key that an earlier release stored has no result.
             let result = made.result.as_deref().unwrap_or("inserted");
             return Enqueued::parse(&format!("{} {result}", made.id));
         }
+
         let enqueued =
             crate::Recorder::new(&self.schema).enqueue_request(&mut transaction, job).await?;
         let result = match enqueued {
@@ -121,6 +126,7 @@ impl Store {
             Enqueued::Exists(_) => "exists",
             Enqueued::Replaced(_) => "replaced",
         };
+
         self.keep_request_result(&transaction, key, enqueued.job_id(), Some(result)).await?;
         transaction.commit().await?;
         Ok(enqueued)
@@ -134,12 +140,14 @@ impl Store {
     ) -> Result<Option<Option<i64>>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+
         if let Some(made) = self.take_request_key(&transaction, key).await? {
             return Ok(Some(Some(made.id)));
         }
-        let query = sql::PeriodicRun { name: &name };
-        let rows = self.query_on(&transaction, query).await?;
+
+        let rows = self.query_on(&transaction, sql::PeriodicRun { name: &name }).await?;
         let ran = super::periodic::ran(&rows)?;
+
         // A failed request keeps no key, so it can be repeated.
         if let Some(Some(job)) = ran {
             self.keep_request_key(&transaction, key, job).await?;

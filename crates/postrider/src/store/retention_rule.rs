@@ -36,6 +36,7 @@ impl Store {
             rules_max: &rules_max,
         };
         let rows = self.change_retention(query.into()).await?;
+
         let result: &str = rows.first().map_or(Ok("full"), |row| row.try_get("result"))?;
         Ok(match result {
             "created" => Some(RetentionSet::Created),

@@ -67,6 +67,7 @@ impl Store {
         let changed: HashSet<&str> = change.types.iter().map(String::as_str).collect();
         let mut names: Vec<&str> = Vec::new();
         let mut ids: Vec<i32> = Vec::new();
+
         for wanting in subscriptions {
             let whole = change.subscriptions.contains(&wanting.id);
             for declared in wanting.split(types).0 {
@@ -75,6 +76,7 @@ impl Store {
                     ids.push(wanting.id);
                 }
             }
+
             if names.len() >= CHUNK {
                 let query = sql::RouteInsert { types: &names, subscription_ids: &ids };
                 self.query_on(transaction, query).await?;
@@ -82,6 +84,7 @@ impl Store {
                 ids.clear();
             }
         }
+
         let query = sql::RouteInsert { types: &names, subscription_ids: &ids };
         self.query_on(transaction, query).await?;
         Ok(())
@@ -96,6 +99,7 @@ impl Store {
         let rows = self.query_on(transaction, sql::TypeList).await?;
         let types = rows.iter().map(stored_type).collect::<Result<Vec<_>, _>>()?;
         let mut stored = self.subscriptions_on(transaction).await?;
+
         for subscription in &mut stored {
             let globs = subscription.declared.union_globs(&subscription.registered);
             let query = sql::SubscriptionGlobs { id: &subscription.id, globs: &globs.to_texts() };
@@ -104,14 +108,17 @@ impl Store {
                 subscription.globs = globs;
             }
         }
+
         if change.is_empty() {
             return Ok((types, stored));
         }
+
         let changed: Vec<i32> = change.subscriptions.iter().copied().collect();
         let query = sql::RouteClear { types: &change.types, subscription_ids: &changed };
         self.query_on(transaction, query).await?;
         self.insert_routes(transaction, &change, &types, &stored).await?;
         self.add_types_to_endpoints(transaction, &change.types, &types).await?;
+
         self.query_on(transaction, sql::RoutingBump).await?;
         self.query_on(transaction, sql::Notify { payload: &"changed" }).await?;
         Ok((types, stored))

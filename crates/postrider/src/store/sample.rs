@@ -21,9 +21,10 @@ impl Store {
         owed: Count,
         owed_age_ms: Option<i64>,
     ) -> Result<bool, Error> {
-        // Not exact: there are more than were counted.
+        // Adds one to an inexact count, so that the stored number shows that there were more.
         let counted = owed.at_least + i64::from(!owed.exact);
         let most = COUNT_MAX + 1;
+
         let query = sql::SampleTake { owed: &counted, owed_age_ms: &owed_age_ms, count_max: &most };
         Ok(!self.query(query).await?.is_empty())
     }
@@ -35,6 +36,7 @@ impl Store {
         step: Duration,
     ) -> Result<Vec<Sample>, Error> {
         let rows = self.query(sql::SampleList { since: &since, step_us: &micros(step) }).await?;
+
         rows.iter()
             .map(|row| {
                 Ok(Sample {
@@ -54,8 +56,7 @@ impl Store {
 
     /// Stores the lag of the subscriptions, once a minute unless `always` is set.
     pub(crate) async fn sample_subscriptions(&self, always: bool) -> Result<(), Error> {
-        let query = sql::SubscriptionSampleTake { always: &always };
-        self.query(query).await?;
+        self.query(sql::SubscriptionSampleTake { always: &always }).await?;
         Ok(())
     }
 
@@ -73,12 +74,14 @@ impl Store {
             delay_us: &micros(WRITE_AFTER / 2),
         };
         let rows = self.query(query).await?;
+
         rows.iter()
             .map(|row| {
                 let seconds: f64 = row.try_get("seconds")?;
                 let per_s = |count: Option<i64>| {
                     (seconds >= RATE_SECONDS_MIN).then_some(count? as f64 / seconds)
                 };
+
                 let completed = row.try_get("completed")?;
                 let failed = row.try_get("failed")?;
                 Ok(SubscriptionRate {

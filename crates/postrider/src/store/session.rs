@@ -40,6 +40,7 @@ impl Store {
         let NewSession { name, host, runs_relay, is_piped, sinks, master_key_ids } = new;
         let version = env!("CARGO_PKG_VERSION");
         let lease = micros(lease);
+
         let query = sql::SessionOpen {
             id: &id,
             name,
@@ -51,6 +52,7 @@ impl Store {
             sinks,
             is_piped,
         };
+
         let rows = self.query(query).await?;
         renewal(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
     }
@@ -63,10 +65,12 @@ impl Store {
     ) -> Result<(), Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+
         for (id, globs) in subscriptions {
             let query = sql::RegistrationPut { session: &session, subscription_id: id, globs };
             self.query_on(&transaction, query).await?;
         }
+
         transaction.commit().await
     }
 
@@ -120,12 +124,14 @@ impl Store {
         let last = connected.last.at;
         let lease = micros(connected.lease);
         let late = micros(connected.late);
+
         let query = sql::SessionExpire {
             renewing_since: &since,
             renewing_min_us: &lease,
             renewed_at: &last,
             renewed_max_us: &late,
         };
+
         let rows = self.query(query).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("name")?))).collect()
     }
@@ -144,8 +150,9 @@ impl Store {
         id: Uuid,
         lease: Duration,
     ) -> Result<(bool, Vec<(Uuid, String)>), Error> {
-        let rows =
-            self.query(sql::SessionOthers { session: &id, lease_us: &micros(lease) }).await?;
+        let query = sql::SessionOthers { session: &id, lease_us: &micros(lease) };
+        let rows = self.query(query).await?;
+
         let Some(row) = rows.first() else { return Ok((false, Vec::new())) };
         let ids: Vec<Uuid> = row.try_get("neighbour_ids")?;
         let names: Vec<String> = row.try_get("neighbour_names")?;
@@ -164,6 +171,7 @@ fn work(row: &Row) -> Result<SessionWork, Error> {
     let names: Vec<String> = row.try_get("job_names")?;
     let starts: Vec<time::OffsetDateTime> = row.try_get("job_starts")?;
     let job = |((id, subscription), started_at)| RunningJob { id, subscription, started_at };
+
     Ok(SessionWork {
         host: row.try_get("host")?,
         is_piped: row.try_get("is_piped")?,

@@ -22,6 +22,7 @@ fn source(row: &Row) -> Result<WebhookSource, Error> {
     let name: String = row.try_get("name")?;
     let Json(mut settings): Json<BTreeMap<String, Value>> = row.try_get("settings")?;
     settings.remove("name");
+
     Ok(WebhookSource {
         path: format!("/incoming/{name}"),
         name,

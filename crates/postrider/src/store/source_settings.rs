@@ -8,7 +8,7 @@ use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use super::Store;
-use super::endpoint::place_of;
+use super::endpoint::sealing_context;
 use crate::fields::{SOURCE, Values};
 use crate::sql;
 use crate::webhook::Sealed;
@@ -32,18 +32,18 @@ pub(crate) struct StoredSource {
 impl StoredSource {
     /// Decrypts the secret, followed by the previous one if there is one.
     pub(crate) fn secrets(&self, keys: &MasterKeys) -> Result<Vec<String>, Error> {
-        serde_json::from_slice(&keys.open(&place(&self.name), &self.sealed)?)
+        serde_json::from_slice(&keys.open(&context_of(&self.name), &self.sealed)?)
             .map_err(|_| Error::new(ErrorKind::Bug, "the secrets of a source are malformed"))
     }
 }
 
-fn place(name: &str) -> String {
-    place_of("source", name, 0)
+fn context_of(name: &str) -> String {
+    sealing_context("source", name, 0)
 }
 
 fn seal(values: &Values, previous: Option<&str>, keys: &MasterKeys) -> Sealed {
     let secrets = Value::from_iter([values.text("secret")].into_iter().chain(previous));
-    keys.seal(&place(values.text("name")), secrets.to_string().as_bytes())
+    keys.seal(&context_of(values.text("name")), secrets.to_string().as_bytes())
 }
 
 impl Store {
@@ -85,6 +85,7 @@ impl Store {
         let secrets = before.secrets(keys).unwrap_or_default();
         let is_rotated = secrets.first().is_some_and(|secret| secret != values.text("secret"));
         let previous = secrets.get(usize::from(!is_rotated)).map(String::as_str);
+
         let settings = values.to_public_json();
         let Sealed { key_id, bytes } = seal(values, previous, keys);
         let query = sql::SourcePutChange {
@@ -111,6 +112,7 @@ impl Store {
         let data = arrival.data.as_deref().and_then(|data| str::from_utf8(data).ok());
         let (body, content_type) =
             data.is_none().then_some((&arrival.body[..], &arrival.content_type)).unzip();
+
         let query = sql::SourceRecord {
             source: &source.name,
             revision: &source.revision,
@@ -122,6 +124,7 @@ impl Store {
             content_type: &content_type,
             headers: &Json(&arrival.headers),
         };
+
         let row = self.only_row(query).await?;
         Ok(row.try_get::<_, Option<&str>>("outcome")?.and_then(RequestOutcome::from_name))
     }

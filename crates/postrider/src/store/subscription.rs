@@ -83,10 +83,12 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
+
         for row in self.query_on(&transaction, sql::TypeList).await? {
             let known: &str = row.try_get("type")?;
             types.retain(|new| new.name.as_str() != known);
         }
+
         let types = self.declare_types(&transaction, &types).await?;
         self.reroute(&transaction, Change { types, ..Change::default() }).await?;
         transaction.commit().await
@@ -103,16 +105,20 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
+
         let types = self.declare_types(&transaction, types).await?;
         let mut change = Change { types, ..Change::default() };
         let mut declared = Declared::default();
-        let known = match subscriptions.is_empty() {
-            true => Vec::new(),
-            false => self.subscriptions_on(&transaction).await?,
+        let known = if subscriptions.is_empty() {
+            Vec::new()
+        } else {
+            self.subscriptions_on(&transaction).await?
         };
+
         for subscription in subscriptions {
             let id = self.put_subscription(&transaction, subscription, &known, &mut change).await?;
             declared.subscription_ids.push(id);
+
             if let Some(new) = backfills.iter().find(|new| new.subscription == subscription.name)
                 && known.iter().all(|known| known.id != id)
             {
@@ -125,6 +131,7 @@ impl Store {
                 self.query_on(&transaction, query).await?;
             }
         }
+
         declared.changed_types.clone_from(&change.types);
         let (types, stored) = self.reroute(&transaction, change).await?;
         transaction.commit().await?;
@@ -141,16 +148,19 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
+
         let existing = self.subscriptions_on(&transaction).await?;
         if existing.iter().any(|known| known.declared.name == new.name) {
             let message = format!("subscription `{}` already exists", new.name);
             return Err(Error::new(ErrorKind::Conflict, message));
         }
+
         let mut change = Change::default();
         let id = self.put_subscription(&transaction, new, &existing, &mut change).await?;
         if let Some(since) = from {
             self.start_backfill(&transaction, id, &NewReplay::new(new.name.clone(), since)).await?;
         }
+
         let (types, stored) = self.reroute(&transaction, change).await?;
         let unmatched = unmatched(&types, &stored, &[id]);
         if let Some((_, glob)) = unmatched.iter().find(|(_, glob)| new.needs_type_for(glob)) {
@@ -159,6 +169,7 @@ impl Store {
                 .with_field("globs")
                 .with_hint("declare the type first: postrider types declare NAME"));
         }
+
         transaction.commit().await?;
         Ok(id)
     }
@@ -168,8 +179,10 @@ impl Store {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
+
         let rows = self.query_on(&transaction, sql::SubscriptionDelete { name: &name }).await?;
         let Some(row) = rows.first() else { return Ok(false) };
+
         let change =
             Change { types: Vec::new(), subscriptions: [row.try_get("id")?].into(), created: 0 };
         self.reroute(&transaction, change).await?;
@@ -191,6 +204,7 @@ impl Store {
         if !self.subscriptions().await?.iter().any(due) {
             return Ok(());
         }
+
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
@@ -233,6 +247,7 @@ impl Store {
         change: &mut Change,
     ) -> Result<i32, Error> {
         new.check()?;
+
         let known = existing.iter().find(|known| known.declared.name == new.name);
         let count = existing.len() + change.created;
         if known.is_none() && count >= SUBSCRIPTIONS_MAX {
@@ -243,13 +258,35 @@ impl Store {
         if let Some(known) = known.filter(|known| known.declared.source != new.source) {
             return Err(other_source(&known.declared));
         }
+
         let filter_before = known.and_then(|known| known.declared.filter.as_deref());
         self.check_filter(transaction, new.filter.as_deref(), filter_before).await?;
 
+        let row = self.write_subscription(transaction, new, known).await?;
+        match (row, known) {
+            (Some(row), _) => {
+                let id = row.try_get("id")?;
+                change.subscriptions.insert(id);
+                change.created += usize::from(known.is_none());
+                Ok(id)
+            }
+            (None, Some(known)) => Ok(known.id),
+            (None, None) => Err(Error::new(ErrorKind::Bug, "an insert returned no row")),
+        }
+    }
+
+    /// Inserts a subscription, or updates the `known` one. Returns no row if nothing changed.
+    async fn write_subscription(
+        &self,
+        transaction: &PooledTransaction<'_>,
+        new: &Subscription,
+        known: Option<&StoredSubscription>,
+    ) -> Result<Option<Row>, Error> {
         let (sink, custom_sink) = sink_columns(new.sink);
         let policy = &new.policy;
         let lanes = policy.lanes;
         let rate = lanes.and_then(|lanes| lanes.rate);
+
         let subscription_declaration = sql::SubscriptionDeclaration {
             globs: &new.globs.to_texts(),
             tenant: &new.tenant,
@@ -279,17 +316,7 @@ impl Store {
             }
             None => sql::SubscriptionInsert { name: &new.name, subscription_declaration }.into(),
         };
-        let rows = self.query_on(transaction, query).await?;
-        match (rows.first(), known) {
-            (Some(row), _) => {
-                let id = row.try_get("id")?;
-                change.subscriptions.insert(id);
-                change.created += usize::from(known.is_none());
-                Ok(id)
-            }
-            (None, Some(known)) => Ok(known.id),
-            (None, None) => Err(Error::new(ErrorKind::Bug, "an insert returned no row")),
-        }
+        Ok(self.query_on(transaction, query).await?.into_iter().next())
     }
 
     /// Rejects a filter that is not a JSON path or is too expensive. The stored filter is always
@@ -303,6 +330,7 @@ impl Store {
         let Some(filter) = filter else { return Ok(()) };
         let refused =
             |message: String| Error::new(ErrorKind::Invalid, message).with_field("filter");
+
         let query = sql::FilterProblem { filter: &filter, stored_filter: &before };
         match self.query_on(transaction, query).await {
             Ok(rows) => {
@@ -341,8 +369,9 @@ impl Store {
         Ok(self.only_row(query).await?.try_get("is_idle")?)
     }
 
-    /// The backlog of these subscriptions by id. They share a budget, and what the short backlogs
-    /// leave of it goes to the long ones, which are counted again. No limit is below `least`.
+    /// The backlog of these subscriptions by id. They share a budget of rows to count. What the
+    /// short backlogs leave of it goes to the long ones, which are counted again. Each is counted
+    /// at least up to `least`.
     pub(crate) async fn lags(
         &self,
         mut ids: Vec<i32>,
@@ -350,6 +379,7 @@ impl Store {
     ) -> Result<HashMap<i32, Lag>, Error> {
         let mut lags = HashMap::<i32, Lag>::new();
         let mut count_max = 0;
+
         while !ids.is_empty() && shared_max(ids.len()) > count_max {
             count_max = shared_max(ids.len()).max(least);
             lags.extend(self.lags_up_to(&ids, count_max).await?);
@@ -365,6 +395,7 @@ impl Store {
             count_max: &count_max,
         };
         let rows = self.query(query).await?;
+
         rows.iter()
             .map(|row| {
                 let lag = Lag {

@@ -38,6 +38,7 @@ impl Store {
             if !holds_secret(name, value) || value.starts_with(SEALED) {
                 continue;
             }
+
             let Some(keys) = &self.keys else {
                 let message =
                     format!("`{name}` contains a secret, but there is no master key to encrypt it");
@@ -45,7 +46,8 @@ impl Store {
                     .with_field(name.clone())
                     .with_hint(MASTER_KEY_HINT));
             };
-            *value = sealed(keys, &place(subscription, name), value.as_bytes());
+
+            *value = sealed(keys, &sealing_context(subscription, name), value.as_bytes());
         }
         Ok(stored)
     }
@@ -54,7 +56,7 @@ impl Store {
     pub(super) fn open(&self, subscription: &str, stored: Settings) -> Settings {
         let Some(keys) = &self.keys else { return stored };
         let opened = |(name, value): (&str, &str)| {
-            let plain = opened(keys, &place(subscription, name), value);
+            let plain = opened(keys, &sealing_context(subscription, name), value);
             (name.to_owned(), plain.unwrap_or_else(|| value.to_owned()))
         };
         stored.iter().map(opened).collect()
@@ -67,10 +69,12 @@ impl Store {
     pub(crate) async fn reseal_settings(&self, keys: &MasterKeys) -> Result<i64, Error> {
         let store = self.clone().with_keys(Some(keys.clone()));
         let mut changed = 0;
+
         for row in self.query(sql::SubscriptionList).await? {
             let id: i32 = row.try_get("id")?;
             let name: &str = row.try_get("name")?;
             let Json(before): Json<BTreeMap<String, String>> = row.try_get("settings")?;
+
             let opened = store.open(name, before.clone().into_iter().collect());
             if let Some((setting, _)) = opened.iter().find(|(_, value)| value.starts_with(SEALED)) {
                 let message =
@@ -79,6 +83,7 @@ impl Store {
                     .with_field("master_key")
                     .with_hint("add the key that it was encrypted with, after the new one"));
             }
+
             let after = store.seal(name, &opened)?;
             if after != before {
                 let query = sql::SubscriptionReseal {
@@ -94,19 +99,19 @@ impl Store {
 }
 
 /// The associated data that binds a sealed value to its setting.
-fn place(subscription: &str, setting: &str) -> String {
+fn sealing_context(subscription: &str, setting: &str) -> String {
     format!("sink {subscription} {setting}")
 }
 
-fn sealed(keys: &MasterKeys, place: &str, plain: &[u8]) -> String {
-    let sealed = keys.seal_deterministic(place, plain);
+fn sealed(keys: &MasterKeys, context: &str, plain: &[u8]) -> String {
+    let sealed = keys.seal_deterministic(context, plain);
     format!("{SEALED}{}:{}", sealed.key_id, STANDARD.encode(sealed.bytes))
 }
 
 /// The plaintext of a sealed value, if a key opens it.
-fn opened(keys: &MasterKeys, place: &str, value: &str) -> Option<String> {
+fn opened(keys: &MasterKeys, context: &str, value: &str) -> Option<String> {
     let (key_id, bytes) = value.strip_prefix(SEALED)?.split_once(':')?;
     let sealed = Sealed { key_id: key_id.to_owned(), bytes: STANDARD.decode(bytes).ok()? };
-    let plain = keys.open(place, &sealed).ok()?;
+    let plain = keys.open(context, &sealed).ok()?;
     String::from_utf8(plain.to_vec()).ok()
 }

@@ -53,6 +53,7 @@ impl Sums {
                 return;
             }
         }
+
         self.discarded += i64::from(attempt.outcome == AttemptOutcome::Discarded);
         if let Some(took) = attempt.took.map(micros) {
             self.timed += 1;
@@ -85,6 +86,7 @@ impl Store {
         if attempts.peek().is_none() {
             return;
         }
+
         let mut unwritten = self.tally.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
         let Unwritten { since, sums, .. } = unwritten.get_or_insert_with(|| self.begin_tally());
         let at = micros(since.elapsed()) / PRECISION_US * PRECISION_US + self.clock.shift();
@@ -115,6 +117,7 @@ impl Store {
         let _turn = self.tally.writing.lock().await;
         let taken = self.tally.unwritten.lock().unwrap_or_else(PoisonError::into_inner).take();
         let Some(Unwritten { since, sums, .. }) = taken else { return };
+
         let now = micros(since.elapsed());
         let (ids, times): (Vec<i32>, Vec<i64>) =
             sums.keys().map(|(id, at)| (*id, at - now)).unzip();
@@ -129,11 +132,13 @@ impl Store {
             total_us: &column(|sums| sums.total_us),
             longest_us: &column(|sums| sums.longest_us),
         };
+
         let was_closed = self.source.pool.status().size == 0;
         if let Err(error) = self.query(query).await {
             tracing::debug!(%error, "the counts of the last attempts could not be stored");
         }
-        // A fleet that closed this pool has given its connections to other databases.
+        // Closes the connection again, because a fleet that closed this pool has given its share of
+        // connections to other databases.
         if was_closed {
             self.close_idle();
         }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use tokio_postgres::{Client, Row};
 use zeroize::Zeroizing;
 
-use super::endpoint::{one, place_of};
+use super::endpoint::{one, sealing_context};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::stored_type;
 use super::{ConnectionPool, PooledTransaction, Store};
@@ -31,7 +31,7 @@ impl MoveLock {
         Ok(one(&rows)?.try_get(0)?)
     }
 
-    /// Has no time limit, because a large shard takes hours.
+    /// Moves a Citus shard to the node `to`. Has no time limit, because a large shard takes hours.
     pub(crate) async fn move_shard(&self, shard: i64, to: &str, mode: &str) -> Result<(), Error> {
         let shard = shard.to_string();
         let call = calls::CitusMoveShard { node: Some(to), shard: Some(&shard) };
@@ -72,6 +72,7 @@ impl Store {
     ) -> Result<(), Error> {
         let shard = shard.map(|shard| shard.to_string());
         let sealed = calls::MoveSealed { tenant: Some(tenant), shard: shard.as_deref() };
+
         let rows = self.rows_of(&self.connection().await?, sealed.into()).await?;
         rows.iter().try_for_each(|row| self.open_moving(row).map(drop))?;
         if rows.is_empty() { Ok(()) } else { target.check_master_key(self.moving_keys()?).await }
@@ -81,7 +82,8 @@ impl Store {
     pub(crate) async fn import(&self, export: &str) -> Result<(), Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        // Keeps types from being declared, and days from being dropped.
+
+        // The routing lock keeps types from being declared, and partitions from being dropped.
         self.query_on(&transaction, sql::RoutingShare { is_durable: &true }).await?;
         self.rows_of(&transaction, step_call("import", export)).await?;
         for row in self.rows_of(&transaction, calls::MoveUnbound.into()).await? {
@@ -94,8 +96,11 @@ impl Store {
     async fn bind(&self, transaction: &PooledTransaction<'_>, row: &Row) -> Result<(), Error> {
         let kind: &str = row.try_get("kind")?;
         let id: i64 = row.try_get("new_id")?;
+
         if let Some(plain) = self.open_moving(row)? {
-            let new = self.moving_keys()?.seal(&place_of(kind, row.try_get("tenant")?, id), &plain);
+            let new = self
+                .moving_keys()?
+                .seal(&sealing_context(kind, row.try_get("tenant")?, id), &plain);
             let old: &[u8] = row.try_get("sealed")?;
             let query = sql::EndpointRewrap {
                 sort: &kind,
@@ -106,13 +111,16 @@ impl Store {
             };
             self.query_on(transaction, query).await?;
         }
+
         if kind == "secret" {
             return Ok(());
         }
+
         let types = self.query_on(transaction, sql::TypeList).await?;
         let types = types.iter().map(stored_type).collect::<Result<Vec<_>, _>>()?;
         let globs: Vec<String> = row.try_get("globs")?;
         self.put_endpoint_types(transaction, &globs, &Vec::from_iter(&types)).await?;
+
         let locked = self.query_on(transaction, sql::EndpointLock { id: &id }).await?;
         let lane = EndpointLane::of(one(&locked)?)?;
         self.put_endpoint_lane(transaction, row.try_get("delivery_kind")?, &lane).await
@@ -121,9 +129,10 @@ impl Store {
     /// Decrypts a value under its id in the source. A replaced secret may have lost its key.
     fn open_moving(&self, row: &Row) -> Result<Option<Zeroizing<Vec<u8>>>, Error> {
         let Some(bytes) = row.try_get("sealed")? else { return Ok(None) };
-        let place = place_of(row.try_get("kind")?, row.try_get("tenant")?, row.try_get("old_id")?);
+        let context =
+            sealing_context(row.try_get("kind")?, row.try_get("tenant")?, row.try_get("old_id")?);
         let sealed = Sealed { key_id: row.try_get("key_id")?, bytes };
-        let plain = self.moving_keys()?.open(&place, &sealed);
+        let plain = self.moving_keys()?.open(&context, &sealed);
         if row.try_get("is_replaced")? { Ok(plain.ok()) } else { plain.map(Some) }
     }
 

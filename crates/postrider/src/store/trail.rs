@@ -90,6 +90,7 @@ impl Store {
             routing_version: &version,
         };
         let rows = self.query(query).await?;
+
         // An event may be poisoned precisely because its type is malformed.
         let event_type = TypeName::parse(event.event_type.as_str()).ok();
         rows.iter().map(|row| subscription(row, event_type.as_ref())).collect()
@@ -120,6 +121,7 @@ impl Store {
         if ids.is_empty() {
             return Ok(jobs);
         }
+
         let query = sql::TrailJobs { job_ids: &ids };
         for row in self.query(query).await? {
             let job = TrailJob {

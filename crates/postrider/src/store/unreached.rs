@@ -18,12 +18,13 @@ impl Store {
         &self,
         jobs: &[i64],
     ) -> Result<HashMap<i64, Duration>, Error> {
-        let query = sql::UnreachedSince { ids: &jobs };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::UnreachedSince { ids: &jobs }).await?;
+
         let read = |row: &tokio_postgres::Row| {
             Ok((row.try_get("id")?, row.try_get("unreached_since")?, row.try_get("now")?))
         };
         let found = rows.iter().map(read).collect::<Result<Vec<_>, Error>>()?;
+
         let rests = self.engine_downtime(found.iter().map(|(_, since, _)| *since)).await?;
         let lasted = |(id, since, now): &(i64, OffsetDateTime, OffsetDateTime)| {
             let rest = rests.get(since).copied().unwrap_or_default();
@@ -43,6 +44,7 @@ impl Store {
         if since.is_empty() {
             return Ok(HashMap::new());
         }
+
         let rows = self.query(sql::EngineDowntime { moments: &since }).await?;
         rows.iter()
             .map(|row| {

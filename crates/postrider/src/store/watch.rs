@@ -42,10 +42,8 @@ impl Store {
             named_only: &watch.named_only,
         };
 
-        one(self
-            .query(statement(arguments))
-            .await
-            .map_err(|error| no_table(error, &watch.table))?)
+        let rows = self.query(statement(arguments)).await;
+        one(rows.map_err(|error| no_table(error, &watch.table))?)
     }
 
     /// Removes a watch. Returns whether it existed.
@@ -69,10 +67,8 @@ impl Store {
         table: &str,
         event_type: &str,
     ) -> Result<WatchSnapshot, Error> {
-        let row = self
-            .unaudited()
-            .only_row(sql::WatchPiece { table: &table, event_type: &event_type })
-            .await;
+        let query = sql::WatchPiece { table: &table, event_type: &event_type };
+        let row = self.unaudited().only_row(query).await;
         Ok(row.map_err(|error| no_table(error, table))?.try_get::<_, Json<_>>("progress")?.0)
     }
 
@@ -117,6 +113,7 @@ fn report(row: &Row) -> Result<WatchReport, Error> {
     let (fault, detail) = fault(row)?;
     let full_name: String = row.try_get("full_name")?;
     let shown: Option<String> = row.try_get("shown")?;
+
     let info = WatchInfo {
         id: row.try_get("id")?,
         declared: Watch {
@@ -134,6 +131,7 @@ fn report(row: &Row) -> Result<WatchReport, Error> {
         renamed: row.try_get("renamed")?,
         watched_at: row.try_get("watched_at")?,
     };
+
     let snapshot = row.try_get::<_, Option<Json<_>>>("snapshot")?.map(|json| json.0);
     Ok(WatchReport {
         snapshot,

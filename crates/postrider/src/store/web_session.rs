@@ -11,8 +11,7 @@ use crate::sql;
 impl Store {
     /// The holder of the active session with this hash.
     pub(crate) async fn find_session(&self, hash: &[u8]) -> Result<Option<Holder>, Error> {
-        let query = sql::WebSessionFind { hash: &hash };
-        let rows = self.query(query).await?;
+        let rows = self.query(sql::WebSessionFind { hash: &hash }).await?;
         rows.first().map(holder).transpose()
     }
 

@@ -42,7 +42,7 @@ pub(super) fn processes(sessions: &[SessionInfo]) -> Finding {
 
 /// Reports dead processes whose jobs have not been rescued yet.
 pub(super) fn dead_processes(sessions: &[SessionInfo]) -> Finding {
-    let dead = in_state(sessions, &[SessionState::Late, SessionState::Holds]);
+    let dead = in_state(sessions, &[SessionState::Late, SessionState::AwaitsRescue]);
     let names: Vec<String> = dead.iter().map(|session| session.name.clone()).collect();
     let oldest = dead.iter().map(|session| session.over_ms).max().unwrap_or(0);
 

@@ -26,16 +26,24 @@ use crate::model::scan_bounds::{self, Bounds};
 use crate::store::{Expanded, Expansion, Store};
 use crate::{Error, ErrorKind};
 
-/// The size of a normal pass: events, and endpoints per event.
-const MANY: (i64, i64) = (200, 50);
-/// The size of a pass that claims too. It must be short, because it holds slots, and because rate
-/// limits count from the start of its transaction.
-const FEW: (i64, i64) = (32, 50);
+/// The limits of one pass.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct PassSize {
+    events_max: i64,
+    /// The most endpoints for each event.
+    endpoints_max: i64,
+}
+
+/// The size of a normal pass.
+const MANY: PassSize = PassSize { events_max: 200, endpoints_max: 50 };
+/// The size of a pass that claims too. It must be short, because it reserves the worker's slots,
+/// and because rate limits count from the start of its transaction.
+const FEW: PassSize = PassSize { events_max: 32, endpoints_max: 50 };
 /// Every fan-out wakes this loop. After this many wake-ups without a delivery it stops claiming,
 /// until there is one again.
 const VAIN_CLAIMS_MAX: u32 = 8;
 /// The size of a pass for an event with more endpoints.
-const ONE: (i64, i64) = (1, 10_000);
+const ONE: PassSize = PassSize { events_max: 1, endpoints_max: 10_000 };
 /// The bounds of the backoff after a failed pass.
 const AGAIN_MIN: Duration = Duration::from_millis(500);
 const AGAIN_MAX: Duration = Duration::from_secs(30);
@@ -74,10 +82,12 @@ impl Expander {
         let mut wait = AGAIN_MIN;
         let mut is_woken = false;
         let mut claims_left = VAIN_CLAIMS_MAX;
+
         while !*stop.borrow() {
             fanned.mark_unchanged();
             let pass = self.pass(size, is_woken && claims_left > 0).await;
             self.signals.health.note(Part::Endpoints, &pass);
+
             let rest = match pass {
                 Ok(Pass { expanded, next_scan }) => {
                     wait = AGAIN_MIN;
@@ -92,6 +102,7 @@ impl Expander {
                     self.bounds = Bounds::default();
                     // The pass may have committed, with jobs that the worker must return.
                     self.signals.wakes.work.notify_one();
+
                     tracing::warn!(
                         error = &error as &dyn std::error::Error,
                         "an endpoint fan-out failed"
@@ -99,11 +110,13 @@ impl Expander {
                     if size == ONE && !error.is_transient() && error.kind() != ErrorKind::Busy {
                         put_off(&self.store, &error).await;
                     }
+
                     size = ONE;
                     wait = (wait * 2).min(AGAIN_MAX);
                     wait
                 }
             };
+
             is_woken = !rest.is_zero()
                 && tokio::select! {
                     () = tokio::time::sleep(rest) => false,
@@ -113,12 +126,13 @@ impl Expander {
         }
     }
 
-    /// Expands one batch, and also claims if `may_claim` and the local worker has room.
-    async fn pass(&mut self, size: (i64, i64), may_claim: bool) -> Result<Pass, Error> {
+    /// Runs one pass, which also claims if `may_claim` and the local worker has free slots.
+    async fn pass(&mut self, size: PassSize, may_claim: bool) -> Result<Pass, Error> {
         let offer = may_claim.then(|| self.handover.offer_to_claim(self.kind)).flatten();
         let from = self.bounds.next();
         let sent_at = Instant::now();
-        let (events_max, endpoints_max) = if offer.is_some() { FEW } else { size };
+
+        let PassSize { events_max, endpoints_max } = if offer.is_some() { FEW } else { size };
         let expansion = Expansion { events_max, endpoints_max, scan_from: from.to_vec() };
 
         let (rows, has_more) = match offer {
@@ -126,11 +140,13 @@ impl Expander {
             None => (self.store.query(expansion.query()).await?, false),
         };
         let expanded = Expanded::of(&self.store, &rows)?;
+
         let head = expanded.head.map(|(priority, due_at)| (priority, due_at - scan_bounds::SLACK));
         self.bounds.record_scan(from, sent_at.elapsed(), head);
         if head.is_none() {
             self.bounds.record_no_job(from, sent_at.elapsed(), time::OffsetDateTime::now_utc());
         }
+
         if has_more || expanded.deliveries > 0 {
             self.signals.wakes.work.notify_one();
         }

@@ -28,13 +28,13 @@ const PROBES: i64 = 3;
 const BEHIND_KEYS_MAX: i64 = 1_000;
 /// The longest pause after a slow search for events to retry.
 const SEARCH_PAUSE_MAX: Duration = Duration::from_secs(10);
-/// The shortest sleep that is cut short for a skipped search. Waking sooner would make a relay
-/// poll after each burst of events.
+/// The relay sleeps at least this long before it makes up for a skipped search. Waking sooner would
+/// make it poll after each burst of events.
 const SEARCH_SLEEP_MIN: Duration = Duration::from_secs(1);
 
-/// Paces the search for events to retry, which would otherwise follow every scan. It has no lower
-/// bound, so it reads the entries of all resolved failures that an old snapshot keeps. Only searches
-/// that find nothing count, so that the pace never slows down the retries themselves.
+/// Paces the search for events to retry, which would otherwise follow every scan. The search has no
+/// lower bound, so it reads the index entries of all resolved failures that an open snapshot keeps.
+/// Only searches that find nothing count, so that the pace never slows down the retries themselves.
 pub(super) struct RetrySearch {
     pace: Pace,
     /// Whether the last scan ended without a search.
@@ -57,27 +57,31 @@ impl RetrySearch {
 type Round = Vec<(Failure, Error)>;
 
 impl Relay {
-    /// Fans out up to one batch of events singly. Stops early when `suspects` events have succeeded
+    /// Fans out up to `events_max` events singly. Stops early when `suspects` events have succeeded
     /// in a row, nothing is owed, or `stop` turns true.
     ///
     /// Identical failures may be an outage or a series of bad events. A few later events are probed
     /// to decide; one success rules out an outage.
     pub(super) async fn try_suspects(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
         self.watermark.begin(&self.store).await?;
+
         let mut round = Round::new();
         let mut in_a_row = 0;
         let mut probes = 0;
         let mut all_tried = false;
         let mut tried_up_to = self.watermark.base();
-        for _ in 0..self.config.batch_max {
+
+        for _ in 0..self.config.events_max {
             if *stop.borrow() || in_a_row >= self.suspects {
                 break;
             }
+
             let probing = is_outage(self.succeeded, &round);
             if probing && (probes == PROBES || is_database_fault(&round[0].1)) {
                 break;
             }
             probes += i64::from(probing);
+
             let failed = round.len();
             let probe = if probing { probes } else { 0 };
             match self.next_suspect(&round, probe, &mut tried_up_to).await {
@@ -93,14 +97,16 @@ impl Relay {
             }
             in_a_row = if round.len() > failed { 0 } else { in_a_row + 1 };
         }
+
         let failed = !round.is_empty();
         if let Some(outage) = self.conclude(round).await? {
             return Err(outage);
         }
+
         self.suspects = match (all_tried, failed) {
             (true, _) => 0,
-            // More bad events may follow, and any of them would fail a whole batch.
-            (false, true) => self.config.batch_max,
+            // More bad events may follow, and any of them would fail a whole pass.
+            (false, true) => self.config.events_max,
             (false, false) => self.suspects - in_a_row,
         };
         Ok(())
@@ -121,6 +127,7 @@ impl Relay {
             let bound = last + (newest - 1 - last).max(0) / (PROBES + 1 - probe);
             return self.store.suspect_next(bound, wait).await;
         }
+
         // Skip the deleted rows of events already tried. At the end, start over once to catch
         // events that committed late or that another relay released.
         for bound in [*tried_up_to, self.watermark.base()] {
@@ -129,6 +136,7 @@ impl Relay {
                 return Ok(Some(failure));
             }
         }
+
         Ok(None)
     }
 
@@ -147,10 +155,12 @@ impl Relay {
     async fn try_failures(&mut self, stop: &watch::Receiver<bool>) -> Result<bool, Error> {
         let mut round = Round::new();
         let mut may_have_behind = true;
-        for _ in 0..self.config.batch_max {
+
+        for _ in 0..self.config.events_max {
             if *stop.borrow() {
                 break;
             }
+
             let tried: Vec<i64> = round.iter().map(|(failure, _)| failure.seq).collect();
             let began = Instant::now();
             let failure = match self.store.claim_failure(self.config.retry_wait, &tried).await {
@@ -165,20 +175,24 @@ impl Relay {
                     return Err(error);
                 }
             };
+
             if failure.attempt > self.config.attempts_max {
                 self.poison_silent(failure).await?;
                 continue;
             }
+
             self.try_one(failure, &mut round).await;
             if is_outage(self.succeeded, &round) {
                 break;
             }
         }
+
         let judged = !round.is_empty();
         let outage = self.conclude(round).await?;
         if judged {
             self.succeeded = 0;
         }
+
         if let Some(outage) = outage {
             tracing::warn!(
                 error = &outage as &dyn std::error::Error,
@@ -193,7 +207,7 @@ impl Relay {
     async fn try_behind(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
         while !*stop.borrow() {
             let began = Instant::now();
-            match self.store.fan_out_behind(BEHIND_KEYS_MAX, self.config.batch_max).await {
+            match self.store.fan_out_behind(BEHIND_KEYS_MAX, self.config.events_max).await {
                 Ok(fanned) if fanned.events == 0 => {
                     self.retry_search.pace.record_scan(began);
                     break;
@@ -231,6 +245,7 @@ impl Relay {
         if fanned.undeclared.is_empty() {
             return Ok(fanned);
         }
+
         self.declare_unknown(fanned.undeclared).await?;
         self.store.fan_out_failure(failure, &checkpoint).await
     }
@@ -242,6 +257,7 @@ impl Relay {
         if !nobody_succeeded {
             self.outage = None;
         }
+
         let goes_on = |(_, error): &(Failure, Error)| self.outage.as_ref() == Some(&cause(error));
         if is_outage(self.succeeded, &round)
             || nobody_succeeded && round.iter().any(|(_, error)| is_database_fault(error))
@@ -251,11 +267,13 @@ impl Relay {
             self.refund(&round).await;
             return Ok(round.into_iter().next().map(|(_, error)| error));
         }
+
         for (failure, error) in round {
             if is_momentary(&error) {
                 self.refund(&vec![(failure, error)]).await;
                 continue;
             }
+
             let text = describe(&error);
             let most = self.config.attempts_max;
             if self.store.note_failure(failure, &text, most).await? {
@@ -345,13 +363,14 @@ mod tests {
 
     fn relay(test: &StoppedClock) -> Relay {
         let config = RelayConfig {
-            batch_max: 10,
-            batched_max: 10,
+            events_max: 10,
+            events_max_if_batched: 10,
             sweep: Duration::from_secs(3_600),
             uses_sessions: false,
             attempts_max: 5,
             retry_wait: Duration::ZERO,
         };
+
         let store = test.store.clone();
         let database = test.database.clone();
         Relay::new(store, config, Arc::default(), Arc::default(), database, Arc::default())

@@ -49,7 +49,7 @@ pub(crate) struct WakeLock {
     /// When preparing `single` was last attempted.
     prepared_at: Instant,
     is_leader: Arc<AtomicBool>,
-    held: bool,
+    is_acquired: bool,
     /// Whether an event was fanned out here and other processes have yet to be notified.
     has_fanned: bool,
 }
@@ -72,7 +72,7 @@ impl WakeLock {
             single: None,
             prepared_at: Instant::now(),
             is_leader,
-            held: false,
+            is_acquired: false,
             has_fanned: false,
         }
     }
@@ -85,6 +85,7 @@ impl WakeLock {
         if self.is_leader.load(Ordering::Acquire) {
             return true;
         }
+
         match in_time(self.request_leadership()).await {
             Ok(granted) => {
                 self.is_leader.store(granted, Ordering::Release);
@@ -107,6 +108,7 @@ impl WakeLock {
             self.prepare(&client).await?;
             self.client = Some(client);
         }
+
         let client = self.client.as_ref().ok_or_else(gone)?;
         let rows = client.simple_query(&self.leadership_try).await?;
         let granted = rows.iter().any(|message| match message {
@@ -117,7 +119,7 @@ impl WakeLock {
     }
 
     /// Prepares the single-event fan-out and caches its plan with a run that matches no event. If
-    /// the server rejects the statement, only batches are used until the next attempt.
+    /// the server rejects the statement, only normal passes are used until the next attempt.
     async fn prepare(&mut self, client: &Client) -> Result<(), Error> {
         self.prepared_at = Instant::now();
 
@@ -135,6 +137,7 @@ impl WakeLock {
             client.query(&single, &query.params(&0)).await?;
             Ok::<_, Error>(single)
         };
+
         self.single = match prepared.await {
             Err(error) if error.sqlstate().is_none() => return Err(error),
             Err(error) => {
@@ -156,7 +159,7 @@ impl WakeLock {
                 Err(Error::new(ErrorKind::Unreachable, message))
             }
             Ok(_) => {
-                self.held = true;
+                self.is_acquired = true;
                 Ok(true)
             }
             Err(error) if error.sqlstate() == Some(LOCK_NOT_AVAILABLE) => Ok(false),
@@ -168,7 +171,7 @@ impl WakeLock {
     }
 
     /// Runs `fanout_single` on the lock connection. Returns no rows if the event is left to a
-    /// batch, which includes errors that the server reported and rolled back.
+    /// normal pass, as after an error that the server reported and rolled back.
     ///
     /// # Errors
     /// Fails if it is unknown whether the fan-out committed.
@@ -177,9 +180,10 @@ impl WakeLock {
         query: FanoutSingle<'_>,
         clock_shift: i64,
     ) -> Result<Vec<Row>, Error> {
-        let (Some(client), Some(single), true) = (&self.client, &self.single, self.held) else {
+        let (Some(client), Some(single), true) = (&self.client, &self.single, self.is_acquired)
+        else {
             if self.single.is_none() && self.prepared_at.elapsed() >= UNPREPARED {
-                // The cause may have passed: reconnect and prepare again.
+                // The cause of the failed prepare may have passed: reconnect and prepare again.
                 self.forget();
             }
             return Ok(Vec::new());
@@ -189,14 +193,14 @@ impl WakeLock {
         let request = async { Ok(client.query(single, &query.params(&clock_shift)).await?) };
         match in_time(request).await {
             Err(error) if error.sqlstate().is_some() && !error.is_server_outage() => {
-                tracing::debug!(%error, "the single-event fan-out failed; using a batch");
+                tracing::debug!(%error, "the single-event fan-out failed; using a normal pass");
                 if error.is_stale_statement() {
                     self.forget();
                 }
                 Ok(Vec::new())
             }
             Err(error) => {
-                // The statement may still be running and must not start jobs later.
+                // Cancels the statement, which may still be running and must not start jobs later.
                 let database = self.database.clone();
                 let token = client.cancel_token();
                 tokio::spawn(async move { database.cancel(token).await });
@@ -212,14 +216,16 @@ impl WakeLock {
 
     /// Releases the wake lock, so writers stop notifying, and announces any single-event fan-out.
     pub(crate) async fn release(&mut self) {
-        if !std::mem::take(&mut self.held) {
+        if !std::mem::take(&mut self.is_acquired) {
             return;
         }
         let Some(client) = self.client.as_ref() else { return };
+
         let mut commands = self.release.clone();
         if std::mem::take(&mut self.has_fanned) {
             commands = format!("{commands};\n{}", self.notify);
         }
+
         let request = async { Ok(client.batch_execute(&commands).await?) };
         if let Err(error) = in_time(request).await {
             tracing::debug!(%error, "the lock connection broke while the wake lock was held");
@@ -231,7 +237,7 @@ impl WakeLock {
     pub(crate) fn forget(&mut self) {
         self.client = None;
         self.single = None;
-        self.held = false;
+        self.is_acquired = false;
         self.is_leader.store(false, Ordering::Release);
     }
 }
@@ -271,6 +277,7 @@ mod tests {
     #[test]
     fn nobody_notifies_when_the_notification_queue_is_half_full() {
         let all = statements(&Path::new(env!("CARGO_MANIFEST_DIR")).join("sql"));
+
         let mut notifying = 0;
         for (path, text) in all {
             let count = text.matches("pg_notify(").count();
@@ -278,6 +285,7 @@ mod tests {
             assert_eq!(count, guards, "{path}: each pg_notify must check the queue usage");
             notifying += count;
         }
+
         assert!(notifying >= 5, "only {notifying} notify");
     }
 }

@@ -46,8 +46,8 @@ const PAUSE_FACTOR: u32 = 9;
 /// The delay before searching again for rows that were found but could not be claimed.
 const SEARCH_AGAIN: Duration = Duration::from_millis(50);
 /// The range of sequence numbers per search. The range grows while searches are quick.
-const PIECE_MIN: i64 = 250_000;
-const PIECE_MAX: i64 = 4_000_000;
+const CHUNK_MIN: i64 = 250_000;
+const CHUNK_MAX: i64 = 4_000_000;
 /// The longest that a search over few deleted rows takes.
 const QUICK: Duration = Duration::from_millis(5);
 /// The maximum number of rows that one search reports.
@@ -71,7 +71,7 @@ pub(super) struct Watermark {
     full_scan_took: Duration,
     next_refresh: Instant,
     next_search: Instant,
-    piece: i64,
+    chunk_size: i64,
     table_scan: TableScan,
     saved: Vec<i64>,
     saved_at: Instant,
@@ -119,7 +119,7 @@ impl Default for Watermark {
             full_scan_took: Duration::ZERO,
             next_refresh: now + REFRESH_EVERY,
             next_search: now,
-            piece: PIECE_MIN,
+            chunk_size: CHUNK_MIN,
             table_scan: TableScan::default(),
             saved: Vec::new(),
             saved_at: now,
@@ -133,6 +133,7 @@ impl Watermark {
         if self.checkpoint.is_some() {
             return Ok(());
         }
+
         let (newest, saved) = store.load_checkpoint().await?;
         let saved = saved.and_then(|numbers| Checkpoint::from_numbers(&numbers));
         // A watermark ahead of the sequence belongs to a different server timeline.
@@ -143,17 +144,18 @@ impl Watermark {
         Ok(())
     }
 
-    /// The range of the next fan-out, with at most `batch_max` events.
-    pub(super) fn claim(&mut self, batch_max: i32) -> Claim {
+    /// The range of the next fan-out, with at most `events_max` events.
+    pub(super) fn claim(&mut self, events_max: i32) -> Claim {
         if let Some(late) = self.late {
-            return Claim { above: late.above, most: batch_max.min(late.left), is_late: true };
+            return Claim { above: late.above, most: events_max.min(late.left), is_late: true };
         }
+
         let watermark = self.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.watermark);
         let since = self.last_full_scan.elapsed();
         self.position =
             self.position.filter(|position| since < self.full_scan_due(position - watermark));
         let above = self.position.map_or(watermark, |position| position.max(watermark));
-        Claim { above, most: batch_max, is_late: false }
+        Claim { above, most: events_max, is_late: false }
     }
 
     /// The checkpoint, encoded as a statement parameter.
@@ -195,6 +197,7 @@ impl Watermark {
             self.late_passed(fanned, took);
             return;
         }
+
         if self.position.is_none() {
             self.last_full_scan = Instant::now();
             self.full_scan_took = took;
@@ -207,6 +210,7 @@ impl Watermark {
     fn late_passed(&mut self, fanned: &Fanned, took: Duration) {
         let Some(late) = self.late.take() else { return };
         let left = late.left - i32::try_from(fanned.events).unwrap_or(i32::MAX);
+
         match fanned.last_seq.filter(|last| *last <= late.up_to) {
             Some(above) if left > 0 => self.late = Some(Late { above, left, ..late }),
             Some(_) => {
@@ -242,21 +246,25 @@ impl Watermark {
         if self.checkpoint.is_none() || self.late.is_some() {
             return Ok(());
         }
+
         if Instant::now() >= self.next_refresh {
             self.refresh(store).await?;
         }
+
         if self.must_search() {
             let took = self.search(store).await?;
             self.next_search = Instant::now()
                 + if in_order { Duration::ZERO } else { pause_after(took, PAUSE_FACTOR) };
             return Ok(());
         }
+
         let Some(checkpoint) = &mut self.checkpoint else { return Ok(()) };
         if let Some(seq) = self.table_scan.step(store, checkpoint.watermark).await? {
             tracing::debug!(seq = seq, "an owed event lies below the watermark");
             checkpoint.search_above(seq - 1);
             self.next_search = Instant::now();
         }
+
         if let Some(session) = session.filter(|_| self.saved_at.elapsed() >= SAVE_EVERY) {
             self.saved_at = Instant::now();
             let saved = checkpoint.saved();
@@ -273,6 +281,7 @@ impl Watermark {
         let Some(checkpoint) = &mut self.checkpoint else { return Ok(()) };
         let began = Instant::now();
         self.next_refresh = began + REFRESH_EVERY;
+
         let newest = match self.candidate {
             Some(candidate) => candidate.newest,
             None => store.newest_seq().await?,
@@ -285,12 +294,13 @@ impl Watermark {
         if newest == checkpoint.watermark && checkpoint.open.is_empty() {
             return Ok(());
         }
+
         let snapshot = store.watermark_snapshot(checkpoint.watermark).await?;
         checkpoint.note_ends(&snapshot);
         match self.candidate {
             Some(candidate) => {
                 let waits = candidate.at.elapsed() < MOMENT;
-                if checkpoint.advance((candidate.newest, candidate.next_id), &snapshot, waits) {
+                if checkpoint.advance(candidate.newest, candidate.next_id, &snapshot, waits) {
                     self.candidate = None;
                 }
             }
@@ -300,6 +310,7 @@ impl Watermark {
             }
             None => {}
         }
+
         let every = if checkpoint.open.is_empty() { REFRESH_EVERY } else { ENDS_EVERY };
         self.next_refresh = Instant::now() + every.max(pause_after(began.elapsed(), PAUSE_FACTOR));
         Ok(())
@@ -309,9 +320,10 @@ impl Watermark {
     pub(super) async fn search(&mut self, store: &Store) -> Result<Duration, Error> {
         let Some(checkpoint) = &mut self.checkpoint else { return Ok(Duration::ZERO) };
         let Some(from) = checkpoint.search else { return Ok(Duration::ZERO) };
+
         let began = Instant::now();
-        let up_to = checkpoint.watermark.min(from.saturating_add(self.piece));
-        match store.owed_between((from, up_to), ROWS_MAX).await? {
+        let up_to = checkpoint.watermark.min(from.saturating_add(self.chunk_size));
+        match store.owed_between(from, up_to, ROWS_MAX).await? {
             None => checkpoint.searched(up_to),
             Some(OwedRows { count, first, last }) => {
                 checkpoint.searched(first - 1);
@@ -319,8 +331,10 @@ impl Watermark {
                 self.late = Some(Late { above: first - 1, left: count, up_to });
             }
         }
+
         let took = began.elapsed();
-        self.piece = if took < QUICK { (self.piece * 2).min(PIECE_MAX) } else { PIECE_MIN };
+        self.chunk_size =
+            if took < QUICK { (self.chunk_size * 2).min(CHUNK_MAX) } else { CHUNK_MIN };
         Ok(took)
     }
 
@@ -353,6 +367,7 @@ mod tests {
         assert_eq!(watermark.claim(200), claim(7));
         tokio::time::advance(FULL_SCAN_MIN).await;
         assert_eq!(watermark.claim(200), claim(0));
+
         watermark.passed(claim(0), &fanned(1, Some(9_000_000)), Duration::from_secs(60));
         tokio::time::advance(Duration::from_millis(9_999)).await;
         assert_eq!(
@@ -360,6 +375,7 @@ mod tests {
             claim(9_000_000),
             "a slow full scan is not repeated at once"
         );
+
         tokio::time::advance(Duration::from_millis(1)).await;
         assert_eq!(watermark.claim(200), claim(0));
     }
@@ -385,9 +401,11 @@ mod tests {
         let late = watermark.claim(2);
         assert_eq!(late, Claim { above: 9, most: 2, is_late: true });
         watermark.passed(late, &fanned(2, Some(20)), Duration::ZERO);
+
         let late = watermark.claim(2);
         assert_eq!(late, Claim { above: 20, most: 1, is_late: true });
         watermark.passed(late, &fanned(1, Some(40)), Duration::ZERO);
+
         assert_eq!(watermark.claim(2).above, 120, "the scan position is unchanged");
         assert_eq!(watermark.base(), 50, "the rest is still to be searched");
         assert!(watermark.must_search());

@@ -64,6 +64,7 @@ pub(super) fn summary(row: &Row) -> Result<GroupSummary, Error> {
     let discarded = count("discarded")?;
     let cancelled = count("cancelled")?;
     let unfinished = total - completed - discarded - cancelled;
+
     let closed_at = row.try_get("closed_at")?;
     let finished_at = row.try_get("finished_at")?;
     let state = match (closed_at, finished_at) {
@@ -71,6 +72,7 @@ pub(super) fn summary(row: &Row) -> Result<GroupSummary, Error> {
         (Some(_), None) => GroupState::Closed,
         (None, None) => GroupState::Open,
     };
+
     Ok(GroupSummary {
         id: row.try_get("id")?,
         name: row.try_get("name")?,

@@ -41,9 +41,11 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
         3 => Priority::Low,
         _ => Priority::Bulk,
     };
+
     let globs = |column: &str| -> Result<Globs, Error> {
         Ok(Globs::parse(row.try_get::<_, Vec<String>>(column)?)?)
     };
+
     let declared = Subscription {
         name: row.try_get("name")?,
         globs: globs("declared_globs")?,
@@ -66,6 +68,7 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
         },
         version: row.try_get("version")?,
     };
+
     let discard_event: Option<&str> = row.try_get("discard_event")?;
     let declared = discard_event.into_iter().fold(declared, Subscription::discard_event);
     Ok(StoredSubscription {

@@ -59,6 +59,7 @@ impl Checkpoint {
     pub(super) fn from_numbers(numbers: &[i64]) -> Option<Self> {
         let (watermark, pairs) = numbers.split_first()?;
         let mut checkpoint = Self { watermark: *watermark, drawn: *watermark, ..Self::default() };
+
         for pair in pairs.chunks_exact(2) {
             match *pair {
                 [ENDED, above] => checkpoint.search_above(above),
@@ -100,7 +101,8 @@ impl Checkpoint {
     /// advance if `waits` is set. Returns whether the advance was applied.
     pub(super) fn advance(
         &mut self,
-        (newest, next_id): (i64, i64),
+        newest: i64,
+        next_id: i64,
         snapshot: &Snapshot,
         waits: bool,
     ) -> bool {
@@ -110,6 +112,7 @@ impl Checkpoint {
         if waits && !new.is_empty() {
             return false;
         }
+
         self.open.extend(new.into_iter().map(|id| Open { id, above: self.drawn }));
         let settled = snapshot.oldest_owed.map_or(newest, |owed| newest.min(owed - 1));
         self.watermark = self.watermark.max(settled);
@@ -149,32 +152,34 @@ mod tests {
     #[test]
     fn the_watermark_waits_a_moment_for_every_transaction_that_could_commit_below_it() {
         let mut checkpoint = checkpoint(10);
-        assert!(!checkpoint.advance((50, 900), &snapshot(&[899], None), true));
+        assert!(!checkpoint.advance(50, 900, &snapshot(&[899], None), true));
         assert_eq!(checkpoint.watermark, 10);
-        assert!(checkpoint.advance((50, 900), &snapshot(&[900], None), true));
+        assert!(checkpoint.advance(50, 900, &snapshot(&[900], None), true));
         assert_eq!((checkpoint.watermark, checkpoint.open.len()), (50, 0));
     }
 
     #[test]
     fn the_watermark_never_passes_an_owed_event() {
         let mut checkpoint = checkpoint(10);
-        assert!(checkpoint.advance((50, 900), &snapshot(&[], Some(20)), true));
+        assert!(checkpoint.advance(50, 900, &snapshot(&[], Some(20)), true));
         assert_eq!(checkpoint.watermark, 19);
-        assert!(checkpoint.advance((50, 900), &snapshot(&[], Some(80)), true));
+        assert!(checkpoint.advance(50, 900, &snapshot(&[], Some(80)), true));
         assert_eq!(checkpoint.watermark, 50);
     }
 
     #[test]
     fn a_transaction_that_ends_below_the_watermark_is_searched_from_its_lower_bound() {
         let mut checkpoint = checkpoint(10);
-        assert!(checkpoint.advance((50, 900), &snapshot(&[], None), true));
-        assert!(checkpoint.advance((80, 950), &snapshot(&[910], None), false));
-        assert!(checkpoint.advance((95, 970), &snapshot(&[910, 960], None), false));
+        assert!(checkpoint.advance(50, 900, &snapshot(&[], None), true));
+        assert!(checkpoint.advance(80, 950, &snapshot(&[910], None), false));
+        assert!(checkpoint.advance(95, 970, &snapshot(&[910, 960], None), false));
         assert_eq!(checkpoint.numbers(), [95, 910, 50, 960, 80]);
+
         checkpoint.note_ends(&snapshot(&[910], None));
         assert_eq!((checkpoint.base(), checkpoint.numbers()), (80, vec![95, 0, 80, 910, 50]));
         checkpoint.note_ends(&snapshot(&[], None));
         assert_eq!(checkpoint.numbers(), [95, 0, 50]);
+
         checkpoint.searched(70);
         assert_eq!(checkpoint.base(), 70);
         checkpoint.searched(95);
@@ -189,8 +194,10 @@ mod tests {
             !snapshot.runs(911) && !snapshot.runs(1000),
             "an id of another server's history has ended"
         );
+
         assert_eq!(snapshot.running_before(942), Some(vec![910, 940, 941]));
         assert_eq!(snapshot.running_before(900), Some(vec![]));
+
         let many = Snapshot { next_id: 1_000_000, ..snapshot };
         assert_eq!(many.running_before(1_000_000), None, "too many to list");
     }
@@ -202,6 +209,7 @@ mod tests {
             Checkpoint::from_numbers(&checkpoint.saved()).unwrap().numbers(),
             checkpoint.numbers()
         );
+
         checkpoint.open = (1..=101).map(|id| Open { id, above: 40 + id }).collect();
         assert_eq!(checkpoint.saved(), [41]);
         assert_eq!(Checkpoint::from_numbers(&[]), None);

@@ -46,11 +46,13 @@ impl TableScan {
         if began < self.next {
             return Ok(None);
         }
+
         if self.page == 0 {
             self.began = began;
         }
         let end = self.page + PAGES;
-        let (found, pages) = store.scan_owed_pages((self.page, end), watermark).await?;
+        let (found, pages) = store.scan_owed_pages(self.page..end, watermark).await?;
+
         self.page = if end < pages { end } else { 0 };
         self.next = Instant::now() + pause_after(began.elapsed(), PAUSE_FACTOR);
         if self.page == 0 {
@@ -65,18 +67,21 @@ pub(super) async fn first(store: &Store, newest: i64) -> Result<Checkpoint, Erro
     if newest == 0 {
         return Ok(Checkpoint::default());
     }
+
     // Transactions running now may commit rows on pages that were already read.
     let snapshot = store.watermark_snapshot(newest).await?;
+
     let mut oldest = None::<i64>;
     let mut page = 0;
     loop {
-        let (found, pages) = store.scan_owed_pages((page, page + PAGES), newest).await?;
+        let (found, pages) = store.scan_owed_pages(page..page + PAGES, newest).await?;
         oldest = oldest.into_iter().chain(found).min();
         page += PAGES;
         if page >= pages {
             break;
         }
     }
+
     let watermark = oldest.map_or(newest, |oldest| oldest - 1);
     Ok(Checkpoint::first(watermark, &snapshot).unwrap_or_default())
 }
