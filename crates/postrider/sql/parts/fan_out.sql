@@ -13,9 +13,10 @@
 
 {match_events(events => events, candidates => candidates)},
 
--- Gives each subscription the lists of its audience, and draws an id for each job. Ids are drawn
--- here, so that the `fanout` rows need no join with the jobs, and after the sort, so that they rise
--- with the rounds. `size` is the most jobs that may share a row.
+-- Gives each subscription the lists of its audience, which `match_events` explains, and draws an id
+-- for each job. Ids are drawn here, so that the `fanout` rows need no join with the jobs, and after
+-- the sort, so that they rise with the rounds. `size` is the most jobs that may share one row of
+-- `job`, as a batch.
 numbered as materialized (
   select l.*,
     array(select nextval('{schema_in_literal}.job_id_seq') from (select unnest(l.seqs)) e) as ids
@@ -24,13 +25,15 @@ numbered as materialized (
       {now} as at,
       case
         when s.batch_max is null then 1
-        -- Retention would not see that the jobs of a batch need events in the default partition.
+        -- Retention deletes an event of the default partition once no row of `job` names it, and a
+        -- batch's row names only its first event. So no batch is made beside such events.
         when exists (
           select from {schema}.event_default e
           where e.seq between (select min(seq) from {taken}) and (select max(seq) from {taken}))
           then 1
-        -- The batches of a lane share a place just before their first event. That must not take
-        -- them ahead of other jobs, so the lane must have all earlier jobs and no later one.
+        -- A single job's place in its lane is its event's seq. But the batches of the events 10 and
+        -- 14 both get the place 9, so they would overtake a job that has or gets the place 12. Such
+        -- a job may come from a change of lanes or a replay, or be there because 10 came late.
         when s.lane_by is not null and (
           s.lanes_change_up_to is not null
           or exists (
@@ -67,8 +70,9 @@ inserted as (
       (n.ids[first:last], n.seqs[first:last], n.times[first:last])::{schema}.job_batch end,
     source => numbered n
       cross join lateral (
-        -- Cuts by the distance of the ids, which other sessions draw too, and which must stay below
-        -- 1,000 within a batch. `width_bucket` is a binary search.
+        -- The ids of a batch must span less than `size`, which is at most 1,000, because lookups
+        -- seek a job's batch only that far below its id. Other sessions draw ids too, so a slice
+        -- may have fewer jobs. `width_bucket` finds its end by binary search.
         with recursive slice (first, last) as (
           select 0, 0
           union all
@@ -112,7 +116,8 @@ failed_filters as (
 ),
 
 -- Writes a `fanout` row for each event, also for one that nobody gets. Its primary key rejects a
--- second fan-out of the event.
+-- second fan-out of the event. `coalesced_into` is null unless the event was coalesced somewhere.
+-- Then it parallels `job_ids`, with the leader's seq, or null where the job is the event's own.
 recorded as (
   insert into {schema}.fanout (
     seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids, coalesced_into)

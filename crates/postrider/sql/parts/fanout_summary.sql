@@ -30,16 +30,16 @@ select t.events, greatest(t.last_seq, d.last_seq) as last_seq, d.deferred,
      select n.type from {types} n
      where not exists (select from {schema}.event_type k where k.type = n.type)
      limit 100) u
-   having count(*) > 0) as declared,
+   having count(*) > 0) as check_types,
 
   case when current_setting('postrider.routing', true) is distinct from 'shared' then
     {schema}.refuse('PR006', 'routing', 'a fan-out ran without the routing lock')
-  end as locked,
+  end as check_lock,
 
   -- Raises an error if an event's row is missing, so that its owed row is not lost too.
   case when (select count(*) from {events}) < t.events then
     {schema}.refuse('PR006', 'event',
       'an owed event has no row in event: its partition was dropped or its row deleted by hand')
-  end as whole
+  end as check_events
 from (select count(*) as events, max(seq) as last_seq from {taken} taken) t,
   (select count(*) as deferred, max(seq) as last_seq from {deferred} deferred) d

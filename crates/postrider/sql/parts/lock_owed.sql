@@ -1,8 +1,8 @@
--- Locks the oldest owed events that no other relay has locked. `routing.batch_max` lowers the
--- limit, so that a fan-out creates at most 10,000 jobs.
+-- Locks the oldest owed events that no other relay has locked. `routing.batch_max` is the
+-- number of events that yield at most 10,000 jobs, and has nothing to do with batches.
 --
 -- Takes:
---   {above}       a seq below which the relay does not look
+--   {above}       the scan starts after this seq
 --   {events_max}
 --
 -- Gives a query for `(address, seq, occurred_at)`. An owed row is never updated, so its address is

@@ -7,12 +7,13 @@
 --   {events}      the CTEs of the part `read_events`
 --   {candidates}
 --
--- Gives the CTEs `audiences (id, subscription_ids)` and `lists`, and uses `rounds` and `matches`.
+-- Gives the CTEs `audiences (id, subscription_ids)` and `lists`, and defines two more on the way.
 -- `lists` has a row for each audience, lane, round and filter error, with these arrays:
 --   seqs, times, tenants  the events that get a job, by seq
 --   followers, leaders    the coalesced events, and for each the event whose job it shares
 --
--- Index: subscription_pkey.
+-- Index: subscription_pkey. `offset 0` keeps the planner from merging a subquery into the query
+-- around it, and so forces one probe or one evaluation for each row.
 audiences as materialized (
   select min(s.id) as id, array_agg(s.id) as subscription_ids,
     c.types, s.tenant, (array_agg(s.filter))[1] as filter, s.coalesces, s.lane_by,
@@ -29,7 +30,7 @@ audiences as materialized (
 
 -- The keys of a batched subscription share lanes, and the jobs of one batch run at once. So a key's
 -- first event belongs to round 1, its second to round 2, and each round gets its own batches. This
--- is an object from seq to round, for all rounds but the first.
+-- is an object from seq to round, for all rounds but the first. `lane_of` only hashes the key here.
 rounds as materialized (
   select jsonb_object_agg(e.seq, e.round) as by_seq
   from (
@@ -39,7 +40,8 @@ rounds as materialized (
   where e.round > 1
 ),
 
--- A row for each event and each audience of its type and tenant. `verdict` is the filter's.
+-- A row for each event and each audience of its type and tenant. `verdict` is null if the event
+-- passes the filter, 'no' if it does not, and otherwise the filter's error.
 matches as materialized (
   select e.seq, e.occurred_at, e.tenant, a.id as audience,
     case when a.coalesces then e.subject end as coalesced_subject,
@@ -62,7 +64,9 @@ matches as materialized (
 ),
 
 -- Drops the events that a filter rejected, and gathers the rest. An event's `leader` is the event
--- whose job delivers it: itself, or with coalescing the latest event of its subject.
+-- whose job delivers it. That is the event itself, unless the audience coalesces. Then it is the
+-- latest event of this fan-out that has the same tenant and subject and was not rejected. Events
+-- with a filter error coalesce only with each other. A follower goes into its leader's list.
 lists as materialized (
   select m.audience, m.round, m.lane_id, m.verdict as filter_error,
     min(min(m.seq)) over (partition by m.audience, m.lane_id) as lowest_seq_in_lane,
@@ -79,6 +83,8 @@ lists as materialized (
 
     union all
 
+    -- `round` is null here, because only ordered subscriptions have rounds, and those cannot
+    -- coalesce.
     select m.seq, first_value(m.seq) over latest, m.occurred_at, m.audience, m.tenant, m.round,
       first_value(m.lane_id) over latest, first_value(m.verdict) over latest
     from matches m

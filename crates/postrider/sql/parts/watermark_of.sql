@@ -1,9 +1,11 @@
 -- The watermark in this statement's snapshot: no event is owed at or below it.
 --
 -- Takes:
---   {checkpoint}  the relay's checkpoint, a bigint[]. It has the watermark as the relay saw it,
---                 and then a pair for each transaction that was open: its id, and a lower seq above
---                 which its events may appear once it has finished.
+--   {checkpoint}  the relay's checkpoint: [watermark, xid, seq, xid, seq, ...]
+--
+-- The relay moves its watermark past transactions that stay open for long. Each pair names one of
+-- them, and a lower seq above which its events may lie. They show once it has committed, and from
+-- then on that lower seq is the watermark.
 --
 -- Gives a query of one row with `seq`.
 select least({checkpoint}[1], min({checkpoint}[pair + 1])) as seq

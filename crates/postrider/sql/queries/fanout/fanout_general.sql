@@ -1,18 +1,22 @@
--- Fans out the oldest owed events, for every kind of subscription. The caller holds the routing
--- lock in share mode.
+-- Fans out the oldest owed events, for every kind of subscription.
+--
+-- An event is *owed*, and has a row in `owed`, until a *relay* has created its jobs. Several relays
+-- may run at once. The caller holds the routing lock in share mode, which keeps types and
+-- subscriptions from changing. An ordered subscription gets the events of each tenant and *key* in
+-- the order of `seq`; every event has a key.
 --
 -- This file chooses the events, and the part `fan_out` creates their jobs. The choice keeps the
 -- order of each key across relays: two of them could otherwise commit a key's later event first.
 -- An event whose type goes to an ordered subscription therefore has one of three fates:
 --
 -- - It is *deferred*, and stays owed, while an earlier owed event of its key is not locked here.
--- - It is set *behind*, in `fanout_failure`, while an earlier event of its key is failing. So it
---   does not clog later scans; `fanout_behind` takes it from there.
+-- - It is set *behind* while the fan-out of an earlier event of its key is failing. It moves from
+--   `owed` to `fanout_failure`, where scans do not meet it, until `fanout_behind.sql` takes it.
 -- - Otherwise it is *taken*, like every other event.
 --
 -- Parameters:
---   :above       bigint    a seq below which the relay does not look
---   :checkpoint  bigint[]  what the part `watermark_of` takes
+--   :above       bigint    the scan starts after this seq, and may so miss an event that came late
+--   :checkpoint  bigint[]  gives the watermark, a seq at or below which nothing at all is owed
 --   :events_max  integer
 --
 -- Indexes: owed_pkey from the watermark, event_is_one of the day's partition.
@@ -40,16 +44,16 @@ ordered as materialized (
 
 -- Earlier owed events that are not locked here. Another relay has locked them, or has fanned them
 -- out since this statement's snapshot, or they committed late and lie below :above.
-others as materialized (
+earlier_unlocked as materialized (
   select o.seq, o.occurred_at
   from {schema}.owed o
   where o.seq > (select seq from watermark) and o.seq < (select max(seq) from ordered)
     and not exists (select from locked l where l.seq = o.seq)
 ),
 
-first_other_of_key as materialized (
+first_unlocked_of_key as materialized (
   select e.tenant, e.key, min(o.seq) as seq
-  from others o
+  from earlier_unlocked o
   cross join lateral (
     select v.type, v.tenant::text as tenant, v.key::text as key
     from {schema}.event_at(o.seq, o.occurred_at) v) e
@@ -60,7 +64,7 @@ first_other_of_key as materialized (
 deferred as materialized (
   select k.seq
   from ordered k
-  join first_other_of_key e on e.tenant = k.tenant and e.key = k.key and e.seq < k.seq
+  join first_unlocked_of_key e on e.tenant = k.tenant and e.key = k.key and e.seq < k.seq
 ),
 
 behind as materialized (

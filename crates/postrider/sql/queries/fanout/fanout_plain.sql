@@ -1,9 +1,10 @@
 -- Fans out the oldest owed events if none of their subscriptions filters, coalesces, or has lanes
--- or batches. Otherwise it changes nothing, and its row says which it met; `fanout_general` takes
--- the events then. The caller holds the routing lock in share mode.
+-- or batches. Otherwise it changes nothing, and reports `has_special` or `has_batched`; the relay
+-- then runs `fanout_general.sql`, which explains the terms. The caller holds the routing lock in
+-- share mode.
 --
 -- Parameters:
---   :above       bigint   a seq below which the relay does not look
+--   :above       bigint   the scan starts after this seq
 --   :events_max  integer
 --
 -- Always one row, that of the part `fanout_summary`.

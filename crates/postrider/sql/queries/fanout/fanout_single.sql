@@ -6,7 +6,7 @@
 -- event is over an hour old. The relay then runs another fan-out.
 --
 -- Parameters:
---   :above          bigint     a seq below which the relay does not look
+--   :above          bigint     the scan starts after this seq
 --   :session        uuid       that of the relay's worker
 --   :subscriptions  integer[]  those for which that worker is idle and has slots
 --

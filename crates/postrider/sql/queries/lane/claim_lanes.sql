@@ -4,24 +4,28 @@
 -- Terms:
 -- - A lane is the jobs of a subscription that share its limits, such as those of one tenant. Its
 --   row lists its running jobs. An ordered lane runs them one at a time, in the order of `place`.
--- - A lane's turn, `turn_at`, is the time from which a claim may serve it: the latest of when its
---   next job is due, it was last served, its rate allows a start, and its hold ends. A full lane
---   has no turn. The earliest turn goes first, so that lanes alternate.
--- - The head of a subscription is its lane with the earliest turn. The head of an ordered lane is
---   its first job.
+-- - A hold stops a lane until it is released or a time has come: an operator has paused the lane,
+--   or its first job has failed for good.
+-- - A lane's turn, `turn_at`, is the time from which a claim may serve it. That is when its next
+--   job is due, unless its hold, its rate or its last service make it later. The turn of a full or
+--   empty lane is null. The earliest turn goes first, so that lanes alternate.
 -- - A prefetch leases several consecutive jobs of an ordered lane, which the worker runs in order.
---   A lane with a rate and a batched subscription prefetch nothing.
+--   Nothing is prefetched if the lane has a rate or the subscription is batched.
 -- - A rate allows `rate_jobs` starts per `rate_per_ms`. It is a token bucket, stored as the time at
 --   which the bucket is full again. Each start moves that time on by one job's share.
 -- - A batch is one row of `job` that stands for several jobs of a batched subscription. Batches may
---   take a claim over `jobs_max`.
+--   take a claim over `jobs_max`. Such a subscription has no rate and only ordered lanes, which
+--   many keys share. Jobs of different keys may therefore run together in one of its lanes.
+--
+-- Two claims cannot exceed a lane's limit together, because each locks the lane's row before it
+-- counts the running jobs there, and adds its own under that lock.
 --
 -- Parameters:
 --   :session         uuid         the session that claims
 --   :subscriptions   integer[]    those that the process handles
 --   :jobs_max        bigint       the most jobs to claim; when prefetching, the most lanes
 --   :scan_bound      timestamptz  the earliest turn to look for; skips the dead index entries that
---                                 an old snapshot keeps from being vacuumed
+--                                 an old snapshot keeps. The caller looks below it now and then.
 --   :prefetch_depth  integer      the most jobs to take from each ordered lane
 --
 -- Indexes: lane_turn, and job_due_in_lane or job_place_in_lane with a few probes per lane. The
@@ -36,12 +40,13 @@ moment as materialized (
   select {now} as at, random() < 0.125 as for_the_aged
 ),
 
--- At most one row: the subscription whose head has waited longest, with its limits. A subscription
--- is left out while its jobs move to newly defined lanes (`lanes_change_up_to`).
+-- At most one row: the subscription whose first lane has waited longest, with its limits. A
+-- subscription is left out while its jobs move to newly defined lanes (`lanes_change_up_to`). It is
+-- ordered if it has a policy for failures in a lane.
 pick as materialized (
   select s.id, s.lane_running_max, s.lane_on_failure is not null as in_order, s.lane_rate_jobs,
-    s.lane_rate_per_ms, head.turn_at, min(head.turn_at) over () as first_turn_at,
-    s.batch_max is not null as is_batched, head.id as first_lane
+    s.lane_rate_per_ms, earliest.turn_at, min(earliest.turn_at) over () as first_turn_at,
+    s.batch_max is not null as is_batched, earliest.id as first_lane
   from {schema}.subscription s
   cross join lateral (
     select l.id, l.turn_at
@@ -50,7 +55,7 @@ pick as materialized (
       and l.turn_at >= :scan_bound
       and l.turn_at <= (select at from moment)
     order by l.turn_at
-    limit 1) head
+    limit 1) earliest
   where s.id = any(:subscriptions)
     and s.lane_by is not null
     and s.lanes_change_up_to is null
@@ -58,9 +63,10 @@ pick as materialized (
     and s.deleted_at is null
     and (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is null
     and exists (select from {schema}.session o where o.id = :session and o.ended_at is null)
-  -- A turn from before the subscription existed is a backfill's, which yields to other
-  -- subscriptions in seven claims of eight.
-  order by head.turn_at < s.created_at and not (select for_the_aged from moment), head.turn_at
+  -- A backfill sends a new subscription the past events, as jobs that are due before it existed.
+  -- Such a lane yields to other subscriptions in seven claims of eight; false sorts first.
+  order by earliest.turn_at < s.created_at and not (select for_the_aged from moment),
+    earliest.turn_at
   limit 1
 ),
 
@@ -72,7 +78,7 @@ turn as materialized (
   from {schema}.lane l
   where l.subscription_id = (select id from pick)
     and l.turn_at <= (select at from moment)
-    -- Starts the scan at the head, because no lane's turn precedes the head's in this snapshot.
+    -- Starts the scan at the first lane, because no turn precedes its turn in this snapshot.
     and l.turn_at >= (select turn_at from pick)
   order by l.turn_at
   limit (
@@ -85,15 +91,15 @@ turn as materialized (
 ),
 
 -- Each of those lanes with its limits, and `capacity`: how many rows of `job` it may start.
--- `is_plain` means that it has no hold and no limits of its own.
+-- `has_no_settings` means that it has no hold and no limits of its own.
 -- The lock returned the lane's newest version, but its jobs are read from this statement's
 -- snapshot. A lane whose `version` differs between the two is left for the next claim.
 served as materialized (
-  select l.id, l.ctid as address, cardinality(l.running) as running, n.running_max, n.rate_jobs,
-    n.rate_per, n.full_at,
+  select l.id, l.ctid as address, cardinality(l.running) as running_before, n.running_max,
+    n.rate_jobs, n.rate_per, n.full_at,
     case
       -- An ordered lane without a rate starts nothing while a job of it is leased. Otherwise it
-      -- prefetches or, if batched, starts the first rows that `rows_at_once` lets run together.
+      -- prefetches or, if batched, starts its first rows as far as they have no key in common.
       when p.in_order and n.rate_jobs is null
         then case
           when l.running <> '{}' then 0
@@ -102,7 +108,7 @@ served as materialized (
           else :prefetch_depth
         end
       -- Any other lane starts the least of its free slots, its fair share of the claim (at least
-      -- one job), and the tokens in its bucket.
+      -- one job), and the tokens in its bucket. Without a rate the last is null, and drops out.
       else greatest(
         0,
         least(
@@ -112,7 +118,7 @@ served as materialized (
           floor(0.01 + n.rate_jobs *
             (1 - extract(epoch from n.full_at - m.at) / extract(epoch from n.rate_per)))))::integer
     end as capacity,
-    num_nonnulls(l.running_max, l.rate_jobs, l.held) = 0 as is_plain
+    num_nonnulls(l.running_max, l.rate_jobs, l.held) = 0 as has_no_settings
   from turn t
   cross join lateral (
     -- Finds the lane by its address, because each change of a busy lane leaves an index entry that
@@ -137,11 +143,11 @@ served as materialized (
 ),
 
 -- The first jobs of each served lane, numbered by `rank`. Those that are due and within `capacity`
--- are to be claimed. One job more is read, because its due time sets the lane's next turn. `tells`
--- is 1 for the head of an ordered lane.
+-- are to be claimed. One job more is read, because its due time sets the lane's next turn.
+-- `is_head` marks the first job of an ordered lane.
 candidate as materialized (
   -- Ordered lanes: a job counts as due only if all jobs before it are pending and due too.
-  select l.id as lane_id, l.capacity, c.id, c.due_at, c.is_due, c.rank, c.rank as tells
+  select l.id as lane_id, l.capacity, c.id, c.due_at, c.is_due, c.rank, c.rank = 1 as is_head
   from served l
   cross join lateral (
     select j.id, j.due_at,
@@ -157,8 +163,9 @@ candidate as materialized (
   where (select in_order from pick)
   union all
   -- Other lanes: due jobs rank first, by priority and then by due time. In a claim that prefers old
-  -- work, a job that has been due for a minute outranks all priorities.
-  select l.id, l.capacity, c.id, c.due_at, c.is_due, c.rank, 0
+  -- work, a job that has been due for a minute outranks all priorities. The index is probed once
+  -- for each priority, of which 1 is the highest.
+  select l.id, l.capacity, c.id, c.due_at, c.is_due, c.rank, false
   from served l
   cross join lateral (
     select j.id, j.due_at, j.due_at <= m.at as is_due,
@@ -192,8 +199,8 @@ locked as materialized (
   for no key update skip locked
 ),
 
--- The jobs that start: the locked ones, except in an ordered lane of which a job could not be
--- locked, because its successors must not overtake it.
+-- The locked jobs, which will start. But if another transaction has locked a chosen job of an
+-- ordered lane, that lane starts none, because later jobs must not overtake it.
 claimed as materialized (
   select k.id, k.lane_id
   from locked k
@@ -211,8 +218,9 @@ claimed as materialized (
       and c.id not in (select id from locked)))
 ),
 
--- Creates the lease, if any job starts. `claimed_jobs` lists every job of the batches, and lets
--- this transaction update their rows without splitting them.
+-- Creates the lease, if any job starts. Leases expire by the real clock, not by `moment`.
+-- `claimed_jobs` lists every job of the batches. It also calls `keep_batches_whole`, without which
+-- a trigger would take the update below to mean only each batch's first job.
 leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at, lane_ids)
   select :session,
@@ -227,7 +235,7 @@ leased as (
 ),
 
 -- Starts the jobs.
-running as (
+start_jobs as (
   update {schema}.job j
   set state = 'running',
     lease_token = (select token from leased),
@@ -245,10 +253,10 @@ seen as materialized (
         then {schema}.claimed_jobs(array_agg(k.id) filter (where k.id is not null))
       else array_agg(k.id) filter (where k.id is not null)
     end as started,
-    -- In an ordered lane, an unclaimed head sets the next due time. `tells` finds the head without
-    -- sorting, which would cost a third of the claim.
+    -- In an ordered lane, an unclaimed head sets the next due time. Sorting to find the head
+    -- would take a third of the claim's time.
     coalesce(
-      min(c.due_at) filter (where k.id is null and c.tells = 1),
+      min(c.due_at) filter (where k.id is null and c.is_head),
       min(c.due_at) filter (where k.id is null)) as next_due_at,
     -- `is_kept_back`: a job should have started, but a lock prevented it.
     bool_or(k.id is null and c.is_due and c.rank <= c.capacity) as is_kept_back
@@ -264,15 +272,16 @@ result as materialized (
     s.next_due_at,
     coalesce(s.is_kept_back, false) as is_kept_back,
     l.full_at + l.rate_per / l.rate_jobs * coalesce(cardinality(s.started), 0) as full_then,
-    l.is_plain
-      and l.running = 0
+    l.has_no_settings
+      and l.running_before = 0
       and s.lane_id is null
       and (l.rate_jobs is null or l.full_at <= (select at from moment)) as is_over
   from served l
   left join seen s on s.lane_id = l.id
 ),
 
--- Deletes the lanes that are over. A later job creates its lane again.
+-- Deletes the lanes that are over. Whoever adds a job also adds a row to `lane_call`, from which
+-- the next claim creates the lane again, so a job that this snapshot does not see is not lost.
 gone as (
   delete from {schema}.lane l
   where l.id = any(array(select id from result where is_over))
@@ -283,16 +292,18 @@ moved as (
   update {schema}.lane l
   set running = l.running || r.started,
     version = l.version + 1,
+    -- Turns on the CHECK that bounds a prefetch, which the jobs of a batch would exceed.
     in_order = (select in_order and not is_batched from pick),
-    is_full = r.running + r.count >= r.running_max,
+    is_full = r.running_before + r.count >= r.running_max,
     -- An empty lane gets a last turn when its bucket is full, at which it can be deleted.
     next_due_at = coalesce(
       r.next_due_at,
       case
-        when r.running + r.count = 0 and r.full_then > (select at from moment) then r.full_then
+        when r.running_before + r.count = 0 and r.full_then > (select at from moment)
+          then r.full_then
       end),
     -- A lane that started jobs goes behind the waiting lanes. One that met a locked job waits
-    -- briefly, so that claims do not spin on that job.
+    -- briefly, through a `served_at` in the future, so that claims do not spin on that job.
     served_at = case
       when r.is_kept_back then (select at from moment) + interval '100 milliseconds'
       when r.count > 0 then (select at from moment)
@@ -308,8 +319,8 @@ moved as (
 
 -- `looked_at` counts the lanes that had their turn, and `more` those with further due jobs.
 -- `turn_at` is the earliest due turn of any of the subscriptions. If no lane had its turn,
--- `next_turn_us` is the time until the next one. The rest is the lease and the subscription's
--- policy.
+-- `next_turn_us` is the time until the next one. These are hints for when to claim again. The rest
+-- is the lease and the subscription's policy.
 select (select count(*) from turn) as looked_at, (select first_turn_at from pick) as turn_at,
   (select count(*) from candidate where is_due and rank = capacity + 1) as more,
   case

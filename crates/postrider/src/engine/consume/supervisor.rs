@@ -7,10 +7,13 @@
 //!
 //! 1. [`Supervisor::accept`] takes over a claimed job.
 //! 2. [`Supervisor::run`] makes one call, and notes in each job how its attempt ended.
-//! 3. [`Supervisor::send_to_settler`] passes the jobs on, to be written to the database.
+//! 3. [`Supervisor::send_to_settler`] passes the jobs to the *settler*, which writes their ends to
+//!    the database.
 //!
 //! Every accepted job gets exactly one end, even if its consumer panics, hangs or blocks its
-//! thread. A job that skips step 2 ends as unstarted, and returns to pending.
+//! thread. Only a worker in another process is waited for, because it cannot be aborted; an answer
+//! after its timeout counts. A job that skips step 2 ends as unstarted and returns to pending, but
+//! one with an unreadable payload is discarded.
 //!
 //! | The call | Its jobs |
 //! |---|---|
@@ -18,10 +21,12 @@
 //! | panics or times out | Fail, except those that the consumer had ended before |
 //! | is stopped | Return to pending without using an attempt; [`end_after_stop`] has exceptions |
 //!
-//! A call is stopped when all of its jobs are cancelled, when the drain of a shutdown is over, and
-//! when the session is lost. A lease that has only expired, and may yet be renewed, stops just the
-//! jobs in lanes and in queues with a global limit, because only the lease enforces those. Other
-//! jobs keep running, so that a database outage does not waste their work.
+//! A call is stopped when all of its jobs are cancelled, when a shutdown has waited long enough,
+//! and when the session is lost. The settler ends a stopped job as cancelled if that was asked for.
+//!
+//! An expired lease may yet be renewed, but another process may also start its jobs or their
+//! successors. That would break the order of a lane or the global limit of a queue, so only such
+//! jobs are stopped. The others keep running, so that a database outage does not waste their work.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -58,7 +63,7 @@ pub(crate) struct SupervisorContext {
     /// The channel to the settler.
     pub(crate) settler: mpsc::UnboundedSender<Vec<AttemptResult>>,
     /// Counts the accepted jobs that were not sent to the settler yet: each keeps a receiver. A
-    /// shutdown waits until none is left.
+    /// shutdown waits until none is left, and then for the settler, which outlives every sender.
     pub(crate) running: watch::Sender<()>,
     /// In a fleet, limits the queue's concurrent calls across all databases of the process.
     pub(crate) process_limit: Option<Arc<Semaphore>>,
@@ -78,15 +83,15 @@ pub(super) struct SupervisedJob {
     /// The number of the attempt, 1 for the first.
     attempt: i32,
     span: Span,
-    /// How often the session had been renewed when the job was claimed. Renewals report cancelled
-    /// jobs, and those up to this one could mean an earlier attempt.
-    renewals_at_claim: u64,
+    /// The session's count of renewals when the job was accepted. Each renewal reports cancelled
+    /// jobs, but the reports up to this count are ignored: they may concern an earlier attempt.
+    renewals_before: u64,
     _running: watch::Receiver<()>,
 }
 
 impl SupervisedJob {
     pub(super) fn is_cancelled(&self, status: &Status) -> bool {
-        status.is_cancelled(self.result.lease.job_id, self.renewals_at_claim)
+        status.is_cancelled(self.result.lease.job_id, self.renewals_before)
     }
 
     pub(super) fn must_not_start(&self, status: &Status) -> bool {
@@ -108,7 +113,7 @@ impl SupervisedJob {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum CallMode {
     Concurrent,
-    /// Each call must have exited before the next begins.
+    /// The next call begins when this one has exited, or has had its grace after an abort.
     Serial,
 }
 
@@ -128,6 +133,7 @@ pub(super) struct Supervisor {
     consumer: Arc<dyn Consumer>,
     pub(super) session: SupervisorContext,
     mode: CallMode,
+    /// Notices a consumer that completes jobs in its own transactions without declaring so.
     undeclared_transactions: UndeclaredTransactions,
 }
 
@@ -185,7 +191,7 @@ impl Supervisor {
             result,
             attempt,
             span: Span::none(),
-            renewals_at_claim: self.session.status.read(|status| status.renewals),
+            renewals_before: self.session.status.read(|status| status.renewals),
             _running: self.session.running.subscribe(),
         }
     }
@@ -221,7 +227,8 @@ impl Supervisor {
             return Duration::ZERO;
         }
 
-        // The two rare waits are boxed, so that the usual job's future has no room for them.
+        // The two rare waits are boxed, to keep the future of a usual call small. Dispatchers give
+        // an isolated job a call of its own.
         if let [job] = jobs
             && job.is_isolated()
             && !Box::pin(self.wait_until_alone(job)).await
@@ -251,7 +258,8 @@ impl Supervisor {
     }
 
     /// Reserves the process for an isolated job, and waits a limited time for the other jobs to
-    /// leave it. Returns false if another job has the reservation, or this one must not start.
+    /// leave it; after that time it runs beside them. Returns false if another job has the
+    /// reservation, or this one must not start.
     async fn wait_until_alone(&self, job: &mut SupervisedJob) -> bool {
         if !job.result.resources.occupant.as_mut().is_some_and(Occupant::reserve) {
             return false;
@@ -361,7 +369,8 @@ impl Supervisor {
 
         let status = &self.session.status;
         status.until(|status| reason_to_stop(status).is_some()).await;
-        // The reason is gone again if an expired lease has just been renewed.
+        // The reason is gone again if an expired lease has just been renewed. The call is stopped
+        // all the same, which uses no attempt.
         status.read(reason_to_stop).unwrap_or(StopReason::LeaseLost)
     }
 
@@ -402,7 +411,10 @@ impl Supervisor {
     }
 
     /// Whether to wait for an aborted call's task, because a later call must not overlap with it:
-    /// the consumer's next, that of the lane's next job, or a new session's at the same job.
+    ///
+    /// - the next call of a serial consumer,
+    /// - the call for the next job of an ordered lane, which is one with a policy for failures,
+    /// - or a new session's attempt at the same job.
     fn must_await_exit(&self, job: &SupervisedJob, exit: &CallExit) -> bool {
         let is_ordered = job.result.terms.lane.is_some_and(|lane| lane.on_failure.is_some());
         self.mode == CallMode::Serial
@@ -429,6 +441,7 @@ impl Supervisor {
                 CallExit::Stopped(_) => end_after_stop(reported, call.was_asked_to_stop),
                 exit => reported.unwrap_or_else(|| self.end_without_result(exit)),
             };
+            // Only a webhook's call has a report, and it has one job.
             job.result.report = call.result.report.take();
 
             job.result.may_be_settled = call.result.is_completed(index);
@@ -448,7 +461,8 @@ impl Supervisor {
     /// Sets the end of those jobs of a batch handler's call that have none of their own.
     ///
     /// If a call with several jobs failed as a whole, any of them may be the cause. So none uses an
-    /// attempt or keeps the error, and each runs again alone. That error is returned instead.
+    /// attempt or keeps the error, and `shared_by` makes each run again alone. Returns that error,
+    /// for the failure hooks.
     fn end_batch(&self, call: &mut EndedCall, job_count: usize) -> Option<String> {
         if (0..job_count).all(|index| call.result.has_own_end(index)) {
             return None;
@@ -505,9 +519,8 @@ impl Supervisor {
 
 /// Returns the end of a job whose call the engine stopped, given what its consumer `reported`.
 ///
-/// A success always counts. Anything else counts only if the stop cannot have caused it, as it may
-/// have caused an error after the request to stop, or a sink's missing connection. All other jobs
-/// end as stopped, which uses no attempt.
+/// A success always counts. What the stop may have caused does not: any end after the request to
+/// stop, and a receiver that was not reached. Such a job ends as stopped, which uses no attempt.
 fn end_after_stop(reported: Option<AttemptEnd>, was_asked_to_stop: bool) -> AttemptEnd {
     match reported {
         Some(done @ AttemptEnd::Outcome(Outcome::Done(_))) => done,
@@ -531,9 +544,9 @@ async fn wait_for_permit(
     tokio::time::timeout(PERMIT_WAIT, Arc::clone(limit).acquire_owned()).await.ok()?.ok()
 }
 
-/// Stores the ids of a call's jobs with each that failed. Its error may quote their payloads, so
-/// redaction and erasure need the list. A job of a batched subscription gets it even if it ran
-/// alone, because a missing list would look like the attempt of an older program.
+/// Stores the ids of a call's jobs with each that failed. The failed job's error may quote their
+/// payloads, so redaction and erasure need the list. A job of a batched subscription gets it even
+/// if it ran alone, because a missing list would look like an attempt by version 0.1.
 fn note_neighbours(jobs: &mut [&mut SupervisedJob]) {
     let needs_list = jobs.len() > 1 || jobs.iter().any(|job| job.result.terms.is_batched);
     let has_failed =
