@@ -54,6 +54,7 @@ impl FromStr for BasePath {
         if let Some(character) = text.chars().find(|c| !is_allowed(c)) {
             return Err(format!("the path contains {character:?}; remove or percent-encode it"));
         }
+
         let path = text.strip_prefix('/').unwrap_or(text).trim_end_matches('/');
         if path.is_empty() {
             return Ok(Self::default());

@@ -48,10 +48,12 @@ impl ResponseBudget {
     pub(crate) async fn respond<T: Serialize>(&self, value: &T) -> Response {
         // Strings, numbers and already parsed JSON always serialize.
         let json = serde_json::to_vec(value).unwrap_or_default();
+
         // A response larger than the whole budget takes all of it.
         let kib = u32::try_from((json.len() / 1024 + 1).min(KIB_MAX)).unwrap_or(u32::MAX);
         let budget = Arc::clone(&self.0).acquire_many_owned(kib).await;
         let budget = budget.expect("the semaphore is never closed");
+
         let mut response =
             Response::new(Body::from(Bytes::from_owner(BudgetedBody { json, _permit: budget })));
         let json = HeaderValue::from_static("application/json");

@@ -184,6 +184,7 @@ impl<R: RequiredRole> As<R> {
         if let Some(owner) = self.listed_key_owner() {
             return Ok(idempotency.key(self.web.keys(), &owner, operation));
         }
+
         let key = idempotency.key(self.web.keys(), &self.name, operation);
         if let (Some(key), Some(token_id)) = (&key, self.credential.token_id()) {
             self.web.admin().free_key(key, token_id).await?;
@@ -191,7 +192,7 @@ impl<R: RequiredRole> As<R> {
         Ok(key)
     }
 
-    /// Derives event ids from the request's idempotency key. Returns none without a key.
+    /// Derives event ids from the request's idempotency key. Returns no ids without a key.
     pub(crate) async fn event_ids(
         &self,
         idempotency: &Idempotency,
@@ -200,10 +201,12 @@ impl<R: RequiredRole> As<R> {
         if let Some(owner) = self.listed_key_owner() {
             return Ok(idempotency.event_ids(self.web.keys(), &owner, events));
         }
+
         let by_name = idempotency.event_ids(self.web.keys(), &self.name, events);
         let Some(token_id) = self.credential.token_id().filter(|_| !by_name.is_empty()) else {
             return Ok(by_name);
         };
+
         let caller = crate::idempotency::owner(&self.name, token_id, None);
         let by_token = idempotency.event_ids(self.web.keys(), &caller, events);
         Ok(self.web.admin().event_ids(by_name, by_token, token_id).await?)
@@ -284,15 +287,17 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
     async fn from_request_parts(parts: &mut Parts, web: &Web) -> Result<Self, Problem> {
         let caller = identify(parts, web).await?;
         check(&caller.name, caller.role, R::ROLE)?;
+
         let scope = parts.extensions.get::<Scope>().filter(|_| !is_shared(path(parts))).cloned();
         let main = main_admin(web, caller.role);
         let admin = match &scope {
             Some(scope) => scope.enter(&main).await?,
             None => main,
         };
+
         let admin = match R::ROLE {
             Role::Viewer => admin.read_only(),
-            // Their actions are already recorded as events and jobs.
+            // Producers and consumers are not audited: events and jobs record what they do.
             Role::Producer | Role::Consumer => admin,
             _ => {
                 if !parts.method.is_safe() {
@@ -303,6 +308,7 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
                 admin.on_behalf_of(if has_token { actor(name) } else { name }, caller.via)
             }
         };
+
         let form_proof = web.csrf_token(parts);
         let Caller { name, role, credential, via } = caller;
         let web = web.clone();
@@ -346,6 +352,7 @@ async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
     if let Some(Identity { name, role, via }) = parts.extensions.get().cloned() {
         return Ok(Caller { name, role, via, credential: Credential::Local });
     }
+
     let is_api = path(parts).starts_with("/v1/") || path(parts) == "/metrics";
     let via = if is_api { Via::Api } else { Via::Panel };
     if let Some(header) = parts.headers.get(AUTHORIZATION) {
@@ -356,6 +363,7 @@ async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
         let holder = holder_of(token, parts, web).await?;
         return Ok(Caller::of(holder, via, |id| Credential::Token(id, hash)));
     }
+
     // Browsers also send cookies with requests that other sites trigger, so the API ignores them.
     if let Some(session) = cookie::session(parts).filter(|_| !is_api) {
         let hash = web.keys().hash(Purpose::Session, session);
@@ -363,6 +371,7 @@ async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
             return Ok(Caller::of(holder, via, |id| Credential::Session(id, hash)));
         }
     }
+
     if web.is_open().await? {
         check_local(parts)?;
         return Ok(Caller {
@@ -372,6 +381,7 @@ async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
             credential: Credential::Local,
         });
     }
+
     Err(Problem::unauthorized("a token is required")
         .hint("run `postrider tokens create` and send the token as `Authorization: Bearer …`"))
 }
@@ -384,7 +394,8 @@ pub(super) async fn holder_of(token: &str, parts: &Parts, web: &Web) -> Result<H
     let address = peer(parts).ip();
     let now = Instant::now();
     let wait = throttle.wait(address, now);
-    // Held until the lookup ends.
+
+    // A throttled address looks up one unknown token at a time, under this permit.
     let _permit = match wait {
         Some(_) if !throttle.knows(&hash) => {
             let detail = "too many invalid tokens from this address; try again in a moment";
@@ -392,6 +403,7 @@ pub(super) async fn holder_of(token: &str, parts: &Parts, web: &Web) -> Result<H
         }
         _ => None,
     };
+
     let holder = web.admin().holder_of_token(&hash).await?;
     throttle.remember(hash, holder.is_some());
     match (holder, wait) {

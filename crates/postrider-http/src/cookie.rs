@@ -40,6 +40,7 @@ impl Cookie {
     ) -> Vec<String> {
         let (name, path) = scope(request);
         let suffix = self.suffix();
+
         // Not `Strict`: the return from an identity provider is a navigation from another site.
         let attributes = format!("HttpOnly; SameSite=Lax; Max-Age={}", lifetime.as_secs());
         let mut cookies =

@@ -33,7 +33,7 @@ impl DeclaredSchedule {
         admin: &RedactedAdmin,
         periodic: &Periodic,
     ) -> Result<Self, Error> {
-        // Computed first, so that nothing can fail once the declaration is stored.
+        // The ticks are computed first, so that nothing can fail once the declaration is stored.
         let ticks = admin.next_ticks(periodic).await?;
         let result = admin.declare_periodic(periodic).await?;
         let next_ticks = match result {

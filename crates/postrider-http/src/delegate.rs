@@ -58,13 +58,16 @@ impl Delegate {
     pub async fn of_request(web: &Web, parts: &mut Parts, protocol: &str) -> Result<Self, Problem> {
         // Browsers also send cookies with requests that other sites trigger.
         parts.headers.remove(COOKIE);
+
         let database = parts.extensions.remove::<Scope>().map(|scope| scope.name().to_owned());
         let caller = As::<Viewer>::from_request_parts(parts, web).await?;
         let name = if caller.has_token() { actor(caller.name()) } else { caller.name() };
         let name = format!("{name} ({protocol})");
+
         let header = parts.headers.remove(AUTHORIZATION);
         let header = header.as_ref().and_then(|header| header.to_str().ok());
         let credential = hex(&web.token_hash(header.unwrap_or_default()));
+
         let identity = Identity { name, role: caller.role(), via: Via::Api };
         Ok(Self { web: web.clone(), identity, credential, database })
     }
@@ -124,11 +127,12 @@ impl Delegate {
     /// Performs a request to a path under `/v1`.
     pub async fn call(&self, mut request: Request<Body>) -> Response {
         request.extensions_mut().insert(self.identity.clone());
-        // Kept until the response, because it holds the request's turn.
+        // The scope is kept until the response, because the request's turn ends with it.
         let scope = self.web.fleet().zip(self.database()).map(|(all, name)| Scope::new(all, name));
         if let Some(scope) = &scope {
             request.extensions_mut().insert(scope.clone());
         }
+
         let routes: Router = ROUTES.clone().with_state(self.web.clone());
         routes.oneshot(request).await.into_response()
     }
@@ -146,7 +150,8 @@ impl Delegate {
 
     fn scoped(&self, text: &str) -> String {
         let database = self.database().map(|name| format!(" in {name:?}")).unwrap_or_default();
-        // An idempotency key is hashed after a caller's name, which is never empty.
+        // The leading newline keeps this text apart from idempotency keys, which are hashed for the
+        // same purpose and begin with a caller's name.
         format!("\n{}\n{}{database}\n{text}", self.identity.name, self.credential)
     }
 }

@@ -47,15 +47,18 @@ pub(super) async fn render(
     let headers = if wants_page { request.headers().clone() } else { HeaderMap::new() };
     let listed = Scope::listed_in(request.extensions());
     let listed = listed.as_deref();
+
     let mut response = next.run(request).await;
     if response.status() < StatusCode::BAD_REQUEST {
         return response;
     }
+
     let location = response.extensions_mut().remove::<Location>();
     let location = location.unwrap_or_else(|| Location::unrouted(&web, uri, &headers));
     if location.area == Area::Api || (location.area == Area::Panel && !wants_page) {
         return response;
     }
+
     let (mut parts, body) = response.into_parts();
     let content_type = parts.headers.get(CONTENT_TYPE);
     let is_page = content_type.is_some_and(|value| value.as_bytes().starts_with(b"text/html"));
@@ -67,12 +70,14 @@ pub(super) async fn render(
             rejected_form(parts.status, &String::from_utf8_lossy(&text))
         }
     };
+
     if location.area == Area::Portal {
         let base = portal_session::base_of(&web.keys().of_database(listed), location.uri.path());
         let settings = web.settings().portal.clone();
         problem = problem.for_tenant(PortalContext { settings, logo: web.logo(), base });
     }
     let problem = problem.in_database(web.fleet().map(|_| listed.unwrap_or(Fleet::MAIN)));
+
     let page = if wants_page { (pages.problem)(&problem) } else { problem.into_response() };
     let (page, body) = mount::prefix_response(page, &location.base, listed).await.into_parts();
     parts.headers.remove(CONTENT_LENGTH);

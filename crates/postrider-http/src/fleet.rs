@@ -10,7 +10,7 @@ mod search;
 mod turns;
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 use axum::http::StatusCode;
@@ -55,7 +55,7 @@ struct Member {
     server: Arc<Server>,
     turns: Arc<Semaphore>,
     large_body_turns: Arc<Semaphore>,
-    /// Set once its schema has been found current.
+    /// The database's handle, set once a connection has found its schema to be current.
     admin: OnceCell<Admin>,
     incoming: OnceLock<Arc<Incoming>>,
 }
@@ -73,36 +73,19 @@ impl Databases {
         sinks: Vec<SinkType>,
         keys: Option<MasterKeys>,
     ) -> Result<Self, Error> {
-        let waiters = Semaphore::new(WAITERS_MAX);
-        let searches = Semaphore::new(SEARCHES_MAX);
         let shared = Arc::new(Shared {
             schema,
             sinks,
             keys,
             members: Default::default(),
             list_problem: Default::default(),
-            waiters,
-            searches,
+            waiters: Semaphore::new(WAITERS_MAX),
+            searches: Semaphore::new(SEARCHES_MAX),
         });
         shared.read_list(&fleet, &main).await?;
-        let following = Arc::downgrade(&shared);
-        let sweeping = Arc::downgrade(&shared);
-        tokio::spawn(async move {
-            loop {
-                tokio::time::sleep(LIST_INTERVAL).await;
-                let Some(shared) = following.upgrade() else { return };
-                if let Err(error) = shared.read_list(&fleet, &main).await {
-                    *lock(&shared.list_problem) = Some(error.to_string());
-                }
-            }
-        });
-        tokio::spawn(async move {
-            loop {
-                tokio::time::sleep(SWEEP_INTERVAL).await;
-                let Some(shared) = sweeping.upgrade() else { return };
-                lock(&shared.members).values().for_each(|member| member.close_if_unused());
-            }
-        });
+
+        tokio::spawn(follow_list(Arc::downgrade(&shared), fleet, main));
+        tokio::spawn(close_unused_pools(Arc::downgrade(&shared)));
         Ok(Self(shared))
     }
 
@@ -118,11 +101,13 @@ impl Databases {
         let member = self.member(name)?;
         let Shared { schema, sinks, keys, .. } = &*self.0;
         let turn = Turn::take(&member).await?;
+
         let connect = member.admin.get_or_try_init(|| async {
             let database = member.listed.database().clone().pool_size(POOL_SIZE);
             let admin = Box::pin(Admin::connect(&database, schema)).await?;
             Ok::<_, Error>(admin.with_sinks(sinks.clone()).with_master_keys(keys.clone()))
         });
+
         match tokio::time::timeout(CONNECT_MAX, connect).await {
             Ok(Ok(admin)) => Ok((admin.clone(), turn)),
             Ok(Err(error)) => {
@@ -140,10 +125,12 @@ impl Shared {
     async fn read_list(&self, fleet: &Fleet, main: &Database) -> Result<(), Error> {
         let list = fleet.list(main).await?;
         *lock(&self.list_problem) = list.problems.first().map(Error::to_string);
+
         let mut members = lock(&self.members);
         let mut before = std::mem::take(&mut *members);
         let mut servers: HashMap<_, _> =
             before.values().map(|one| (one.listed.server_key(), Arc::clone(&one.server))).collect();
+
         for listed in list.databases {
             let name = listed.name().to_owned();
             let kept = before.remove(&name).filter(|known| known.listed.is_unchanged_in(&listed));
@@ -163,7 +150,28 @@ impl Shared {
     }
 }
 
-/// Names no address or login, because producers and consumers get this too.
+/// Reads the list of databases again and again, until the last [`Databases`] is dropped.
+async fn follow_list(shared: Weak<Shared>, fleet: Fleet, main: Database) {
+    loop {
+        tokio::time::sleep(LIST_INTERVAL).await;
+        let Some(shared) = shared.upgrade() else { return };
+        if let Err(error) = shared.read_list(&fleet, &main).await {
+            *lock(&shared.list_problem) = Some(error.to_string());
+        }
+    }
+}
+
+/// Closes the pools that no request uses, until the last [`Databases`] is dropped.
+async fn close_unused_pools(shared: Weak<Shared>) {
+    loop {
+        tokio::time::sleep(SWEEP_INTERVAL).await;
+        let Some(shared) = shared.upgrade() else { return };
+        lock(&shared.members).values().for_each(|member| member.close_if_unused());
+    }
+}
+
+/// Builds the problem for a database that cannot be used. It names no address or login, because
+/// producers and consumers see it too.
 fn unavailable(name: &str, why: &str) -> Problem {
     let detail = format!("the database `{name}` {why}");
     Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", detail).retry_after(5)

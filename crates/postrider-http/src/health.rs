@@ -50,14 +50,18 @@ async fn ready(web: Web, last_check: LastCheck) -> Response {
     if !is_database_up(&web, &last_check).await {
         troubles.push("database");
     }
-    // Without its listener an engine polls for events, and other engines also run maintenance.
+
+    // The listener and maintenance are not needed for readiness: without its listener an engine
+    // polls for events, and other engines run maintenance too.
     let needed = [Part::Relay, Part::Claims, Part::Settles, Part::Lease];
     let health = web.observer().health();
     let parts = needed.into_iter().filter(|part| health.is_in_trouble(*part));
     troubles.extend(parts.map(Part::as_str));
-    let (code, status) = match troubles.is_empty() {
-        true => (StatusCode::OK, "ready"),
-        false => (StatusCode::SERVICE_UNAVAILABLE, "not ready"),
+
+    let (code, status) = if troubles.is_empty() {
+        (StatusCode::OK, "ready")
+    } else {
+        (StatusCode::SERVICE_UNAVAILABLE, "not ready")
     };
     (code, Json(Health { status, troubles })).into_response()
 }
@@ -70,6 +74,7 @@ async fn is_database_up(web: &Web, last_check: &LastCheck) -> bool {
     {
         return is_up;
     }
+
     let result = tokio::time::timeout(CHECK_TIMEOUT, web.admin().now()).await;
     let is_up = matches!(result, Ok(Ok(_)));
     *last = Some((Instant::now(), is_up));

@@ -35,7 +35,8 @@ pub(crate) struct Idempotency {
     request: [u8; 32],
 }
 
-/// Returns the owner of keys that tells tokens of one name apart, in the main or a listed database.
+/// Names the owner of idempotency keys, in the main or a listed database. The token's id tells
+/// tokens of one name apart.
 pub(crate) fn owner(name: &str, token_id: i32, listed: Option<&str>) -> String {
     // Names cannot contain a newline, so the separator is unambiguous.
     match listed {
@@ -68,6 +69,7 @@ impl<T: DeserializeOwned> FromRequest<Web> for IdempotentBody<T> {
         let key = key_in(request.headers())?;
         let operation = input::Operation::of(request.extensions());
         let bytes = input::read(request).await?;
+
         let untraced = key.as_ref().and_then(|_| without_trace(&bytes));
         let request = Sha256::digest(untraced.as_deref().unwrap_or(&bytes)).into();
         let body = input::parse(&bytes, operation)?;

@@ -80,7 +80,8 @@ async fn receive(
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    // Waiting behind many large bodies is better than a refusal, which may never be repeated.
+    // The request may wait long behind large bodies. That is better than a timeout, because its
+    // sender may never repeat it.
     if let Some(overtime) = extensions.get::<Overtime>() {
         overtime.ask();
     }
@@ -89,7 +90,7 @@ async fn receive(
     Box::pin(request.handle(body)).await.map_or_else(respond, respond)
 }
 
-/// A request without its body. It has a turn in a listed database only while it uses that.
+/// A request without its body. It takes a turn in a listed database only while it queries it.
 struct Request {
     receivers: Arc<Receivers>,
     name: String,
@@ -106,7 +107,8 @@ impl Request {
         };
         let spool = self.read(body, &mut limit).await?;
 
-        // GitHub hangs up after ten seconds, and does not send the request again.
+        // A large body is recorded in a task that outlives the connection, because GitHub hangs up
+        // after ten seconds and does not send the request again.
         let is_large = spool.len() > SMALL_BYTES_MAX;
         let detached = self.extensions.get::<Detached>().filter(|_| is_large);
         let entry = detached.and_then(|detached| detached.enter(self.source_in_fleet()));
@@ -158,13 +160,16 @@ impl Request {
         encoding: Encoding,
         mut limit: usize,
     ) -> Result<Reply, Reply> {
-        // How large a compressed body is shows only in decoding it, so it tries ever larger turns.
+        // The size of a compressed body is known only once it is decoded. So each pass decodes up
+        // to the size of its turn, and a body that is larger takes a larger turn in the next.
         let mut length = spool.len();
         let spool = Arc::new(spool);
         let scope = self.extensions.get::<Scope>();
         let mut large_turn_in_database = None;
+
         let body = loop {
-            // This comes first, so that a busy database cannot gather the turns of the process.
+            // The database's turn is taken before that of the process, so that requests which wait
+            // for a busy database do not use up the turns of the process.
             if let Some(scope) = scope
                 && length > SMALL_BYTES_MAX
                 && large_turn_in_database.is_none()
@@ -189,7 +194,8 @@ impl Request {
         Ok(incoming.receive(&self.name, &self.headers, &body).await)
     }
 
-    /// Returns the source's limit, unless `length` is over it. It may have been raised just now.
+    /// Returns the source's body limit, or a refusal if `length` is over it. A caller asks again
+    /// before it refuses a body, because the limit may have been raised just now.
     async fn body_limit(&self, length: usize) -> Result<usize, Reply> {
         let (incoming, _turn) = self.receivers.of(&self.extensions).await?;
         incoming.body_limit(&self.name, &self.headers, length).await
@@ -215,9 +221,10 @@ fn unavailable() -> Reply {
 fn respond(Reply { outcome, text }: Reply) -> Response {
     let status = StatusCode::from_u16(outcome.status()).unwrap_or(StatusCode::SERVICE_UNAVAILABLE);
     let problem = |detail: &str| Problem::new(status, outcome.as_str(), detail);
+
     let mut response = match outcome {
         _ if status.is_success() => text.into_response(),
-        // The reason may name a master key.
+        // The reason is left out, because it may name a master key.
         RequestOutcome::Unavailable => problem("try again later").retry_after(5).into_response(),
         RequestOutcome::OverRate | RequestOutcome::Backpressure => {
             problem(&text).retry_after(5).into_response()
@@ -227,6 +234,7 @@ fn respond(Reply { outcome, text }: Reply) -> Response {
         }
         _ => problem(&text).into_response(),
     };
+
     response.headers_mut().remove(WWW_AUTHENTICATE);
     ([("postrider-outcome", outcome.as_str())], response).into_response()
 }

@@ -55,12 +55,14 @@ pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
         let status = StatusCode::UNSUPPORTED_MEDIA_TYPE;
         return Err(Problem::new(status, "unsupported_media_type", detail));
     }
+
     let scope = request.extensions().get::<Scope>().cloned();
     let body = tokio::time::timeout(BODY_TIME_MAX, to_bytes(request.into_body(), BODY_BYTES_MAX));
     let body = match scope {
         Some(scope) => scope.aside(body).await?,
         None => body.await,
     };
+
     match body {
         Ok(Ok(body)) => Ok(body),
         Ok(Err(_)) => {
@@ -84,7 +86,7 @@ pub(super) fn parse<T: DeserializeOwned>(
     match operation.map_or(Ok(()), |operation| operation.check_body(&text)) {
         Ok(()) => parsed(),
         Err(Refusal::Excess(problem)) => Err(problem),
-        // The parser's own error says more, if it has one.
+        // If the parser refuses the body too, its error is returned, because it says more.
         Err(Refusal::Malformed(error)) => {
             parsed().and(Err(Problem::invalid("body", format!("body: {error}"))))
         }
@@ -142,6 +144,7 @@ fn query_problem(query: &str, cause: &str) -> Problem {
     else {
         return Problem::invalid("query", format!("query: {cause}"));
     };
+
     let is_number = problem.starts_with("invalid digit") || problem.starts_with("cannot parse int");
     let problem = if is_number { "expected an integer in the allowed range" } else { problem };
     Problem::invalid("query", format!("{name}: {problem}")).at(name)

@@ -108,6 +108,7 @@ fn router(web: &Web, pages: Pages, extra: Router<Web>) -> Router {
         .merge(oidc::router())
         .layer(middleware::from_fn_with_state(web.clone(), origin::check_form))
         .layer(middleware::from_fn(session::redirect_to_sign_in));
+
     let routes = Router::new()
         .merge(api::router())
         .merge(panel)
@@ -116,13 +117,16 @@ fn router(web: &Web, pages: Pages, extra: Router<Web>) -> Router {
         .merge(health::router())
         .merge(extra)
         .method_not_allowed_fallback(method_not_allowed);
+
     let routes = mount::router(routes, web)
         .layer(middleware::from_fn(origin::check))
         .layer(middleware::from_fn(limits::apply))
         .layer(CatchPanicLayer::custom(limits::panicked))
         .layer(middleware::from_fn_with_state((web.clone(), pages), error_page::render))
         .layer(middleware::from_fn(limits::set_headers));
-    let (Some(databases), web) = (web.fleet(), web.clone()) else { return routes };
+
+    let Some(databases) = web.fleet() else { return routes };
+    let web = web.clone();
     fleet::route(routes, databases.clone(), move || mount::base_paths(&web))
 }
 

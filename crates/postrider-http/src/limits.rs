@@ -83,7 +83,8 @@ pub(super) async fn apply(mut request: Request, next: Next) -> Response {
 
 pub(super) async fn set_headers(request: Request, next: Next) -> Response {
     let mut response = next.run(request).await;
-    // `X-Frame-Options` does not support a list of allowed sites.
+
+    // A page that may be framed omits `X-Frame-Options`, which cannot list the allowed sites.
     let is_framed = response.extensions().get::<Framed>().is_some();
     for (name, value) in HEADERS {
         if is_framed && name == header::X_FRAME_OPTIONS {

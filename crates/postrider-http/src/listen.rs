@@ -61,7 +61,7 @@ impl FromStr for Listen {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        // `0` could also be meant as a port.
+        // `0` does not mean `off`, because it could also be meant as a port.
         if text != "0" && postrider::input::parse_switch(text) == Ok(false) {
             return Ok(Self::Off);
         }
@@ -182,6 +182,7 @@ impl Server {
         let routes = routes.merge(super::incoming::router(&admin, &webhooks));
         let observer = Some(observer);
         let web = Web::new(admin, webhooks, observer, stopping, settings, base_path, oidc).await?;
+
         let web = web.with_fleet(fleet);
         let router = super::router(&web, pages, routes);
         let (address, accepting) = Accepting::start(listener, router);
@@ -231,6 +232,7 @@ impl IncomingServer {
         if let Some(databases) = fleet {
             router = fleet::route(router, databases, Vec::new);
         }
+
         let (address, accepting) = Accepting::start(listener, router);
         Self { address, accepting }
     }
@@ -272,6 +274,7 @@ async fn accept(
     let detached = Detached::default();
     let router = router.layer(Extension(detached.clone()));
     let graceful = GracefulShutdown::new();
+
     loop {
         let next = async {
             let slot = Arc::clone(&slots).acquire_owned().await;
@@ -281,6 +284,7 @@ async fn accept(
             next = next => next,
             _ = closing.wait_for(|close| *close) => break,
         };
+
         let (stream, peer) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
@@ -289,6 +293,7 @@ async fn accept(
                 continue;
             }
         };
+
         let keep_alive = slots.available_permits() >= SINGLE_REQUEST_SLOTS;
         let watcher = graceful.watcher();
         let router = router.clone();
@@ -297,6 +302,7 @@ async fn accept(
             serve(stream, peer, keep_alive, router, watcher).await;
         });
     }
+
     drop(listener);
     if tokio::time::timeout(DRAIN_MAX, graceful.shutdown()).await.is_err() {
         tracing::warn!(target: LOG, "shutdown interrupted some requests");
@@ -316,9 +322,11 @@ async fn serve(
         request.extensions_mut().insert(Peer(peer));
         request.map(axum::body::Body::new)
     });
+
     if let Err(error) = SockRef::from(&stream).set_send_buffer_size(UNSENT_BYTES_MAX) {
         tracing::debug!(target: LOG, %error, "failed to set the send buffer size");
     }
+
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(HEADERS_MAX)
@@ -352,6 +360,7 @@ mod tests {
         let (_close, closing) = watch::channel(false);
         let slots = Arc::new(Semaphore::new(SINGLE_REQUEST_SLOTS + 1));
         tokio::spawn(accept(listener, slots, Router::new(), closing));
+
         let mut first = TcpStream::connect(address).await.expect("a slot");
         for _ in 0..2 {
             let response = get(&mut first).await;
@@ -359,6 +368,7 @@ mod tests {
                 response.starts_with("http/1.1 404") && !response.contains("connection: close")
             );
         }
+
         let mut second = TcpStream::connect(address).await.expect("a slot");
         let response = get(&mut second).await;
         assert!(response.contains("connection: close"), "{response}");

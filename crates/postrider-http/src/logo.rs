@@ -32,6 +32,7 @@ impl Logo {
         if path.contains("://") {
             return Err("expected the path of a file, not a URL; download the image".to_owned());
         }
+
         let mut bytes = Vec::new();
         std::fs::File::open(path)
             .and_then(|file| file.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
@@ -39,8 +40,10 @@ impl Logo {
         if bytes.len() > BYTES_MAX {
             return Err("the file is larger than 256 KiB; a height of 64 pixels is enough".into());
         }
+
         let content_type = content_type(&bytes)
             .ok_or("expected a PNG, JPEG or WebP image, or SVG with `xmlns`")?;
+
         let mut hasher = DefaultHasher::new();
         bytes.hash(&mut hasher);
         Ok(Self { bytes: bytes.into(), content_type, version: hasher.finish() })

@@ -12,7 +12,10 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
-use postrider::admin::{BacklogLimit, BacklogState, DatabaseStatus, FleetOverview, ProcessState};
+use postrider::admin::{
+    BacklogLimit, BacklogState, DatabaseStatus, FleetOverview, Overview, ProcessState,
+    SubscriptionInfo,
+};
 use postrider::{ATTEMPT_BUCKETS_MS, Counts, Part};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
@@ -48,6 +51,7 @@ async fn metrics(caller: As<Viewer>, State(web): State<Web>) -> Result<impl Into
     let mut registry = Registry::with_prefix("postrider");
     let build = Info::new([("version", env!("CARGO_PKG_VERSION"))]);
     registry.register("build", "Build information", build);
+
     if caller.listed().is_none() {
         process(&web, &mut registry);
         if web.fleet().is_some() {
@@ -56,6 +60,7 @@ async fn metrics(caller: As<Viewer>, State(web): State<Web>) -> Result<impl Into
     }
     instance(caller.redacted(), &mut registry).await?;
     backpressure(caller.redacted().backlog_limits().await?, &mut registry);
+
     let mut text = String::new();
     // Writing to a `String` cannot fail.
     let _ = encode(&mut text, &registry);
@@ -67,6 +72,7 @@ fn process(web: &Web, registry: &mut Registry) {
     let observer = web.observer();
     let health = observer.health();
     let counts = observer.counts();
+
     let trouble = Gauges::default();
     for part in Part::all() {
         let is_failing = health.is_in_trouble(part);
@@ -74,9 +80,11 @@ fn process(web: &Web, registry: &mut Registry) {
         trouble.get_or_create(&label).set(f64::from(u8::from(is_failing)));
     }
     registry.register("engine_trouble", "1 if this part of the engine is failing", trouble);
+
     let fanned = Counter::<u64>::default();
     fanned.inc_by(counts.fanned_out);
     registry.register("events_fanned_out", "Events that this process fanned out", fanned);
+
     let attempts = Family::<Label, Counter>::default();
     for (outcome, count) in [
         ("completed", counts.completed),
@@ -87,6 +95,7 @@ fn process(web: &Web, registry: &mut Registry) {
         attempts.get_or_create(&[("outcome", outcome.to_owned())]).inc_by(count);
     }
     registry.register("attempts", "Attempts that ended in this process", attempts);
+
     let duplicates = Counter::<u64>::default();
     duplicates.inc_by(counts.duplicates);
     let help = "Events that a broker already had because an earlier acknowledgement was lost";
@@ -103,6 +112,7 @@ impl Collector for AttemptTimes {
         let Self(counts) = self;
         let ends = ATTEMPT_BUCKETS_MS.iter().map(|ms| *ms as f64 / 1000.0).chain([f64::INFINITY]);
         let buckets: Vec<(f64, u64)> = ends.zip(counts.attempt_buckets).collect();
+
         let sum = counts.attempt_ms as f64 / 1000.0;
         let count = counts.attempt_buckets.iter().sum();
         let name = "attempt_duration";
@@ -115,7 +125,20 @@ impl Collector for AttemptTimes {
 
 /// Registers the instance-wide metrics, which are the same in every process.
 async fn instance(admin: &RedactedAdmin, registry: &mut Registry) -> Result<(), Problem> {
-    let overview = admin.overview().await?;
+    overview(&admin.overview().await?, registry);
+
+    let alerts = Gauges::default();
+    for alert in admin.alerts(false).await? {
+        alerts.get_or_create(&[("cause", alert.cause.as_str().to_owned())]).inc();
+    }
+    registry.register("alerts", "Active alerts, by cause", alerts);
+
+    waiting_jobs(admin.subscriptions().await?, registry);
+    Ok(())
+}
+
+/// Registers the numbers of processes, and of events that are not fanned out.
+fn overview(overview: &Overview, registry: &mut Registry) {
     let alive = overview.processes.iter().filter(|process| process.state == ProcessState::Alive);
     for (name, help, value) in [
         ("events_owed", "Events awaiting fan-out, up to 10,000", overview.owed.at_least as f64),
@@ -129,23 +152,24 @@ async fn instance(admin: &RedactedAdmin, registry: &mut Registry) -> Result<(), 
     ] {
         register(registry, name, help, value);
     }
+
     let oldest = overview.owed_age_ms.unwrap_or(0) as f64 / 1000.0;
     register(registry, "events_owed_oldest_seconds", "Age of the oldest owed event", oldest);
-    let alerts = Gauges::default();
-    for alert in admin.alerts(false).await? {
-        alerts.get_or_create(&[("cause", alert.cause.as_str().to_owned())]).inc();
-    }
-    registry.register("alerts", "Active alerts, by cause", alerts);
+}
+
+/// Registers the waiting jobs of each subscription.
+fn waiting_jobs(subscriptions: Vec<SubscriptionInfo>, registry: &mut Registry) {
     let waiting = Gauges::default();
     let capped = Gauges::default();
     let oldest = Gauges::default();
-    for info in admin.subscriptions().await?.into_iter().take(SUBSCRIPTIONS_MAX) {
+    for info in subscriptions.into_iter().take(SUBSCRIPTIONS_MAX) {
         let label = [("subscription", info.declared.name)];
         waiting.get_or_create(&label).set(info.lag.waiting.at_least as f64);
         capped.get_or_create(&label).set(f64::from(!info.lag.waiting.exact));
         let age = info.lag.oldest_age_ms.unwrap_or(0) as f64 / 1000.0;
         oldest.get_or_create(&label).set(age);
     }
+
     registry.register("jobs_waiting", "Waiting jobs, up to 10,000", waiting);
     registry.register("jobs_waiting_capped", "1 if more jobs wait than were counted", capped);
     registry.register(
@@ -153,7 +177,6 @@ async fn instance(admin: &RedactedAdmin, registry: &mut Registry) -> Result<(), 
         "How long the oldest job has been due",
         oldest,
     );
-    Ok(())
 }
 
 /// Registers the backlogs that have a limit, labelled with their tenant or type.
@@ -161,6 +184,7 @@ fn backpressure(limits: Vec<BacklogLimit>, registry: &mut Registry) {
     let backlog = Gauges::default();
     let max = Gauges::default();
     let refusing = Gauges::default();
+
     for limit in limits {
         let label = [("limit", format!("{}/{}", limit.scope.as_str(), limit.name))];
         let is_refusing = limit.state == BacklogState::Refusing;
@@ -168,6 +192,7 @@ fn backpressure(limits: Vec<BacklogLimit>, registry: &mut Registry) {
         max.get_or_create(&label).set(f64::from(limit.backlog_max));
         refusing.get_or_create(&label).set(f64::from(u8::from(is_refusing)));
     }
+
     registry.register("backlog", "Undelivered events that count towards a limit", backlog);
     registry.register("backlog_max", "The backlog at which events are refused", max);
     registry.register("backlog_refusing", "1 if this limit refuses events", refusing);
@@ -181,9 +206,11 @@ fn fleet(overview: &FleetOverview, registry: &mut Registry) {
         states.get_or_create(&[("state", state.as_str().to_owned())]).set(count as f64);
     }
     registry.register("fleet_databases", "Listed databases, by state", states);
+
     let troubled = overview.processes.iter().filter(|process| process.list_problem.is_some());
     let help = "Processes that cannot read the whole list of databases";
     register(registry, "fleet_list_problems", help, troubled.count() as f64);
+
     let mut each = |name: &str, help: &str, value: fn(&DatabaseStatus) -> f64| {
         let gauges = Gauges::default();
         for one in overview.databases.iter().take(DATABASES_MAX) {
@@ -191,6 +218,7 @@ fn fleet(overview: &FleetOverview, registry: &mut Registry) {
         }
         registry.register(format!("database_{name}"), help, gauges);
     };
+
     each("served", "1 if it is asleep or awake", |one| f64::from(one.state.is_served()));
     each("events_owed", "Events awaiting fan-out, up to 10,000", |one| one.owed.at_least as f64);
     each("jobs_due", "Due jobs, up to 10,000", |one| one.due.at_least as f64);

@@ -116,7 +116,8 @@ async fn route_stripped(routes: Router, web: Web, mut request: Request) -> Respo
 /// Prepares a request to be routed again, to `uri`.
 pub(super) fn retarget(request: &mut Request, uri: Uri) {
     *request.uri_mut() = uri;
-    // The other extensions describe the first, failed match.
+
+    // Only the peer and the scope are kept. The other extensions describe the first, failed match.
     let mut before = std::mem::take(request.extensions_mut());
     if let Some(peer) = before.remove::<Peer>() {
         request.extensions_mut().insert(peer);
@@ -139,10 +140,8 @@ fn split(paths: &Paths, uri: &Uri) -> Option<(BasePath, Uri)> {
 
 /// Returns the base path of a request that arrived without it.
 fn implied_base_path(paths: &Paths, path: &str, headers: &HeaderMap) -> BasePath {
-    let configured = match path.starts_with(PORTAL) {
-        true => paths.portal.clone(),
-        false => paths.base.clone(),
-    };
+    let configured =
+        if path.starts_with(PORTAL) { paths.portal.clone() } else { paths.base.clone() };
     if configured.is_root() { forwarded_prefix(headers).unwrap_or_default() } else { configured }
 }
 
@@ -164,6 +163,7 @@ async fn add_base_path(State(web): State<Web>, mut request: Request, next: Next)
     if !base.is_root() {
         request.extensions_mut().insert(base.clone());
     }
+
     let uri = request.uri().clone();
     let listed = Scope::listed_in(request.extensions());
     let mut response = prefix_response(next.run(request).await, &base, listed.as_deref()).await;
@@ -182,6 +182,7 @@ pub(super) async fn prefix_response(
     if base.is_root() && listed.is_none() {
         return response;
     }
+
     let (mut parts, body) = response.into_parts();
     if let Some(path) = parts.headers.get(LOCATION).map(|to| String::from_utf8_lossy(to.as_bytes()))
         && path.starts_with('/')
@@ -189,10 +190,12 @@ pub(super) async fn prefix_response(
     {
         parts.headers.insert(LOCATION, location);
     }
+
     let content_type = parts.headers.get(CONTENT_TYPE);
     if !content_type.is_some_and(|value| value.as_bytes().starts_with(b"text/html")) {
         return Response::from_parts(parts, body);
     }
+
     // Pages are rendered in memory, so this reads nothing new.
     let Ok(page) = to_bytes(body, usize::MAX).await else {
         return Problem::bug("a rendered page could not be read").into_response();
@@ -209,7 +212,8 @@ fn prefixed(text: &str, base: &BasePath, listed: Option<&str>) -> String {
     format!("{base}{}{text}", database_path(listed.filter(|_| !is_shared(text))))
 }
 
-/// Templates escape every `"` in content, so `="/` can only be the start of an attribute value.
+/// Prefixes the links of a page. A plain search finds them: templates escape every `"` in content,
+/// so `="/` can only be the start of an attribute value.
 fn prefix_links(page: &str, base: &BasePath, listed: Option<&str>) -> String {
     URL_ATTRIBUTES.iter().fold(page.to_owned(), |page, name| {
         let attribute = format!(" {name}=\"");
@@ -236,6 +240,7 @@ mod tests {
             prefix_links(r#"<a href="/"><form action="/jobs"><script src="/a.js">"#, &base, None),
             r#"<a href="/ops/"><form action="/ops/jobs"><script src="/ops/a.js">"#
         );
+
         let content = r##"<a href="#main"><a href="https://a.example/"> href=&quot;/a
             <input value="/jobs" title=" href=">/"##;
         assert_eq!(prefix_links(content, &base, Some("a")), content);

@@ -36,6 +36,7 @@ fn is_same_origin(headers: &HeaderMap) -> bool {
         Some("none") | None => {}
         Some(_) => return false,
     }
+
     let Some(origin) = text(ORIGIN.as_str()) else { return true };
     // The scheme may differ, because a proxy may terminate TLS.
     let from = origin.split_once("://").map(|(_, authority)| authority);
@@ -47,11 +48,13 @@ pub(super) async fn check_form(State(web): State<Web>, request: Request, next: N
     if request.method().is_safe() {
         return next.run(request).await;
     }
+
     let (parts, body) = request.into_parts();
     let Ok(body) = to_bytes(body, FORM_BYTES_MAX).await else {
         let status = StatusCode::PAYLOAD_TOO_LARGE;
         return Problem::new(status, "too_large", "the form is too long").into_response();
     };
+
     let header = parts.headers.get(HEADER).and_then(|value| value.to_str().ok());
     let is_form = parts
         .headers
@@ -63,6 +66,7 @@ pub(super) async fn check_form(State(web): State<Web>, request: Request, next: N
         None if is_form => field().map(|(_, token)| token.into_owned()),
         None => None,
     };
+
     let session = form_session(&parts);
     if token.is_some_and(|token| web.keys().is_csrf_token(session, &token)) {
         return next.run(Request::from_parts(parts, Body::from(body))).await;

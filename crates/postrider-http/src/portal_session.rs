@@ -59,9 +59,11 @@ impl PortalLink {
             return Err(Problem::invalid("lifetime", "lifetime: must be 1 minute to 7 days"));
         }
         check_tenant(tenant)?;
+
         let expires_at = admin.now().await? + lifetime;
         let expires_at = expires_at.replace_nanosecond(0).unwrap_or(expires_at);
         admin.note("portal.link", &format!("tenant/{tenant}")).await?;
+
         let token = sign(&keys.of_database(listed), tenant, expires_at.unix_timestamp());
         let database = mount::database_path(listed);
         let url = format!("{}{database}/portal/{token}/endpoints", address.trim_end_matches('/'));
@@ -104,19 +106,23 @@ impl FromRequestParts<Web> for PortalSession {
         let reject = |detail: &str| {
             Problem::forbidden(detail).hint("ask whoever gave you the link for a new one")
         };
+
         let scope = parts.extensions.get::<Scope>();
         let keys = web.keys().of_database(scope.and_then(Scope::listed));
         let (tenant, until) =
             verify(&keys, &token).ok_or_else(|| reject("this link is incomplete or invalid"))?;
+
         let admin = match scope {
             Some(scope) => scope.enter(web.admin()).await?,
             None => web.admin().clone(),
         };
+
         let now = admin.now().await?;
         let until = OffsetDateTime::from_unix_timestamp(until).unwrap_or(now);
         if until <= now {
             return Err(reject("this link has expired"));
         }
+
         let admin = admin.on_behalf_of(&format!("tenant {tenant}"), Via::Portal);
         Ok(Self { tenant, token, until, now, admin, web: web.clone() })
     }
@@ -174,6 +180,7 @@ mod tests {
             );
             assert_eq!(verify(&Keys::new(vec![2; 32]), &signed), None);
         }
+
         let signed = sign(&keys, "acme", 1_700_000_000);
         let other = sign(&keys, "evil", 1_700_000_000);
         let (_, signature) = signed.rsplit_once('-').unwrap();

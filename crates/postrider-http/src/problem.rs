@@ -214,8 +214,8 @@ fn status_of(error: &Error) -> (StatusCode, &'static str) {
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         let (status, code) = status_of(&error);
-        // The caller may be unable to fix the configuration, but should still learn why a secret
-        // cannot be stored or a sink is unavailable.
+        // A configuration error about a field is shown too. The caller may be unable to fix it, but
+        // should learn why a secret cannot be stored or a sink is unavailable.
         let is_about_input = error.blame() == Blame::Configuration && error.field().is_some();
         let is_public = error.blame() == Blame::Caller || is_about_input;
         if !is_public {
@@ -225,6 +225,7 @@ impl From<Error> for Problem {
             let problem = Self::new(status, code, "the request failed; see the server log");
             return if error.is_transient() { problem.retry_after(1) } else { problem };
         }
+
         let mut problem = Self::new(status, code, error.to_string());
         problem.0.hint = error.hint().map(str::to_owned);
         problem.0.field = error.field().map(str::to_owned);
@@ -246,6 +247,7 @@ impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let body = serde_json::to_vec(&self.0).unwrap_or_default();
         let mut response = (self.status(), body).into_response();
+
         let headers = response.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         if self.status() == StatusCode::UNAUTHORIZED {
@@ -254,6 +256,7 @@ impl IntoResponse for Problem {
         if let Some(seconds) = self.0.retry_after_s {
             headers.insert(RETRY_AFTER, HeaderValue::from(seconds));
         }
+
         // Lets the panel render the problem as a page.
         response.extensions_mut().insert(self);
         response

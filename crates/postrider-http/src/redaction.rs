@@ -40,7 +40,8 @@ pub(crate) use observer::RedactedObserver;
 const MASK: &str = "•••";
 /// Values nested deeper than this are masked without being inspected.
 const DEPTH_MAX: usize = 64;
-/// Each level is parsed anew, so a large document is inspected only as deep as this allows.
+/// Limits a document's size times the depth to which it is inspected, because each level of nesting
+/// is parsed anew.
 const PARSED_BYTES_MAX: usize = 32 << 20;
 /// The CloudEvents field for a payload that is not JSON.
 const BYTES: &str = "data_base64";
@@ -87,12 +88,13 @@ impl FromStr for Rule {
             Some(rest) => (rest, true),
             None => (text, text.contains('.')),
         };
+
         let parts: Vec<String> = rest.split('.').map(str::to_owned).collect();
-        match parts.iter().any(String::is_empty) || parts.len() > DEPTH_MAX {
-            true => Err("expected a name such as email, or a path such as $.customer.email"),
-            false if is_path => Ok(Self::Path(parts)),
-            false => Ok(Self::Name(rest.to_owned())),
+        if parts.iter().any(String::is_empty) || parts.len() > DEPTH_MAX {
+            return Err("expected a name such as email, or a path such as $.customer.email");
         }
+
+        Ok(if is_path { Self::Path(parts) } else { Self::Name(rest.to_owned()) })
     }
 }
 
@@ -183,7 +185,7 @@ fn mask() -> Box<RawValue> {
 /// Parses the object, array or further string embedded in a JSON string. Each level of embedding
 /// doubles the escapes, so there can be only a few levels.
 fn embedded_json(text: &str) -> Option<Box<RawValue>> {
-    // The bracket itself may be written as an escape.
+    // A backslash counts too, because a bracket may be written as an escape.
     if !text.starts_with('"') || !text.contains(['{', '[', '\\']) {
         return None;
     }
@@ -211,6 +213,7 @@ impl Pass<'_> {
         if self.path.len() >= self.depth_max {
             return self.mask(json);
         }
+
         let parts = Parts::of(json);
         let (begin, end) = match parts {
             Parts::Members(_) => ('{', '}'),
@@ -218,6 +221,7 @@ impl Pass<'_> {
             Parts::Unreadable => return self.mask(json),
             Parts::Scalar => return self.write_scalar(json),
         };
+
         self.text.push(begin);
         for (index, (name, value)) in parts.named().into_iter().enumerate() {
             self.text.push_str(if index > 0 { "," } else { "" });
@@ -226,12 +230,14 @@ impl Pass<'_> {
                 self.text.push(':');
             }
             self.path.push(name);
-            match self.rules.matches(&self.path) {
-                true => self.mask(value),
-                false => self.write(value),
+            if self.rules.matches(&self.path) {
+                self.mask(value);
+            } else {
+                self.write(value);
             }
             self.path.pop();
         }
+
         self.text.push(end);
     }
 
@@ -259,9 +265,11 @@ impl Redaction {
             text: String::new(),
             has_masked: false,
         };
-        match self.masks_everything() {
-            true => pass.mask(json),
-            false => pass.write(json),
+
+        if self.masks_everything() {
+            pass.mask(json);
+        } else {
+            pass.write(json);
         }
         pass
     }
@@ -294,6 +302,7 @@ impl Redaction {
         let has_masked = pass.as_ref().is_none_or(|pass| pass.has_masked);
         let masked = pass.and_then(|pass| RawValue::from_string(pass.text).ok());
         event.payload = Payload::Json(masked.unwrap_or_else(mask));
+
         self.mask_headers(&mut event.headers) || has_masked
     }
 
@@ -330,14 +339,17 @@ impl Redaction {
         else {
             return mask();
         };
+
         let rules = self.nested();
         let masked = |text: &str| match serde_json::from_str::<&RawValue>(text) {
             Ok(json) if !may_echo => rules.masked(json).get().to_owned(),
             _ => MASK.to_owned(),
         };
+
         if let Some(Value::String(body)) = parts.get_mut("body") {
             *body = masked(body);
         }
+
         if let Some(Value::Object(headers)) = parts.get_mut("response") {
             for (name, value) in headers.iter_mut() {
                 if rules.matches(std::slice::from_ref(name)) {
@@ -368,9 +380,11 @@ mod tests {
         let by_name =
             r#"{"email":"•••","total":1.10,"to":[{"Email":"•••","n":12345678901234567890}]}"#;
         assert_eq!(masked(&["email"], json), by_name);
+
         let by_path = r#"{"email":"a@b","total":1.10,"to":[{"Email":{"x":"•••"},"n":"•••"}]}"#;
         assert_eq!(masked(&["$.to.*.n", "to.0.Email.x"], json), by_path);
         assert_eq!(masked(&["$.email"], r#"{"a":{"email":1}}"#), r#"{"a":{"email":1}}"#);
+
         for invalid in ["", "$.", "a..b", "."] {
             assert!(invalid.parse::<Rule>().is_err(), "{invalid:?}");
         }
@@ -392,6 +406,7 @@ mod tests {
         assert_eq!(report(r#"{"email":"a@b"}"#), r#"{"body":"{\"email\":\"•••\"}","status":200}"#);
         // Truncated JSON cannot be inspected.
         assert!(!report(r#"{"email":"a@b"#).contains("a@b"));
+
         // The payload inside its envelope, and embedded as a string in another document.
         let rules = Redaction(vec!["$.to.phone".parse().unwrap()]);
         for body in [
@@ -412,6 +427,7 @@ mod tests {
             "date": "today", "email": "1", "x-encoded": "eyJlbWFpbCI6", "x-left": "5"
         });
         let report = serde_json::json!({ "status": 200, "body": body, "response": response });
+
         let seen = |may_echo| -> Value {
             let seen = rules.masked_report(&to_raw_value(&report).unwrap(), may_echo);
             serde_json::from_str(seen.get()).unwrap()
@@ -420,6 +436,7 @@ mod tests {
             serde_json::json!({ "date": "today", "email": MASK, "x-encoded": MASK, "x-left": "5" });
         assert_eq!(seen(false)["response"], expected);
         assert_eq!(seen(false)["body"], r#"{"pin":7,"event":{"data_base64":"•••"}}"#);
+
         let withheld = seen(true);
         assert_eq!((&withheld["status"], &withheld["body"]), (&200.into(), &MASK.into()));
         assert!(withheld["response"].as_object().unwrap().values().all(|value| value == MASK));
@@ -453,6 +470,7 @@ mod tests {
             assert_eq!(masked(&["email"], text), text.replace(", ", ","), "{text}");
         }
         assert!(masked(&["email"], r#""\u007b\"email\":\"a@b\"}""#).contains(MASK));
+
         let mut packed = r#"{"email":"a@b"}"#.to_owned();
         for times in 1..5 {
             packed = serde_json::to_string(&packed).unwrap();

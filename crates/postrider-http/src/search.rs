@@ -17,7 +17,7 @@ use crate::{
     FleetMatch, Idempotency, Problem, RedactedAdmin, Unsearched, Web, idempotency, split_id,
 };
 
-/// No subject or key is longer.
+/// The longest search text. No subject or key is longer.
 const TEXT_BYTES_MAX: usize = 1024;
 /// The most matches for each meaning of the text.
 const MATCHES_MAX: i64 = 20;
@@ -81,12 +81,14 @@ impl TextSearch {
     ) -> Result<Matches, Problem> {
         let mut found = self.scan(database, admin).await?;
         found.by_id = self.by_idempotency_key(database, admin).await?;
+
         let (named, id) = split_id(&self.text);
         // The panel writes the number of an event with separators.
         let id = id.replace(',', "");
         if let Some(id) = id.parse().ok().filter(|_| named.is_none_or(|name| name == database)) {
             found.by_id.extend(by_id(database, admin, id).await?);
         }
+
         let mut seen = HashSet::new();
         for list in [&mut found.by_id, &mut found.items] {
             list.retain(|one| seen.insert((one.object, one.id.clone())));
@@ -100,6 +102,7 @@ impl TextSearch {
         let limit = MATCHES_MAX;
         let is_by_arguments = self.arguments().is_some();
         let mut found = Matches { is_by_arguments, ..Matches::default() };
+
         let events = |subject, key| async move {
             let look_max = Some(Matches::EVENTS_READ);
             let filter = EventFilter { subject, limit, look_max, ..EventFilter::default() };
@@ -108,14 +111,17 @@ impl TextSearch {
         let by_subject = events(text.clone(), None);
         let by_key = events(None, text.clone());
         let events = async { Ok::<_, Problem>([by_subject.await?, by_key.await?]) };
-        let search = match is_by_arguments {
-            true => JobSearch::default().arguments(text),
-            false => JobSearch::default().subject(text),
+
+        let search = if is_by_arguments {
+            JobSearch::default().arguments(text)
+        } else {
+            JobSearch::default().subject(text)
         };
         let look_max = Some(Matches::JOBS_READ);
         let filter = JobFilter { limit, look_max, ..JobFilter::default() };
         let (events, jobs) =
             tokio::try_join!(Box::pin(events), admin.search_jobs(&filter, &search))?;
+
         for page in events {
             found.has_older_events |= page.next.is_some();
             found.items.extend(page.items.into_iter().map(|event| of_event(database, event)));
@@ -126,7 +132,7 @@ impl TextSearch {
     }
 
     /// Finds what requests with the text as their `Idempotency-Key` have created: a job, an event,
-    /// or the first event of a batch.
+    /// or the first of several events.
     async fn by_idempotency_key(
         &self,
         database: &str,
@@ -135,6 +141,7 @@ impl TextSearch {
         let request = Idempotency::of(&self.text);
         let keys = self.web.keys();
         let listed = Some(database).filter(|name| *name != Fleet::MAIN);
+
         let mut event_ids = Vec::new();
         let mut job_keys = Vec::new();
         for (name, token_id) in &self.producers {
@@ -143,6 +150,7 @@ impl TextSearch {
                 job_keys.extend(request.key(keys, owner, "job").map(|key| key.hash));
             }
         }
+
         let (events, jobs) = admin.created_with_keys(&event_ids, &job_keys).await?;
         let mut items = Vec::new();
         for seq in events.into_iter().take(MATCHES_MAX as usize) {

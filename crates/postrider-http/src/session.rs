@@ -56,6 +56,7 @@ async fn sign_in(
     let Some(session) = open(&web, &holder, LIFETIME).await? else {
         return Err(Problem::unauthorized("the token was revoked just now"));
     };
+
     let next = local_path(&form.next);
     let is_browser = wants_page(&parts.headers) && parts.headers.contains_key(ORIGIN);
     let location = if is_browser { with_next(COOKIE_CHECK, &next) } else { next };
@@ -107,9 +108,12 @@ async fn sign_out(State(web): State<Web>, parts: Parts) -> Result<Response, Prob
         }
         web.admin().sign_out(&hash).await?;
     }
+
     let cookies = cookie::set(&parts, "", Duration::ZERO);
     let Some(address) = at_provider else { return Ok(redirect(SIGN_IN, &cookies)) };
-    // The content security policy forbids a form to redirect to another site.
+
+    // The page leaves with `Refresh`, because the content security policy forbids a form to
+    // redirect to another site.
     let refresh = [(REFRESH, format!("0; url={}", address.as_str()))];
     let page = Html("<!DOCTYPE html><html lang=\"en\"><title>Signed out</title>Signed out.</html>");
     Ok(with_cookies((refresh, page).into_response(), &cookies))
@@ -145,6 +149,7 @@ pub(super) async fn redirect_to_sign_in(request: Request, next: Next) -> Respons
     let may_redirect = wants_page(request.headers()) && request.method().is_safe();
     let uri = request.uri().clone();
     let database = mount::database_path(Scope::listed_in(request.extensions()).as_deref());
+
     let response = next.run(request).await;
     if may_redirect && response.status() == StatusCode::UNAUTHORIZED {
         return redirect(&with_next(SIGN_IN, &format!("{database}{uri}")), &[]);

@@ -58,6 +58,7 @@ impl WebAddress {
             },
             Some(Listen::Off) | None => None,
         };
+
         let Self(origin) = address.unwrap_or_default();
         Self(format!("{origin}{base_path}"))
     }
@@ -105,7 +106,8 @@ impl FromStr for Origin {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let address: WebAddress = text.parse()?;
         let host = address.as_str().split_once("://").map_or("", |(_, host)| host);
-        // A wildcard could allow every site.
+
+        // Wildcards are refused, because one could allow every site.
         let is_host = !host.starts_with('*') && !host.contains(['/', '?', '#', '@', '*']);
         if is_host {
             Ok(Self(address))
@@ -136,6 +138,7 @@ mod tests {
     fn an_origin_has_no_path_and_cannot_inject_into_a_header() {
         assert_eq!("https://a.example/".parse::<Origin>().unwrap().as_str(), "https://a.example");
         assert!("http://localhost:3000".parse::<Origin>().is_ok());
+
         for invalid in [
             "",
             "*",

@@ -58,6 +58,7 @@ impl Web {
         // Without a server there are no tokens to look up, so the stored key is not needed.
         let key = if observer.is_some() { admin.access_key().await? } else { secret().into() };
         let keys = Keys::new(key);
+
         let admin = observer.iter().fold(admin, Admin::woken_by);
         let throttle = Throttle::default();
         let is_closed = AtomicBool::new(false);
@@ -193,6 +194,7 @@ impl Web {
         if self.0.is_closed.load(Ordering::Relaxed) || self.oidc().is_some() {
             return Ok(false);
         }
+
         let is_open = self.0.admin.access_is_open().await?;
         self.0.is_closed.store(!is_open, Ordering::Relaxed);
         Ok(is_open)

@@ -61,6 +61,7 @@ impl Throttle {
             good.remove(&hash);
             return;
         }
+
         if good.len() >= REMEMBERED_MAX {
             good.clear();
         }
@@ -85,6 +86,7 @@ impl Throttle {
                 oldest.and_then(|address| known.remove(&address));
             }
         }
+
         let failures = known.entry(address).or_insert(Failures { since: now, count: 0 });
         if now.saturating_duration_since(failures.since) >= WINDOW {
             *failures = Failures { since: now, count: 0 };
@@ -108,14 +110,17 @@ mod tests {
         let start = Instant::now();
         let bad = IpAddr::from([1, 1, 1, 1]);
         let good = IpAddr::from([2, 2, 2, 2]);
+
         for _ in 0..9 {
             throttle.failed(bad, start);
         }
         assert_eq!(throttle.wait(bad, start), None);
+
         throttle.failed(bad, start);
         let later = start + Duration::from_secs(20);
         assert_eq!(throttle.wait(bad, later), Some(Duration::from_secs(40)));
         assert_eq!(throttle.wait(good, later), None);
+
         let over = start + WINDOW;
         assert_eq!(throttle.wait(bad, over), None);
         throttle.failed(bad, over);

@@ -32,6 +32,7 @@ where
     if let Ok(all) = tokio::time::timeout(limit, work(tracker.clone())).await {
         return Ok(BulkOutcome { jobs: all?, next: None });
     }
+
     let progress = tracker.last().ok_or_else(|| {
         let detail = "the database took too long to start the operation";
         Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", detail).retry_after(1)
@@ -79,9 +80,11 @@ mod tests {
         };
         let cut = with_time_limit(limit, endless).await.unwrap();
         assert_eq!(cut, BulkOutcome { jobs: 5, next: Some("finished.5.9".into()) });
+
         let short = |_| std::future::ready(Ok(7));
         let whole = with_time_limit(limit, short).await.unwrap();
         assert_eq!(whole, BulkOutcome { jobs: 7, next: None });
+
         let silent = |_| std::future::pending();
         assert!(with_time_limit(limit, silent).await.is_err());
     }

@@ -40,6 +40,7 @@ impl<S> WriteTimeout<S> {
             self.deadline = None;
             return written;
         }
+
         let deadline =
             self.deadline.get_or_insert_with(|| Box::pin(tokio::time::sleep(WRITE_TIMEOUT)));
         match deadline.as_mut().poll(context) {
@@ -83,7 +84,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for WriteTimeout<S> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        // Flushing a socket always succeeds, so it is no sign that the client is reading.
+        // A flush does not reset the deadline, because it succeeds even if nothing is read.
         Pin::new(&mut self.stream).poll_flush(context)
     }
 

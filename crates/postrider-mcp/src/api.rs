@@ -28,14 +28,17 @@ impl Call {
         if let Some(key) = self.idempotency_key {
             request = request.header("idempotency-key", key);
         }
+
         let request = request.body(Body::from(Value::from(self.body).to_string()));
         let request = request.map_err(|_| Failure::invalid("arguments", "are too long"))?;
+
         let (response, body) = Box::pin(caller.call(request)).await.into_parts();
         // The response is already in memory.
         let body = to_bytes(body, usize::MAX).await.map_err(|_| Failure::unreadable())?;
         if response.status.is_success() {
             return String::from_utf8(body.into()).map_err(|_| Failure::unreadable());
         }
+
         let failure = serde_json::from_slice(&body).map(Failure).unwrap_or_else(|_| {
             Failure::new(StatusCode::NOT_FOUND, "not_found", "nothing has this id or name")
         });
@@ -54,6 +57,7 @@ impl Call {
         let text = self.send(caller).await?;
         let all = crate::shorten::members(&text).ok_or_else(Failure::unreadable)?;
         let mut named = JsonObject::new();
+
         for (name, json) in all.into_iter().filter(|(name, _)| fields.contains(&name.as_str())) {
             let value = serde_json::from_str(json.get()).map_err(|_| Failure::unreadable())?;
             named.insert(name, value);

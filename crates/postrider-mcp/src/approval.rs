@@ -76,6 +76,7 @@ impl Approval<'_> {
         let Self { caller, tool, arguments, .. } = *self;
         let request = Request { caller, tool, arguments, is_elicited: channel != Channel::Model };
         let mut plan = self.plan().await?;
+
         // Models fill in optional arguments with empty text.
         let given = self.confirmation.as_ref().filter(|given| *given != "");
         let confirmation = match (channel, given, &self.round_trip) {
@@ -94,6 +95,7 @@ impl Approval<'_> {
                 confirmation
             }
         };
+
         request.verify(&confirmation, &plan)?;
         Ok(Decision::Approved(confirmation))
     }
@@ -109,6 +111,7 @@ fn ask_model(plan: &Plan, confirmation: &str) -> Decision {
          agree, repeat this call with the same arguments and `confirmation`, within {} minutes.",
         LIFETIME.as_secs() / 60
     );
+
     let text = plan.text();
     let json = json!({ "confirmation": confirmation, "preview": text, "what_next": instructions });
     let result = CallToolResult::success(vec![ContentBlock::text(json.to_string())]);

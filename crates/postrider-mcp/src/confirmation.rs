@@ -45,6 +45,7 @@ impl Request<'_> {
             }
             _ => Err("it is for another call or caller, was used, or the state has changed since"),
         };
+
         checked.map_err(|reason| {
             let detail = format!("nothing was changed, because the confirmation is void: {reason}");
             Failure::new(StatusCode::CONFLICT, "not_confirmed", &detail)

@@ -24,6 +24,7 @@ pub(crate) fn choose(caller: &Delegate, arguments: &mut JsonObject) -> Result<De
         Some(Value::String(name)) => Some(name).filter(|name| !name.is_empty()),
         Some(_) => return Err(Failure::invalid(DATABASE, "expected a name, as text")),
     };
+
     for argument in IDS {
         let text = arguments.get(argument).and_then(Value::as_str);
         let Some((Some(name), id)) = text.map(split_id) else { continue };
@@ -33,5 +34,6 @@ pub(crate) fn choose(caller: &Delegate, arguments: &mut JsonObject) -> Result<De
         let id = id.parse::<i64>().map_or_else(|_| id.into(), Value::from);
         arguments.insert(argument.to_owned(), id);
     }
+
     Ok(chosen.map_or_else(|| caller.clone(), |name| caller.in_database(&name)))
 }

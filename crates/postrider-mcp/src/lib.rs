@@ -49,12 +49,15 @@ pub fn router() -> Router<Web> {
 async fn respond(State(web): State<Web>, request: Request) -> Result<Response, Problem> {
     let (mut parts, body) = request.into_parts();
     let caller = Delegate::of_request(&web, &mut parts, PROTOCOL).await?;
-    // The server has checked the origin, and the host of a request without a token.
+
+    // The SDK's check of hosts is off, because the HTTP server has already checked the origin, and
+    // the host of a request without a token.
     let config = StreamableHttpServerConfig::default()
         .disable_allowed_hosts()
         .with_legacy_session_mode(false)
         .with_json_response(true)
         .with_max_request_body_bytes(MESSAGE_BYTES_MAX);
+
     let server = move || Ok(Server { caller: caller.clone(), has_session: false });
     let sessions = Arc::new(NeverSessionManager::default());
     let service = StreamableHttpService::new(server, sessions, config);
@@ -69,6 +72,7 @@ pub async fn serve_stdio(caller: Delegate) -> Result<(), String> {
     let (input, output) = rmcp::transport::stdio();
     let transport =
         AsyncRwTransport::new_server(input, output).with_max_line_length(MESSAGE_BYTES_MAX);
+
     let server = Server { caller, has_session: true };
     let session = match Box::pin(rmcp::serve_server(server, transport)).await {
         Ok(session) => session,
@@ -78,6 +82,7 @@ pub async fn serve_stdio(caller: Delegate) -> Result<(), String> {
         }
         Err(error) => return Err(format!("the MCP session could not begin: {error}")),
     };
+
     match session.waiting().await {
         Ok(QuitReason::JoinError(error)) | Err(error) => {
             Err(format!("the MCP session failed: {error}"))

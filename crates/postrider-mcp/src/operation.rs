@@ -52,41 +52,26 @@ pub(crate) struct Operation {
 impl Operation {
     fn of(tool: &'static Tool, document: &Value) -> Option<Self> {
         let (path, method, operation) = find(document, tool.operation)?;
-        let mut arguments = JsonObject::new();
-        let mut required = Vec::new();
-        let parameters = operation["parameters"].as_array().into_iter().flatten();
-        for parameter in parameters.filter(|parameter| parameter["in"] != "header") {
-            let name = parameter["name"].as_str()?;
-            let mut schema = inline(&parameter["schema"], document);
-            if let Some(description) = parameter.get("description") {
-                schema["description"] = description.clone();
-            }
-            arguments.insert(name.to_owned(), schema);
-            required.extend((parameter["required"] == true).then(|| name.to_owned()));
-        }
-        let body = &operation["requestBody"]["content"]["application/json"]["schema"];
-        let body = inline(body, document);
-        for (name, schema) in body["properties"].as_object().into_iter().flatten() {
-            arguments.insert(name.clone(), inline(schema, document));
-        }
-        let names = body["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        required.extend(names.map(str::to_owned));
+        let (mut arguments, required) = arguments_of(operation, document)?;
         arguments.remove(DRY_RUN);
         if let Some(limit) = arguments.get_mut(LIMIT) {
             limit["default"] = LIMIT_DEFAULT.into();
             limit["maximum"] = LIMIT_MAX.into();
         }
+
         let title = operation["summary"].as_str()?.to_owned();
         let mut description = format!("{title}.");
         if let Some(details) = operation["description"].as_str() {
             description = format!("{description} {}", with_tool_names(details, document));
         }
+
         if tool.needs_confirmation() {
             let about = "Omit at first. After the user has agreed, the value that was returned.";
             let schema = json!({ "type": "string", "description": about });
             arguments.insert(CONFIRMATION.to_owned(), schema);
             description = format!("{description} {CONFIRMATION_NOTE}");
         }
+
         Some(Self { tool, method, path: path.to_owned(), title, description, arguments, required })
     }
 
@@ -94,6 +79,7 @@ impl Operation {
     pub(crate) fn describe(&self, database: Option<&str>) -> model::Tool {
         let mut arguments = self.arguments.clone();
         arguments.extend(database.filter(|_| !self.tool.is_of_fleet()).map(database::argument));
+
         let mut schema = JsonObject::new();
         schema.insert("type".into(), "object".into());
         schema.insert("properties".into(), arguments.into());
@@ -112,10 +98,12 @@ impl Operation {
             let hint = format!("the arguments of {} are: {known}", self.tool.name);
             return Err(Failure::invalid(unknown, "is not an argument of this tool").hint(&hint));
         }
+
         arguments.retain(|_, value| !value.is_null());
         if let Some(missing) = self.required.iter().find(|name| !arguments.contains_key(*name)) {
             return Err(Failure::invalid(missing, "is required"));
         }
+
         if self.arguments.contains_key(LIMIT) {
             let limit = arguments.get(LIMIT).map_or(Some(LIMIT_DEFAULT), integer);
             let Some(limit @ 1..=LIMIT_MAX) = limit else {
@@ -132,6 +120,7 @@ impl Operation {
         let mut path = self.path.clone();
         let mut query = Vec::new();
         let mut body = JsonObject::new();
+
         for (name, value) in arguments {
             let placeholder = format!("{{{name}}}");
             if self.path.contains(&placeholder) {
@@ -146,6 +135,7 @@ impl Operation {
                 body.insert(name.clone(), value.clone());
             }
         }
+
         let target = if query.is_empty() { path } else { format!("{path}?{}", query.join("&")) };
         Ok(Call { method: self.method.clone(), target, body, idempotency_key: None })
     }
@@ -157,6 +147,7 @@ impl Operation {
             let text = integer(value).map(|number| number.to_string());
             return text.ok_or_else(|| Failure::invalid(name, "expected an integer"));
         }
+
         match value {
             Value::String(text) => Ok(text.clone()),
             Value::Array(_) => Err(Failure::invalid(name, "expected one value, not a list")),
@@ -172,6 +163,34 @@ impl Operation {
 /// Reads an integer, which models often put in quotes.
 pub(crate) fn integer(value: &Value) -> Option<i64> {
     value.as_i64().or_else(|| value.as_str()?.parse().ok())
+}
+
+/// Returns the schemas of an operation's parameters and body fields, and the names of the required
+/// ones. Headers are left out.
+fn arguments_of(operation: &Value, document: &Value) -> Option<(JsonObject, Vec<String>)> {
+    let mut arguments = JsonObject::new();
+    let mut required = Vec::new();
+
+    let parameters = operation["parameters"].as_array().into_iter().flatten();
+    for parameter in parameters.filter(|parameter| parameter["in"] != "header") {
+        let name = parameter["name"].as_str()?;
+        let mut schema = inline(&parameter["schema"], document);
+        if let Some(description) = parameter.get("description") {
+            schema["description"] = description.clone();
+        }
+        arguments.insert(name.to_owned(), schema);
+        required.extend((parameter["required"] == true).then(|| name.to_owned()));
+    }
+
+    let body = &operation["requestBody"]["content"]["application/json"]["schema"];
+    let body = inline(body, document);
+    for (name, schema) in body["properties"].as_object().into_iter().flatten() {
+        arguments.insert(name.clone(), inline(schema, document));
+    }
+    let names = body["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    required.extend(names.map(str::to_owned));
+
+    Some((arguments, required))
 }
 
 /// Finds the path, method and description of an operation.
@@ -192,6 +211,7 @@ fn inline(schema: &Value, document: &Value) -> Value {
     let mut inlined = JsonObject::new();
     layers.for_each(|layer| inlined.extend(layer.clone()));
     inlined.remove("$ref");
+
     if let Some(Value::Array(types)) = inlined.get("type") {
         let first = types.first().cloned().unwrap_or_default();
         inlined.insert("type".to_owned(), first);

@@ -96,8 +96,10 @@ impl Preview {
             Self::RunPeriodic => run_periodic(&object.read(caller, &["name", "kind"]).await?),
             Self::SkipEvent => skip_event(&object.read(caller, &["seq", "state"]).await?)?,
         };
+
         let log = Call::get(format!("/v1/audit?limit=1&{changes}"));
         let version = log.read(caller, &["items"]).await?["items"][0]["id"].as_i64().unwrap_or(0);
+
         let effect = match caller.database() {
             Some(name) => format!("In the database {name}: {effect}"),
             None => effect,
@@ -138,6 +140,7 @@ fn redeliver(delivery: &Value) -> Result<Found, Failure> {
         "discarded" | "cancelled" => "It was given up, and gets new attempts.",
         _ => "It is waiting, and is sent now.",
     };
+
     let effect = format!("Resend webhook delivery {id} of event {seq} (`{name}`). {consequence}");
     Ok((effect, None, target(&format!("job/{id}"))))
 }
@@ -187,8 +190,10 @@ async fn disable_endpoint(
     if endpoint["state"] == "disabled" {
         return Err(Failure::conflict(&format!("{name} is already disabled")));
     }
+
     let waiting = &health.read(caller, &["waiting"]).await?["waiting"];
     let count = count(&waiting["at_least"], waiting["exact"] == true)?;
+
     let reason = filters(arguments, &["id"]);
     let effect = format!(
         "Disable {name}{reason}. It gets no events until it is enabled, and its waiting deliveries \
@@ -206,11 +211,13 @@ async fn recover(
     let counted = call.read(caller, &["events", "unverified", "next"]).await?;
     let id = arguments.get("endpoint").and_then(integer).unwrap_or_default();
     let endpoint = Call::get(format!("/v1/endpoints/{id}")).read(caller, &["id", "url"]).await?;
+
     let which = match arguments.get("which").map(word) {
         Some("all") => "all its events, including those that it has accepted",
         Some("discarded") => "the events whose delivery was discarded",
         _ => "the events without a waiting or completed delivery",
     };
+
     let name = endpoint_name(&endpoint);
     let filters = filters(arguments, &["endpoint", "which"]);
     let count = count(&counted["events"], counted["next"].is_null())?;
@@ -228,6 +235,7 @@ async fn change_jobs(
 ) -> Result<Found, Failure> {
     call.target.push_str("/preview");
     let counted = call.read(caller, &["jobs", "is_all"]).await?;
+
     let (verb, states) = match arguments.get("action").map_or("", word) {
         "retry" => ("Run now or retry", BulkAction::Retry.states()),
         "cancel" => ("Cancel", BulkAction::Cancel.states()),
@@ -235,15 +243,16 @@ async fn change_jobs(
         "move" => ("Reschedule", &[JobView::Pending, JobView::Scheduled, JobView::Retryable][..]),
         _ => return Err(Failure::invalid("action", "expected retry, cancel, move or purge")),
     };
+
     let given = arguments.get("states").and_then(Value::as_array).filter(|all| !all.is_empty());
     let states: Vec<&str> = match given {
         Some(given) => given.iter().map(word).collect(),
         None => states.iter().map(|state| state.as_str()).collect(),
     };
-    let scope = match arguments.contains_key("subscription") {
-        true => "",
-        false => ", of every subscription and job kind",
-    };
+
+    let has_subscription = arguments.contains_key("subscription");
+    let scope = if has_subscription { "" } else { ", of every subscription and job kind" };
+
     let states = states.join(" or ");
     let filters = filters(arguments, &["action", "states"]);
     let count = count(&counted["jobs"], counted["is_all"] == true)?;

@@ -80,6 +80,7 @@ impl ServerHandler for Server {
         let Some(operation) = OPERATIONS.iter().find(|it| it.tool.name == request.name) else {
             return Err(ErrorData::invalid_params("there is no such tool; see tools/list", None));
         };
+
         // A cancelled call must not go on to make its change when the user answers later.
         let outcome = tokio::select! {
             biased;
@@ -100,12 +101,15 @@ impl Server {
         let tool = operation.tool;
         let mut arguments = request.arguments.unwrap_or_default();
         self.check_role(operation)?;
+
         let caller = &match self.caller.database() {
             Some(_) if !tool.is_of_fleet() => database::choose(&self.caller, &mut arguments)?,
             _ => self.caller.clone(),
         };
+
         let mut arguments = operation.check(arguments)?;
         let confirmation = arguments.remove(CONFIRMATION);
+
         let json = match tool.effect {
             Effect::Reads => Self::read(caller, operation, arguments).await?,
             Effect::Adds => operation.call(&arguments)?.send(caller).await?,
@@ -122,12 +126,14 @@ impl Server {
                 };
                 match approval.decide(Channel::of(context, self.has_session), context).await? {
                     Decision::Pending(response) => return Ok(*response),
-                    // Two calls at the same moment can both pass with one confirmation.
+                    // Two simultaneous calls can both pass with one confirmation, so it also serves
+                    // as the idempotency key.
                     Decision::Approved(confirmation) => call.idempotency_key = Some(confirmation),
                 }
                 call.send(caller).await?
             }
         };
+
         let json = if json.is_empty() { r#"{"result":"done"}"# } else { &json };
         Ok(CallToolResult::success(content(json)).into())
     }
@@ -166,7 +172,8 @@ impl Server {
 
 /// Returns JSON as text only. Structured content would round the numbers in payloads.
 fn content(json: &str) -> Vec<ContentBlock> {
-    // Escaping makes the text longer, and shortening writes some of it anew.
+    // The text is escaped before it is shortened, because escaping makes it longer, and again
+    // afterwards, because shortening encodes some strings anew.
     let short = shorten(&json_for_terminal(json), RESULT_BYTES_MAX);
     vec![ContentBlock::text(json_for_terminal(&short))]
 }

@@ -27,6 +27,7 @@ fn part(json: &str, limit: usize, depth: usize) -> String {
     if json.len() <= limit {
         return json.to_owned();
     }
+
     let structured = match json.as_bytes().first() {
         Some(b'{') if depth < DEPTH_MAX => object(json, limit, depth),
         Some(b'[') if depth < DEPTH_MAX => list(json, limit, depth),
@@ -49,6 +50,7 @@ fn list(json: &str, limit: usize, depth: usize) -> Option<String> {
     while kept > 0 {
         let omitted = items.len() - kept;
         let marker = format!("\"[{omitted} items omitted]\"");
+
         let (first, rest) = items.split_at(kept.div_ceil(2));
         let all = first.iter().map(|item| item.get());
         let all = all.chain((omitted > 0).then_some(marker.as_str()));
@@ -68,6 +70,7 @@ fn join(parts: &[(String, &str)], limit: usize, depth: usize) -> Option<String> 
     let mut free = limit.checked_sub(labels + 2)?;
     let mut sizes: Vec<usize> = parts.iter().map(|(_, json)| json.len()).collect();
     sizes.sort_unstable();
+
     let mut share = usize::MAX;
     for (index, size) in sizes.iter().enumerate() {
         let equal = free / (sizes.len() - index);
@@ -77,9 +80,11 @@ fn join(parts: &[(String, &str)], limit: usize, depth: usize) -> Option<String> 
         }
         free -= size;
     }
+
     if share < PART_BYTES_MIN {
         return None;
     }
+
     let parts = parts.iter().map(|(label, json)| label.clone() + &part(json, share, depth + 1));
     Some(parts.collect::<Vec<_>>().join(","))
 }

@@ -22,6 +22,7 @@ pub(super) async fn page(
     let alerts = caller.redacted().alerts(true).await?;
     let concerns = caller.attention().await?.items;
     let limits = caller.redacted().alert_limits().await?;
+
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let may_set = caller.may(postrider::admin::Role::Admin);
     Ok(frame.page(Section::Alerts, "Alerts", &view(&frame, &concerns, &alerts, &limits, may_set)))
@@ -43,6 +44,7 @@ fn view(
             alert.cleared_at.map_or_else(|| html! { "within a minute" }, |at| time(at, frame.now)),
         ]);
     }
+
     html! {
         div .top { h1 { "Alerts" } }
         section #standing data-live aria-label="Needs attention" {

@@ -181,6 +181,7 @@ fn action(frame: &Frame, concern: &Concern) -> Markup {
         html! { a .button href=(address("/jobs/all", &query)) {
         (text) span .unseen { " " (about) } } }
     };
+
     match (concern.kind, concern.job_id) {
         (ConcernKind::DiscardedJobs, _) => retry("discarded", "Retry…"),
         (ConcernKind::FailingJobs | ConcernKind::UnreachableSink, _) => {

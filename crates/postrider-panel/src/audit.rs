@@ -49,6 +49,7 @@ pub(super) async fn page(
     let found = caller.redacted().audit(&filter).await?;
     let ids: Vec<i64> = found.items.iter().filter_map(|entry| endpoint_id(&entry.target)).collect();
     let urls = caller.redacted().endpoint_urls(&ids).await?;
+
     let frame = Frame::of(&caller).await?;
     let body = html! {
         div .top {
@@ -77,6 +78,7 @@ fn target(target: &str, urls: &HashMap<i64, String>) -> Markup {
     if target.chars().count() > TARGET_SHOWN {
         return html! { details { summary { (display::truncate(target, 60)) } (target) } };
     }
+
     let path = match target.split_once('/') {
         Some((noun @ ("job" | "event" | "group"), id)) if id.parse::<i64>().is_ok() => {
             format!("/{noun}s/{id}")
@@ -106,6 +108,7 @@ fn view(
             time(entry.at, frame.now),
         ]);
     }
+
     let newest = params.before.map(|_| params.address(""));
     let older = found.next.map(|next| params.address(&next.to_string()));
     html! {

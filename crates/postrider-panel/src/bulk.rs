@@ -119,11 +119,13 @@ pub(super) fn action_links(params: &Params) -> Markup {
 
 /// Returns the URL that previews an action on a whole list, if the action is available for it.
 pub(super) fn preview_url(params: &Params, action: Action) -> Option<String> {
-    // Actions lack these filters, so they would affect more jobs than the list shows.
+    // Bulk actions cannot filter by queue, subject or arguments, so they would affect more jobs
+    // than such a list shows.
     if !params.queue.is_empty() || params.reads_payloads() {
         return None;
     }
     let state = params.view().ok()??;
+
     let query = [
         ("action", action.labels().0),
         ("state", &params.state),
@@ -150,6 +152,7 @@ fn view(frame: &Frame, request: &BulkRequest, jobs: i64, all: bool) -> Markup {
     let many = display::many(jobs, "job", "jobs");
     let many = if all { many } else { format!("at least {many}") };
     let fields = request.fields();
+
     html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href=(request.list()) { "Jobs" } " / bulk" }
@@ -199,6 +202,7 @@ pub(super) async fn act(
     let selection = request.selection()?;
     let done = caller.redacted().change_jobs(request.action.bulk(), &selection, ACTION_TIMEOUT);
     let (BulkOutcome { jobs, next }, left) = done.await?;
+
     let frame = Frame::of(&caller).await?;
     let (_, name, past) = request.action.labels();
     let body = html! {

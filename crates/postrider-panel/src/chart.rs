@@ -153,7 +153,8 @@ impl Line {
     fn summary(&self, style: Style) -> Option<f64> {
         match style {
             Style::Failures => self.known().reduce(|sum, value| sum + value),
-            // The current interval may have no value yet, but an older one would mislead.
+            // The latest value is one of the last two: the current interval may have none yet, and
+            // an older value would mislead.
             _ => self.values.iter().rev().take(2).find_map(|value| *value),
         }
     }
@@ -169,6 +170,7 @@ impl Chart<'_> {
     pub(super) fn render_as(&self, style: Style) -> Markup {
         let peak = self.lines.iter().flat_map(Line::known).reduce(f64::max);
         let top = style.top(peak.unwrap_or(0.0));
+
         let lines = || self.lines.iter().zip(style.classes());
         html! { figure .paper .chart {
             figcaption {
@@ -199,37 +201,12 @@ impl Chart<'_> {
     }
 
     fn draw(&self, line: &Line, style: Style, top: f64) -> Markup {
-        let place = |(at, value): (&OffsetDateTime, &Option<f64>)| {
+        let point = |(at, value): (&OffsetDateTime, &Option<f64>)| {
             Some((self.position(*at), 100.0 - 100.0 * (*value)? / top))
         };
-        let points: Vec<_> = self.times.iter().zip(&line.values).map(place).collect();
-        let mut stroke = String::new();
-        let mut area = String::new();
-        let mut dots = String::new();
-        // Writing to a `String` cannot fail.
-        for run in points.split(Option::is_none) {
-            let (Some(Some(first)), Some(Some(last))) = (run.first(), run.last()) else { continue };
-            if style == Style::Failures {
-                let half = self.band() * 0.36;
-                let _ = write!(stroke, "M{:.1} 100H{:.1}", first.0 - half, last.0 + half);
-                for (x, y) in run.iter().flatten().filter(|(_, y)| *y < 100.0) {
-                    // A single failure stays visible beside thousands.
-                    let y = y.min(98.0);
-                    let _ = write!(area, "M{:.2} 100V{y:.1}H{:.2}V100Z", x - half, x + half);
-                }
-            } else if run.len() == 1 {
-                let _ = write!(dots, "M{:.1} {:.1}h.01", first.0, first.1);
-            } else {
-                let steps = run.iter().flatten().map(|(x, y)| format!("{x:.1} {y:.1}"));
-                let steps = steps.collect::<Vec<_>>().join(" ");
-                let _ = write!(stroke, "M{steps}");
-                let _ = write!(area, "M{:.1} 100 {steps}V100Z", first.0);
-            }
-        }
-        html! {
-            @if style == Style::Failures { path .known d=(stroke) {} path .bars d=(area) {} }
-            @else { path .area d=(area) {} path .line d=(stroke) {} path .line .dots d=(dots) {} }
-        }
+        let points: Vec<_> = self.times.iter().zip(&line.values).map(point).collect();
+
+        if style == Style::Failures { draw_bars(&points, self.band()) } else { draw_line(&points) }
     }
 
     /// Renders each point's column, followed by the label that it reveals.
@@ -252,9 +229,12 @@ impl Chart<'_> {
 
     /// Returns the labels of the time axis, which stand at round times.
     fn ticks(&self) -> Vec<(f64, String)> {
-        let (Some(first), seconds) = (self.times.first(), self.seconds()) else { return vec![] };
+        let Some(first) = self.times.first() else { return vec![] };
+        let seconds = self.seconds();
+
         let every = TICKS.into_iter().find(|every| seconds < every * 6).unwrap_or(DAY);
         let offsets = (0..8).map(|n| (-first.unix_timestamp()).rem_euclid(every) + n * every);
+
         let tick = |offset| {
             let at = (*first + time::Duration::seconds(offset)).to_offset(time::UtcOffset::UTC);
             let label = match at.unix_timestamp() % DAY {
@@ -263,6 +243,7 @@ impl Chart<'_> {
             };
             (self.position(at), label)
         };
+
         offsets.filter(|offset| *offset <= seconds).map(tick).collect()
     }
 
@@ -272,6 +253,7 @@ impl Chart<'_> {
             Some(_) => style.format(value) + self.unit,
             None => "unknown".to_owned(),
         };
+
         let mut text = format!("{}.", self.title);
         let what = style.summary();
         for line in &self.lines {
@@ -298,6 +280,49 @@ impl Chart<'_> {
         let since = self.times.first().map_or(0.0, |first| (at - *first).as_seconds_f64());
         self.band() / 2.0 + (100.0 - self.band()) * since / self.seconds().max(1) as f64
     }
+}
+
+/// Draws a bar for each point, on a baseline that is interrupted where the values are unknown.
+/// `band` is the width that belongs to one point.
+fn draw_bars(points: &[Option<(f64, f64)>], band: f64) -> Markup {
+    let half = band * 0.36;
+    let mut baseline = String::new();
+    let mut bars = String::new();
+
+    // Writing to a `String` cannot fail.
+    for run in points.split(Option::is_none) {
+        let (Some(Some(first)), Some(Some(last))) = (run.first(), run.last()) else { continue };
+        let _ = write!(baseline, "M{:.1} 100H{:.1}", first.0 - half, last.0 + half);
+        for (x, y) in run.iter().flatten().filter(|(_, y)| *y < 100.0) {
+            // A bar has a minimum height, so that one failure is visible beside thousands.
+            let y = y.min(98.0);
+            let _ = write!(bars, "M{:.2} 100V{y:.1}H{:.2}V100Z", x - half, x + half);
+        }
+    }
+
+    html! { path .known d=(baseline) {} path .bars d=(bars) {} }
+}
+
+/// Draws a line through each run of known points, and a dot for a point that stands alone.
+fn draw_line(points: &[Option<(f64, f64)>]) -> Markup {
+    let mut stroke = String::new();
+    let mut area = String::new();
+    let mut dots = String::new();
+
+    // Writing to a `String` cannot fail.
+    for run in points.split(Option::is_none) {
+        let Some(Some(first)) = run.first() else { continue };
+        if run.len() == 1 {
+            let _ = write!(dots, "M{:.1} {:.1}h.01", first.0, first.1);
+        } else {
+            let steps = run.iter().flatten().map(|(x, y)| format!("{x:.1} {y:.1}"));
+            let steps = steps.collect::<Vec<_>>().join(" ");
+            let _ = write!(stroke, "M{steps}");
+            let _ = write!(area, "M{:.1} 100 {steps}V100Z", first.0);
+        }
+    }
+
+    html! { path .area d=(area) {} path .line d=(stroke) {} path .line .dots d=(dots) {} }
 }
 
 #[cfg(test)]

@@ -7,9 +7,9 @@ use axum::Form;
 use axum::response::{Html, Response};
 use maud::html;
 use postrider::admin::{KindDeclared, PeriodicDeclared, SubscriptionInfo};
-use postrider::fields::{FieldKind, KIND, PERIODIC, SOURCE};
+use postrider::fields::{FieldKind, KIND, PERIODIC, SOURCE, Values};
 use postrider::{Error, Invalid};
-use postrider_http::{As, Operator, Path, Problem};
+use postrider_http::{As, Operator, Path, Problem, RedactedAdmin};
 use serde::Deserialize;
 
 use super::form::{Entered, SettingsForm};
@@ -95,24 +95,16 @@ async fn save(caller: &As<Operator>, object: Object, form: &SettingsForm) -> Res
     let changes = form.changes()?;
     let mut values = form.current.clone().with(&changes);
     if changes.has("policy.lanes.by") && changes.get("policy.lanes.by").is_null() {
-        // The form still shows the limit of the lanes that were just turned off.
+        // Lanes were turned off, so their limit is cleared, although the form still submits it.
         values.set("policy.lanes.running_max", None::<i32>);
     }
+
     let name = values.text("name").to_owned();
     let is_new = !form.current.has("name");
-    let taken = || Invalid::new("name", format!("`{name}` is already in use")).into();
-    let outdated =
-        |stored: i32| Invalid::new("version", format!("must be at least {stored}")).into();
     match object {
         Object::Kind => {
-            let kind = values.into_kind()?;
-            if is_new && admin.subscription(&name).await?.is_some() {
-                return Err(taken());
-            }
-            match admin.declare_kind(kind).await? {
-                KindDeclared::NewerStands(version) => Err(outdated(version)),
-                _ => Ok(subscriptions::path(&name)),
-            }
+            save_kind(admin, &name, values, is_new).await?;
+            Ok(subscriptions::path(&name))
         }
         Object::Source if is_new => {
             Ok(sources::path(&caller.sources().create(&values, None).await?.name))
@@ -120,11 +112,7 @@ async fn save(caller: &As<Operator>, object: Object, form: &SettingsForm) -> Res
         Object::Source => Ok(sources::path(&caller.sources().update(&name, &changes).await?.name)),
         Object::Periodic => {
             let declared = if is_new {
-                let new = values.into_periodic()?;
-                if admin.periodic_job(&name).await?.is_some() {
-                    return Err(taken());
-                }
-                admin.declare_periodic(&new).await?
+                create_periodic(admin, &name, values).await?
             } else {
                 admin.update_periodic(&name, &changes).await?
             };
@@ -134,6 +122,44 @@ async fn save(caller: &As<Operator>, object: Object, form: &SettingsForm) -> Res
             }
         }
     }
+}
+
+async fn save_kind(
+    admin: &RedactedAdmin,
+    name: &str,
+    values: Values,
+    is_new: bool,
+) -> Result<(), Error> {
+    let kind = values.into_kind()?;
+    if is_new && admin.subscription(name).await?.is_some() {
+        return Err(name_taken(name));
+    }
+
+    match admin.declare_kind(kind).await? {
+        KindDeclared::NewerStands(version) => Err(outdated(version)),
+        _ => Ok(()),
+    }
+}
+
+async fn create_periodic(
+    admin: &RedactedAdmin,
+    name: &str,
+    values: Values,
+) -> Result<PeriodicDeclared, Error> {
+    let new = values.into_periodic()?;
+    if admin.periodic_job(name).await?.is_some() {
+        return Err(name_taken(name));
+    }
+
+    admin.declare_periodic(&new).await
+}
+
+fn name_taken(name: &str) -> Error {
+    Invalid::new("name", format!("`{name}` is already in use")).into()
+}
+
+fn outdated(stored_version: i32) -> Error {
+    Invalid::new("version", format!("must be at least {stored_version}")).into()
 }
 
 fn view(frame: &Frame, object: Object, name: &str, form: &SettingsForm) -> Html<String> {
@@ -146,6 +172,7 @@ fn view(frame: &Frame, object: Object, name: &str, form: &SettingsForm) -> Html<
         "" => (format!("New {noun}"), list.to_owned()),
         _ => (format!("Edit {name}"), format!("{list}/{}", segment(name))),
     };
+
     let body = html! {
         div .top { h1 { (title) } }
         @if form.current.has("version") { p .lead {

@@ -13,6 +13,7 @@ pub(super) fn number(value: i64) -> String {
     if value < 0 {
         text.push('−');
     }
+
     for (index, digit) in digits.chars().enumerate() {
         if index > 0 && (digits.len() - index).is_multiple_of(3) {
             text.push(',');
@@ -115,6 +116,7 @@ pub(super) fn indented(json: &str) -> String {
     let mut escaped = false;
     // Control characters inside strings are escaped, so this drops only whitespace.
     let mut rest = json.chars().filter(|c| *c >= ' ').peekable();
+
     while let Some(c) = rest.next() {
         if in_string {
             text.push(c);

@@ -82,7 +82,8 @@ impl EndpointContext {
         Self { endpoints, base, layout: Layout::Portal(frame), name: String::new() }
     }
 
-    /// Loads an endpoint's name for the breadcrumb. Deliveries outlive their endpoint.
+    /// Loads an endpoint's name for the breadcrumb. A missing endpoint is no error, because its
+    /// deliveries outlive it.
     async fn about(mut self, id: i64) -> Result<Self, Problem> {
         match self.endpoints.get(id).await {
             Ok(endpoint) => self.name = name(&endpoint),
@@ -272,8 +273,10 @@ async fn page<U: EndpointUser>(
         "" => ctx.endpoints.clone(),
         tenant => ctx.endpoints.of_tenant(tenant),
     };
+
     let found = endpoints.list(params.before, PAGE_SIZE).await?;
     let concerns = health::concerns(&ctx, &endpoints).await?;
+
     let body = html! {
         div .top {
             h1 { "Endpoints" }
@@ -319,6 +322,7 @@ fn list(ctx: &EndpointContext, params: &Params, found: &Page<Endpoint>) -> Marku
             time(endpoint.created_at, ctx.now()),
         ]);
     }
+
     let at = |before: &str| address(&ctx.base, &[("tenant", &params.tenant), ("before", before)]);
     let older = found.next.map(|next| at(&next.to_string()));
     html! {

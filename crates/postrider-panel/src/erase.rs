@@ -57,6 +57,7 @@ impl Request {
         erasure.reference = given(&self.reference);
         erasure.after = given(&self.after);
         erasure.all_tenants = self.all_tenants;
+
         match self.step {
             Step::Erase => admin.erase(&erasure, WITHIN).await,
             _ => admin.preview_erasure(&erasure, WITHIN).await,
@@ -143,6 +144,7 @@ fn result(frame: &Frame, request: &Request, erased: &Erased) -> Html<String> {
         (false, true) => "The data was erased",
         (false, false) => "The erasure is not finished",
     };
+
     let hidden = [
         ("tenant", request.tenant.as_str()),
         ("all_tenants", if request.all_tenants { "true" } else { "false" }),
@@ -152,6 +154,7 @@ fn result(frame: &Frame, request: &Request, erased: &Erased) -> Html<String> {
         ("reference", &request.reference),
         ("after", erased.next.as_deref().unwrap_or_default()),
     ];
+
     let content = html! {
         @for (name, value) in hidden { input type="hidden" name=(name) value=(value); }
         (summary(request, erased))
@@ -187,6 +190,7 @@ fn summary(request: &Request, erased: &Erased) -> Markup {
         "" => "none",
         tenant => tenant,
     };
+
     facts([
         ("Tenant", html! { (tenant) }),
         ("Subject", html! { @if is_whole { strong { "all subjects" } } (request.subject) }),

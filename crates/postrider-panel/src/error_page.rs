@@ -24,6 +24,7 @@ pub(super) fn render(problem: &Problem) -> Response {
         let body = html! { (message) a .button href=(again) { "Back to sign-in" } };
         return (status, frame::standalone(SIGN_IN_FAILED, &body)).into_response();
     }
+
     let overview = html! { a .button href="/" { "Go to the overview" } };
     let page = match status {
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::TOO_MANY_REQUESTS => {
@@ -53,7 +54,7 @@ fn title(status: StatusCode) -> &'static str {
 }
 
 fn message(problem: &Problem) -> Markup {
-    // Tenants cannot run commands.
+    // The portal omits a hint that names a command, because tenants cannot run one.
     let hint =
         problem.hinted().filter(|hint| problem.portal().is_none() || !hint.contains("postrider "));
     html! {

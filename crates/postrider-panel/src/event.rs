@@ -46,6 +46,7 @@ fn view(frame: &Frame, trail: &EventTrail) -> Markup {
         .failure
         .as_ref()
         .filter(|failure| failure.attempts > 0 || failure.last_error.is_some());
+
     html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/events" { "Events" } " / "

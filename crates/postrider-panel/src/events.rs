@@ -91,11 +91,13 @@ pub(super) async fn page(
         let event: EventRef = id.replace(',', "").parse()?;
         return Ok(Redirect::to(&format!("/events/{event}")).into_response());
     }
+
     let search = EventSearch::default().key(non_empty(&params.key)).error(non_empty(&params.error));
     let found = caller.redacted().search_events(&params.filter()?, &search).await?;
-    // The counts cannot follow a search.
+    // A search shows no counts, because they would cover all events and not its matches.
     let counts =
         if params.is_search() { Vec::new() } else { caller.redacted().event_counts().await? };
+
     let frame = Frame::of(&caller).await?;
     let body = view(&frame, &params, &found, &counts);
     Ok(frame.page(Section::Events, "Events", &body).into_response())
@@ -153,12 +155,14 @@ fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
             time(event.occurred_at, frame.now),
         ]);
     }
+
     let newest = params.before.map(|_| params.address(&params.state, ""));
     let older = found.next.map(|next| params.address(&params.state, &next.to_string()));
     let note = match params.error.trim() {
         "" => scan_note(found, EventFilter::default().limit),
         _ => ERRORS_SEARCHED,
     };
+
     let states: Vec<&str> = found.items.iter().map(|event| event.state.as_str()).collect();
     html! {
         (super::glossary::legend(&states))

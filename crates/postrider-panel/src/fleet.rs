@@ -38,8 +38,10 @@ pub(super) async fn page(
     filter.name = Some(params.name.trim().to_owned());
     filter.state = Some(params.state.clone());
     filter.after = params.after;
+
     let found = FleetPage::read_with(caller.redacted(), &filter).await?;
     let frame = Frame::of(&caller).await?;
+
     let tab = |word: &str, name: &str, at_least: i64| {
         let count = Count { at_least, exact: true };
         state_tab(&params.address(word, ""), name, params.state == word, Some(count))
@@ -75,22 +77,24 @@ fn list_problem(problem: Option<&str>) -> Markup {
 
 fn databases(frame: &Frame, params: &Params, found: &FleetPage) -> Markup {
     if found.databases.is_empty() {
-        return match found.processes.is_empty() {
-            true => empty_state(
+        if found.processes.is_empty() {
+            return empty_state(
                 "No process serves a fleet",
                 "A fleet is a list of databases that are served and operated as one.",
                 &["postrider serve --fleet fleet.txt"],
-            ),
-            false => empty_state(
-                "No matching databases",
-                "A database appears here a few seconds after it is added to the fleet's list.",
-                &[],
-            ),
-        };
+            );
+        }
+        return empty_state(
+            "No matching databases",
+            "A database appears here a few seconds after it is added to the fleet's list.",
+            &[],
+        );
     }
+
     let mut table =
         Table::new(&["Database", "State", "Alerts", "Lag", "Owed events", "Due jobs", "Served by"]);
     found.databases.iter().for_each(|one| table.row(row(frame, one)));
+
     html! { div .paper .rows {
         (table.render("Databases, the worst first"))
         @if params.after.or(found.next).is_some() { nav .pager aria-label="Pages" {
@@ -115,6 +119,7 @@ fn row(frame: &Frame, one: &DatabaseStatus) -> [Markup; 7] {
         _ => ("state bad", false),
     };
     let count = |count: Count| html! { @if is_counted { (display::count(count)) } };
+
     [
         html! { (link("/", &one.name)) span .sub { (one.place) } },
         html! { span {

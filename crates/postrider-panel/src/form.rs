@@ -54,6 +54,7 @@ impl SettingsForm {
         let is_offered = |field: &&Field| !(field.flag.is_empty() || is_edit && field.is_fixed);
         let fields = description.fields().filter(is_offered).collect();
         let current = current.unwrap_or_else(|| Values::new(description));
+
         Self {
             fields,
             current,
@@ -91,6 +92,7 @@ impl SettingsForm {
     ) -> Result<Response, Problem> {
         let is_fixable = matches!(error.blame(), Blame::Caller | Blame::Configuration);
         let Some(key) = error.field().filter(|_| is_fixable) else { return Err(error.into()) };
+
         let mut message = error.to_string();
         if let Some(field) = self.fields.iter().find(|field| field.name() == key)
             && let Some(problem) = message.strip_prefix(&format!("{key}: "))
@@ -98,6 +100,7 @@ impl SettingsForm {
             message = format!("{}: {problem}", field.label);
         }
         let mut message = display::sentence(&message);
+
         let is_lost = |field: &&&Field| {
             field.kind.is_sealed()
                 && self.entered.get(field.key).is_some_and(|text| !text.is_empty())
@@ -106,6 +109,7 @@ impl SettingsForm {
         if !lost.is_empty() {
             message += &format!(" Enter these again too: {}.", lost.join(", ").to_lowercase());
         }
+
         self.error = Some(message);
         self.is_error_in_view = self.custom == Some(key);
         Ok((StatusCode::BAD_REQUEST, view(&self)).into_response())
@@ -116,11 +120,13 @@ impl SettingsForm {
         let fields = self.fields.iter().copied().filter(|field| self.custom != Some(field.key));
         let (advanced, usual): (Vec<_>, Vec<_>) =
             fields.partition(|field| self.advanced.contains(&field.key));
+
         let inputs = |is_required: bool| {
             let fields = usual.iter().filter(|field| field.group.is_none());
             let fields = fields.filter(move |field| field.is_required == is_required);
             html! { @for field in fields { (self.input(field)) } }
         };
+
         html! {
             @if let Some(error) = &self.error { p .said .refused role="alert" { (prose(error)) } }
             form .paper .pad .ask method="post" action=(action) {
@@ -177,6 +183,7 @@ impl SettingsForm {
         let text = entered.unwrap_or_else(|| self.initial(field));
         let help = format!("{name}-help");
         let placeholder = placeholder(field);
+
         let words: &[&str] = match kind {
             FieldKind::Choice(_, words) => words,
             FieldKind::Switch => &["no", "yes"],
@@ -186,10 +193,12 @@ impl SettingsForm {
             kind,
             FieldKind::Subjects | FieldKind::Headers | FieldKind::Json | FieldKind::Pem
         );
+
         let is_kept = kind.is_sealed() && !kind.format(self.current.get(field.key)).is_empty();
         let is_required = field.is_required && !is_kept;
-        // Some browsers check spelling on their maker's servers.
+        // Secrets are not spell-checked, because some browsers do that on their maker's servers.
         let spellcheck = kind.is_sealed().then_some("false");
+
         html! { div .setting {
             label { (field.label) @if is_required { " (required)" }
                 @if !words.is_empty() {

@@ -83,11 +83,13 @@ impl Frame {
             span .name { "Signed in as " (self.name) }
             (button(&self.csrf, "/sign-out", "Sign out", ButtonStyle::Plain, ""))
         } };
+
         let body = html! {
             @if let Some(name) = self.listed() { p .database { "Database " strong { (name) } } }
             @if let Some(did) = self.did { p .said role="status" { (did) } }
             (body)
         };
+
         let title = Vec::from_iter([title].into_iter().chain(self.listed())).join(" · ");
         let navigation = navigation(Some(current), self.alerts, self.database.as_deref());
         layout(&title, &navigation, &account, &body)

@@ -48,8 +48,10 @@ pub(super) async fn page(
     filter.name = non_empty(&params.name);
     filter.unfinished = params.unfinished;
     filter.before = params.before;
+
     let found = caller.redacted().groups(&filter).await?;
     let frame = Frame::of(&caller).await?;
+
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/jobs" { "Jobs" } }
@@ -93,11 +95,13 @@ fn list(frame: &Frame, params: &Params, found: &Page<GroupSummary>) -> Markup {
             time(group.created_at, frame.now),
         ]);
     }
+
     let newest = params.before.map(|_| params.address(params.unfinished, ""));
     let older = found.next.map(|next| params.address(params.unfinished, &next.to_string()));
-    let note = match found.items.iter().any(|group| group.is_partial) {
-        true => "A + marks a lower bound. A group's own page counts further.",
-        false => "",
+    let note = if found.items.iter().any(|group| group.is_partial) {
+        "A + marks a lower bound. A group's own page counts further."
+    } else {
+        ""
     };
     html! {
         div .paper .rows { (table.render("Groups, newest first")) (pager(newest, older, note)) }
@@ -123,7 +127,7 @@ fn count(group: &GroupSummary, jobs: i64) -> String {
     display::count(Count { at_least: jobs, exact: !group.is_partial })
 }
 
-/// Renders how many jobs have ended. A partial count says nothing about the share, so has no bar.
+/// Renders how many jobs have ended. A partial count gets no bar, because its share is unknown.
 fn progress(group: &GroupSummary) -> Markup {
     let total = group.status.total;
     let ended = group.status.total - group.status.unfinished;
@@ -145,6 +149,7 @@ pub(super) async fn one(
             .hint("a finished group is deleted two days after its event")
     })?;
     let frame = Frame::of(&caller).await?;
+
     let group = &found.summary;
     let body = html! {
         div .top {
@@ -170,6 +175,7 @@ fn detail(frame: &Frame, found: &GroupDetail) -> Markup {
         GroupState::Closed => "Its event is recorded once all its jobs have ended.",
         _ => "These were the counts when it finished. A later retry does not change them.",
     };
+
     html! {
         p .lead { (lead) @if group.is_partial { " Only its oldest jobs were counted." } }
         dl .tiles {

@@ -28,6 +28,7 @@ pub(super) async fn page(
     let urls = caller.redacted().held_endpoint_urls(&held).await?;
     let shared = caller.redacted().subscriptions_with_shared_lanes().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
+
     let body = html! {
         div .top { h1 { "Held keys" } }
         div #keys data-live { (list(&frame, &held, &urls, &shared)) }
@@ -66,6 +67,7 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>, shared: &[
             html! { @if frame.may_act { (actions(frame, key)) } },
         ]);
     }
+
     let more = held.len().saturating_sub(SHOWN);
     let states: Vec<&str> = held.iter().map(|key| key.held.as_str()).collect();
     html! {
@@ -103,6 +105,7 @@ fn actions(frame: &Frame, key: &HeldKey) -> Markup {
         let path = format!("/endpoints/{id}/retry");
         return button(&frame.csrf, &path, "Try now", ButtonStyle::Plain, &key.key);
     }
+
     let has_failed = matches!(key.held, Held::Blocked | Held::Parked);
     let button = |word: &str, text: &str| {
         html! {
@@ -115,6 +118,7 @@ fn actions(frame: &Frame, key: &HeldKey) -> Markup {
             }
         }
     };
+
     html! {
         (button("retry", if has_failed { "Retry" } else { "Release" }))
         @if has_failed { (button("skip", "Skip")) }

@@ -41,6 +41,7 @@ pub(super) async fn page(
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let urls = caller.redacted().endpoint_urls(endpoint_id(job).as_slice()).await?;
     let url = urls.values().next().map(String::as_str);
+
     let body = view(&frame, &shown, waiting.as_ref(), url);
     Ok(frame.page(Section::Jobs, &format!("{}, job {id}", job.summary.subscription), &body))
 }
@@ -81,6 +82,7 @@ fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
     let post = |path: String, text: &str| {
         html! { @if frame.may_act { (button(&frame.csrf, &path, text, ButtonStyle::Plain, "")) } }
     };
+
     let remedy = match waiting.reason {
         WaitReason::FailingEndpoint => post(format!("/endpoints/{key}/retry"), "Try now"),
         WaitReason::Paused => {
@@ -90,6 +92,7 @@ fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
         WaitReason::HeldKey => html! { a .button href="/keys" { "View held keys" } },
         _ => html! {},
     };
+
     let needs_help = waiting.reason.needs_operator() || !remedy.0.is_empty();
     html! { ul .alerts { li .mild[needs_help] .neutral[!needs_help] {
         span { strong { "Not running: " } (waiting.sentence) "." }
@@ -115,6 +118,7 @@ fn actions(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup 
     let action = |word: &str| format!("/jobs/{}/{word}", job.summary.id);
     let is_suspended =
         waiting.is_some_and(|why| matches!(why.reason, WaitReason::Sleep | WaitReason::Event));
+
     let (retry, cancel) = match job.summary.state {
         Discarded | Cancelled => (Some("Retry"), false),
         // A sleep or wait keeps its deadline, so running the job now would achieve nothing.
@@ -123,6 +127,7 @@ fn actions(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup 
         Pending | Running => (None, true),
         JobView::Completed => (None, false),
     };
+
     html! {
         div .acts {
             @if let Some(text) = retry.filter(|_| can_retry(job)) {
@@ -174,6 +179,7 @@ fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
             html! { (attempt.worker.as_deref().unwrap_or_default()) },
         ]);
     }
+
     let of = &job.summary;
     let hidden = job.attempts.len().saturating_sub(ATTEMPTS_SHOWN);
     html! {
@@ -200,6 +206,7 @@ fn about(frame: &Frame, shown: &ShownJob, url: Option<&str>) -> Markup {
     let priorities = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
     let priority = priorities.into_iter().find(|priority| priority.number() == of.priority);
     let deleted = if of.subscription_deleted { " (deleted)" } else { "" };
+
     facts([
         (
             "Subscription",
@@ -286,6 +293,7 @@ pub(super) async fn retry(
         Some(step) => caller.redacted().retry_job_from(id, step).await?,
         None => caller.redacted().retry_job(id).await?,
     };
+
     let word = match retried {
         Retried::DueNow | Retried::WasDue | Retried::Revived if step.is_some() => "from-step",
         Retried::DueNow => "due-now",

@@ -118,7 +118,7 @@ struct PageData {
     found: Page<JobSummary>,
     waiting: HashMap<i64, Waiting>,
     arguments: HashMap<i64, String>,
-    /// Empty if a filter is set that the counts cannot follow.
+    /// The jobs in each state. Empty during a search or with a tenant, which the counts ignore.
     counts: Vec<StateCount>,
     groups: ErrorGroups,
 }
@@ -130,6 +130,7 @@ pub(super) async fn page(
     let admin = caller.redacted();
     let filter = params.filter()?;
     let search = params.search();
+
     let list = async {
         let found = admin.search_jobs(&filter, &search).await?;
         let unfinished: Vec<i64> =
@@ -137,16 +138,19 @@ pub(super) async fn page(
         let arguments = admin.job_arguments(&found.items).await?;
         Ok::<_, Problem>((found, arguments, admin.waiting(&unfinished).await?))
     };
+
     let counts = async {
         let subscription = filter.subscription.as_deref();
         let queue = filter.queue.as_deref();
-        match search.is_empty() && filter.tenant.is_none() {
-            true => admin.job_counts(subscription, queue).await.map_err(Problem::from),
-            false => Ok(Vec::new()),
+        if search.is_empty() && filter.tenant.is_none() {
+            admin.job_counts(subscription, queue).await.map_err(Problem::from)
+        } else {
+            Ok(Vec::new())
         }
     };
     let ((found, arguments, waiting), counts, groups) =
         tokio::try_join!(list, counts, errors::load(&caller, &filter, &search))?;
+
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
     let data = PageData { found, waiting, arguments, counts, groups };
     Ok(frame.page(Section::Jobs, "Jobs", &view(&frame, &params, &data)))
@@ -194,27 +198,32 @@ fn list(frame: &Frame, params: &Params, data: &PageData) -> Markup {
     if found.items.is_empty() && found.next.is_none() {
         return empty(params);
     }
+
     let mut table = Table::new(&["Job", "State", "About", "Attempt", "When"]).brief();
     for job in &found.items {
         table.row(row(frame, job, data));
     }
+
     let newest = params.before.map(|_| params.address(&params.state, ""));
     let older = found.next.map(|next| params.address(&params.state, &next.to_string()));
     let note = match scan_note(found, JobFilter::default().limit) {
         note if note.is_empty() || !params.reads_payloads() => note,
         _ => "Only 10,000 jobs were searched; older ones may also match.",
     };
+
     let rows = html! {
         div .paper .rows { (table.render("Jobs, newest first")) (pager(newest, older, note)) }
     };
-    match frame.may_act && !found.items.is_empty() {
-        true => selection::form(frame, params, &found.items, &rows),
-        false => rows,
+    if frame.may_act && !found.items.is_empty() {
+        selection::form(frame, params, &found.items, &rows)
+    } else {
+        rows
     }
 }
 
 fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
-    // For these two reasons, the time already says everything.
+    // A job that waits for its due time or its backoff gets no sentence, since the row shows when
+    // it is due.
     let waiting = data
         .waiting
         .get(&job.id)

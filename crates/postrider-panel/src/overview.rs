@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use axum::response::Html;
 use maud::{Markup, html};
-use postrider::admin::{Rate, VacuumHolder};
+use postrider::admin::{
+    JobTotals, Overview, QueueInfo, Rate, SubscriptionInfo, Throughput, VacuumHolder,
+};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
@@ -22,7 +24,7 @@ use super::query::PageQuery;
 use super::{attention, display};
 
 /// Transactions that block vacuum for less time are normal activity, like this page's queries.
-const HELD_MS_MIN: i64 = 1_000;
+const BLOCKING_MS_MIN: i64 = 1_000;
 
 /// The page's query parameters.
 #[derive(Debug, Deserialize)]
@@ -31,35 +33,59 @@ pub(super) struct Params {
     span: Span,
 }
 
+/// What the page reads from the database, apart from the concerns.
+struct Figures {
+    /// The rates of the last minute.
+    recent: Vec<Rate>,
+    /// The rates of the charts.
+    rates: Vec<Rate>,
+    throughput: Vec<Throughput>,
+    has_endpoints: bool,
+    subscriptions: Vec<SubscriptionInfo>,
+    queues: Vec<QueueInfo>,
+    overview: Overview,
+    totals: JobTotals,
+}
+
+impl Figures {
+    async fn load(caller: &As<Viewer>, span: Span) -> Result<Self, Problem> {
+        let admin = caller.redacted();
+        let (span, step) = span.times();
+        Ok(Self {
+            recent: admin.rates(Duration::from_secs(70), Duration::from_secs(10)).await?,
+            rates: admin.rates(span, step).await?,
+            throughput: admin.throughput().await?,
+            has_endpoints: !caller.redacted_endpoints().list(None, 1).await?.items.is_empty(),
+            subscriptions: admin.subscriptions_at_a_glance().await?,
+            queues: admin.queues().await?,
+            overview: admin.overview().await?,
+            totals: admin.job_totals(None).await?,
+        })
+    }
+}
+
 pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let admin = caller.redacted();
-    let (span, step) = params.span.times();
-    // Two halves of about equal cost. More connections would mean more cold caches.
-    let figures = async {
-        let recent = admin.rates(Duration::from_secs(70), Duration::from_secs(10)).await?;
-        let rates = (recent, admin.rates(span, step).await?, admin.throughput().await?);
-        let has_endpoints = !caller.redacted_endpoints().list(None, 1).await?.items.is_empty();
-        let routes =
-            (admin.subscriptions_at_a_glance().await?, admin.queues().await?, has_endpoints);
-        Ok((admin.overview().await?, admin.job_totals(None).await?, routes, rates))
-    };
-    let ((overview, totals, routes, rates), attention) =
-        tokio::try_join!(Box::pin(figures), caller.attention())?;
-    let (subscriptions, queues, has_endpoints) = routes;
-    let (recent, rates, throughput) = rates;
+    // The figures and the concerns cost about the same, so they are read side by side. Using more
+    // than two connections would add more cold caches.
+    let figures = Box::pin(Figures::load(&caller, params.span));
+    let (figures, attention) = tokio::try_join!(figures, caller.attention())?;
     let frame = Frame::of(&caller).await?;
+
+    let Figures { subscriptions, has_endpoints, queues, throughput, .. } = &figures;
     let summary = Summary {
-        overview: &overview,
+        overview: &figures.overview,
         attention: &attention,
-        subscriptions: &subscriptions,
-        flows: &flow::flows(&subscriptions, has_endpoints, &queues, &throughput, &attention),
-        totals: &totals,
-        recent: &recent,
+        subscriptions,
+        flows: &flow::flows(subscriptions, *has_endpoints, queues, throughput, &attention),
+        totals: &figures.totals,
+        recent: &figures.recent,
     };
-    Ok(frame.page(Section::Overview, "Overview", &view(&frame, &summary, &rates, params.span)))
+
+    let body = view(&frame, &summary, &figures.rates, params.span);
+    Ok(frame.page(Section::Overview, "Overview", &body))
 }
 
 fn view(frame: &Frame, summary: &Summary<'_>, rates: &[Rate], span: Span) -> Markup {
@@ -104,6 +130,7 @@ fn charts(rates: &[Rate]) -> Markup {
                     second one.";
         return empty_state("No samples yet", text, &[]);
     }
+
     let times: Vec<_> = rates.iter().map(|rate| rate.at).collect();
     let line = |name, value: fn(&Rate) -> Option<f64>| Line {
         name,
@@ -129,7 +156,7 @@ fn charts(rates: &[Rate]) -> Markup {
 
 fn vacuum(holders: &[VacuumHolder]) -> Markup {
     let mut table = Table::new(&["Blocker", "Duration", "Transactions"]);
-    let long = |holder: &&VacuumHolder| holder.held_ms.is_none_or(|ms| ms >= HELD_MS_MIN);
+    let long = |holder: &&VacuumHolder| holder.held_ms.is_none_or(|ms| ms >= BLOCKING_MS_MIN);
     for holder in holders.iter().filter(long) {
         let known = [holder.application.as_str(), holder.detail.as_str()];
         let known: Vec<&str> = known.into_iter().filter(|text| !text.is_empty()).collect();
@@ -139,6 +166,7 @@ fn vacuum(holders: &[VacuumHolder]) -> Markup {
             html! { (display::number(holder.transactions)) },
         ]);
     }
+
     html! { @if !table.is_empty() {
         div .head { h2 { "Vacuum blockers" } span .note { "oldest first" } }
         div .paper .rows { (table.render("Vacuum blockers, oldest first")) }

@@ -53,6 +53,7 @@ impl Table {
             .enumerate()
             .filter(|(index, _)| has_content(*index))
             .collect();
+
         html! {
             table class=[self.class] {
                 caption .unseen { (caption) }

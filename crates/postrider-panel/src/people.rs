@@ -32,6 +32,7 @@ fn view(frame: &Frame, params: &Params, tokens: &Page<TokenInfo>) -> Markup {
     people.retain(|token| token.revoked_at.is_none() && token.expires_at > frame.now);
     people.retain(|token| token.name.starts_with(PERSON_PREFIX));
     people.sort_by_key(|token| &token.name);
+
     let mut table = Table::new(&["Person", "Role", "Signed in", "Sessions end", ""]);
     for TokenInfo { name, role, used_at, expires_at, .. } in people {
         let action = address("/people/sign-out", &[("name", name)]);
@@ -43,6 +44,7 @@ fn view(frame: &Frame, params: &Params, tokens: &Page<TokenInfo>) -> Markup {
             button(&frame.csrf, &action, "End sessions", ButtonStyle::Danger, name),
         ]);
     }
+
     let newest = params.before.map(|_| "/people".to_owned());
     let older = tokens.next.map(|next| format!("/people?before={next}"));
     html! {

@@ -20,6 +20,7 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let all = caller.redacted().periodic_jobs().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
+
     let body = html! {
         div .top { h1 { "Periodic jobs" }
             @if frame.may_act { div .acts {
@@ -51,6 +52,7 @@ pub(super) async fn one(
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let values = info.values();
     let warnings = values.clone().into_periodic().map(|job| job.warnings()).unwrap_or_default();
+
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" {
@@ -91,6 +93,7 @@ fn list(frame: &Frame, all: &[PeriodicInfo]) -> Markup {
             html! { @if frame.may_act { (actions(frame, info)) } },
         ]);
     }
+
     html! { div .paper .rows { (table.render("Periodic jobs, by name")) } }
 }
 

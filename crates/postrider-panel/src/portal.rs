@@ -78,6 +78,7 @@ impl Frame {
     /// Renders a page in the section with the path `current`.
     fn page_in(&self, current: &str, title: &str, body: &Markup) -> Html<String> {
         let sections = [(self.base.clone(), "Endpoints"), (self.catalogue(), "Event types")];
+
         let page = html! {
             (head(&self.portal, self.logo.as_ref(), title))
             body {
@@ -141,7 +142,7 @@ pub(super) fn router(web: &Web) -> Router<Web> {
         .route("/portal/{token}/types", get(catalogue::list))
         .route("/portal/{token}/types/{name}", get(catalogue::detail))
         .layer(from_fn_with_state(web.clone(), frame_pages))
-        // Applications that embed the portal add parameters of their own to its link.
+        // Unknown parameters are ignored, because applications that embed the portal add their own.
         .layer(Extension(IgnoreUnknown))
         .route(STYLE, get(style))
         .route(LOGO, get(logo))
@@ -184,7 +185,7 @@ pub(super) fn error_page(
     title: &str,
     message: &Markup,
 ) -> Response {
-    // An expired link leads nowhere.
+    // The page for a refused link does not link to the endpoints, which would be refused too.
     let base = portal.base.as_deref().filter(|_| status != StatusCode::FORBIDDEN);
     let page = html! {
         (head(&portal.settings, portal.logo.as_ref(), title))

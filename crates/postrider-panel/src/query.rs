@@ -36,7 +36,7 @@ impl<T: DeserializeOwned> FromRequestParts<Web> for PageQuery<T> {
 
 fn check<T: DeserializeOwned>(query: &str) -> Result<(), Problem> {
     let mut known = Vec::new();
-    // This always fails, after it has noted the names.
+    // Deserializing from `FieldNames` always fails, but only after it has noted the field names.
     let _ = T::deserialize(FieldNames(&mut known));
     check_names(query, known)
 }
@@ -49,11 +49,13 @@ fn check_names(query: &str, mut known: Vec<&str>) -> Result<(), Problem> {
             || known.contains(&name)
             || TRACKING.iter().any(|prefix| name.starts_with(prefix))
     };
+
     let mut names = form_urlencoded::parse(query.as_bytes()).map(|(name, _)| name);
     let Some(name) = names.find(|name| !is_accepted(name)) else { return Ok(()) };
-    let hint = match known.is_empty() {
-        true => "remove it from the address; this page has no filters".to_owned(),
-        false => format!("remove it from the address, or use one of: {}", known.join(", ")),
+    let hint = if known.is_empty() {
+        "remove it from the address; this page has no filters".to_owned()
+    } else {
+        format!("remove it from the address, or use one of: {}", known.join(", "))
     };
     let detail = format!("this page has no filter `{}`", display::truncate(&name, 40));
     Err(Problem::invalid("query", detail).hint(hint))

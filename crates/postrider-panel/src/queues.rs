@@ -57,6 +57,7 @@ pub(super) async fn page(
     let is_one = !params.name.is_empty();
     all.retain(|status| !is_one || status.queue.name == params.name);
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
+
     let body = html! {
         div .top { h1 { "Queues" }
             @if is_one { div .acts { a .button href="/queues" { "All queues" } } }
@@ -97,6 +98,7 @@ fn list(frame: &Frame, all: &[QueueStatus], params: &Params) -> Markup {
             } },
         ]);
     }
+
     if table.is_empty() {
         let text = "A queue exists as soon as a subscription or job kind names it.";
         return empty_state(
@@ -105,6 +107,7 @@ fn list(frame: &Frame, all: &[QueueStatus], params: &Params) -> Markup {
             &["postrider jobs declare report --queue slow"],
         );
     }
+
     let page = |offset: &str| address("/queues", &[("offset", offset)]);
     html! { div .paper .rows {
         (table.render("Queues, by name")) (offset_pager(params.offset, PAGE_SIZE, all.len(), page))
@@ -167,6 +170,7 @@ pub(super) async fn limit(
         let problem = "the limit must be a whole number between 1 and 100,000";
         return Err(Problem::invalid("running_max", problem));
     };
+
     caller.redacted().limit_queue(&name, Some(limit)).await?;
     Ok(flash::redirect(&shown.address("/queues"), "limited"))
 }

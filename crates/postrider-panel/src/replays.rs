@@ -24,6 +24,7 @@ pub(super) async fn section(
         Some(_) => filter.limit = 5,
         None => filter.unfinished = true,
     }
+
     let page = admin.replays(&filter).await?;
     let mut table = Table::new(&["Replay", "Subscription", "State", "Progress", "Events", ""]);
     for replay in &page.items {
@@ -37,6 +38,7 @@ pub(super) async fn section(
             actions(frame, replay),
         ]);
     }
+
     Ok(html! { section #replays data-live { @if !table.is_empty() {
         div .head { h2 { "Replays" }
             @if page.next.is_some() { span .note { "the latest " (filter.limit) } } }
@@ -78,6 +80,7 @@ fn selection(replay: &Replay) -> Markup {
         replay.missed_only.then(|| "missed only".to_owned()),
         replay.rate.map(|rate| format!("{rate} per second")),
     ];
+
     html! { span {
         "Since " (since.as_deref().unwrap_or("the beginning"))
         @for limit in limits.iter().flatten() { span .sub { (display::truncate(limit, 80)) } }

@@ -55,9 +55,11 @@ pub(super) async fn page(
         Err(error) if error.kind() == ErrorKind::Invalid => (None, Some(error)),
         preview => (preview?, None),
     };
+
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
     let may_set = caller.may(Role::Admin);
     let deleting = current.rules.iter().any(|rule| rule.glob.as_str() == params.delete);
+
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/events" { "Events" } " / Retention" }
@@ -114,6 +116,7 @@ fn rules(retention: &Retention, caption: &str, may_delete: bool) -> Markup {
             } },
         ]);
     }
+
     html! {
         p .lead { "Events take " (format_bytes(retention.stored_bytes))
             @if retention.projected_bytes == 0 { ". There are no recent events to estimate from." }

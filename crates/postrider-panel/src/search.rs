@@ -39,11 +39,13 @@ pub(super) async fn page(
         found = caller.search(text).await?;
         names = caller.redacted().search_names(text, NAMES_MAX as i64 + 1).await?;
     }
+
     let frame = Frame::of(&caller).await?;
     let names = names_view(&names);
     if let ([only], [], "") = (&*found.by_id, &*found.items, &*names.0) {
         return Ok(Redirect::to(&path(&frame, only)).into_response());
     }
+
     let items = Vec::from_iter(found.by_id.iter().chain(&found.items));
     let body = html! {
         div .top { h1 { "Search" }

@@ -113,6 +113,7 @@ fn view(frame: &Frame, sink: &Sink<'_>, form: &SettingsForm) -> Html<String> {
             small .soft { "Empty for new events only, or " (crate::parts::prose(SINCE_HELP)) }
         }
     };
+
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" {
@@ -136,8 +137,10 @@ fn input(setting: &Setting, values: &str) -> Markup {
         SettingKind::Flag => &["false", "true"],
         _ => &[],
     };
-    // A URL with a password has to be typed again.
+
+    // A URL with a login is not shown again, because it may contain a password.
     let has_login = matches!(setting.kind, SettingKind::Url(_)) && values.contains('@');
+
     html! { div .setting {
         label { (setting.name) @if setting.required { " (required)" }
             @if setting.kind == SettingKind::Secret {

@@ -27,6 +27,7 @@ pub(super) async fn page(
     let all = caller.sources().list().await?;
     let all = Vec::from_iter(all.into_iter().map(|source| caller.with_own_path(source)));
     let frame = Frame::of(&caller).await?.with_flash(did.code());
+
     let body = html! {
         div .top { h1 { "Sources" }
             @if frame.may_act { div .acts { a .button href="/declare/source" { "New source" } } }
@@ -58,6 +59,7 @@ fn list(frame: &Frame, all: &[WebhookSource]) -> Markup {
             } } },
         ]);
     }
+
     html! { div .paper .rows { (table.render("Sources, by name")) } }
 }
 
@@ -68,12 +70,14 @@ pub(super) async fn one(
 ) -> Result<Html<String>, Problem> {
     let source = caller.with_own_path(caller.sources().get(&name).await?);
     let frame = Frame::of(&caller).await?.with_flash(did.code());
+
     let details = facts([
         ("Path", html! { code { (source.path) } }),
         ("Event types", html! { code { (source.glob()) } }),
         ("Old secret expires", time_or_none(source.old_secret_expires_at, frame.now)),
         ("Created", time(source.created_at, frame.now)),
     ]);
+
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/sources" { "Sources" } " / " (name) }
@@ -116,6 +120,7 @@ fn outcomes(frame: &Frame, source: &WebhookSource) -> Markup {
             html! { @if let Some(why) = &one.reason { span { (prose(&display::sentence(why))) } } },
         ]);
     }
+
     html! {
         div .head { h2 { "Requests" } }
         div .paper .rows { (table.render("Requests by outcome, latest first")) }
@@ -130,6 +135,7 @@ pub(super) async fn confirm_delete(
     let frame = Frame::of(&caller).await?;
     let title = "Delete this source?";
     let action = path(&name) + "/delete";
+
     let body = html! {
         div .top { h1 { (title) } }
         div .paper .pad .ask {

@@ -36,6 +36,7 @@ pub(super) async fn page(
     let ((mut all, rates), attention) =
         tokio::try_join!(all, caller.redacted().subscription_attention(None))?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
+
     let frame = Frame::of(&caller).await?;
     let brokers = caller.redacted().sinks().iter().map(|sink| sink.kind);
     let sinks = [SinkKind::Handler, SinkKind::Pull].into_iter().chain(brokers);
@@ -103,6 +104,7 @@ fn list(
         "Queue",
         "State",
     ]);
+
     for info in all {
         let declared = &info.declared;
         let globs: Vec<&str> = declared.globs.iter().map(Glob::as_str).collect();
@@ -123,6 +125,7 @@ fn list(
             status(info, attention),
         ]);
     }
+
     html! { div .paper .rows { (table.render(caption)) } }
 }
 
@@ -199,6 +202,7 @@ pub(super) async fn one(
     let attention = caller.redacted().subscription_attention(Some(&name));
     let attention = async { attention.await.map_err(Problem::from) };
     let ((figures, info), attention) = tokio::try_join!(Box::pin(own), attention)?;
+
     let frame = Frame::of(&caller).await?.with_flash(did.as_deref());
     let latest = replays::section(caller.redacted(), &frame, Some(&name)).await?;
     let body = detail(&frame, &info, &attention, &figures, &latest);

@@ -1,4 +1,4 @@
-//! The workers: where each runs, what it serves, and the jobs that it holds.
+//! The workers: where each runs, what it serves, and the jobs that it has leased.
 
 use axum::response::Html;
 use maud::{Markup, html};
@@ -79,6 +79,7 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let all = caller.redacted().workers().await?;
     let frame = Frame::of(&caller).await?;
+
     let body = html! {
         div .top { h1 { "Workers" } }
         p .lead { "The processes that run jobs. A lost one stays here for an hour." }
@@ -100,11 +101,13 @@ fn list(frame: &Frame, params: &Params, all: &[WorkerInfo]) -> Markup {
         let text = "Jobs wait until a process runs them. Start your application, or a server:";
         return empty_state("No worker is running", text, &["postrider serve"]);
     }
+
     let under = |tab: Option<Tab>| {
         all.iter()
             .filter(move |one| params.matches(one) && tab.is_none_or(|tab| tab == Tab::of(one)))
     };
     let shown = Vec::from_iter(under(params.state).skip(params.offset).take(PAGE_SIZE));
+
     html! {
         nav aria-label="States" { ul .tabs { @for tab in [None, Some(Tab::Alive), Some(Tab::Lost)] {
             @let at_least = i64::try_from(under(tab).count()).unwrap_or(i64::MAX);
@@ -161,9 +164,10 @@ fn jobs(frame: &Frame, worker: &WorkerInfo) -> Markup {
     if jobs.is_empty() && running.exact {
         return html! { p .soft { "No running jobs" } };
     }
+
     let (first, rest) = jobs.split_at(jobs.len().min(JOBS_SHOWN));
     let [first_list, rest_list] = [first, rest].map(|jobs| {
-        html! { ul .held { @for job in jobs {
+        html! { ul .leased { @for job in jobs {
             @let ms = i64::try_from((frame.now - job.started_at).whole_milliseconds());
             li {
                 a href=(format!("/jobs/{}", job.id)) { "Job " (frame.id(job.id)) }
@@ -172,13 +176,14 @@ fn jobs(frame: &Frame, worker: &WorkerInfo) -> Markup {
             }
         } } }
     });
+
     html! {
         h3 { (display::count(*running))
             @if worker.ended_at.is_some() { " waiting for rescue" } @else { " running" } }
         (first_list)
         @if !rest.is_empty() {
-            // With an id, it stays open when the page updates.
-            details id={ "held-" (worker.started_at.unix_timestamp_nanos()) } {
+            // The script keeps an element with an id open when it updates the page.
+            details id={ "leased-" (worker.started_at.unix_timestamp_nanos()) } {
                 summary { "Show " (rest.len()) " more" } (rest_list)
             }
         }

@@ -84,16 +84,12 @@ struct Bulk {
 impl Bulk {
     fn read(self) -> Result<(BulkAction, JobSelection), Problem> {
         let action = self.action.read(self.run_at)?;
-        let states: Result<Vec<_>, _> = self.states.iter().map(|word| word.parse()).collect();
-        let subscription = self.subscription;
-        let tenant = self.tenant;
-        let error = self.error;
         let created_before = self.created_before.map(|at| in_utc("created_before", at));
         let created_before = created_before.transpose()?;
-        let after = self.after;
-        let states = states?;
-        let selection = JobSelection { subscription, states, tenant, error, created_before, after };
-        Ok((action, selection))
+        let states = self.states.iter().map(|word| word.parse()).collect::<Result<_, _>>()?;
+
+        let Self { subscription, tenant, error, after, .. } = self;
+        Ok((action, JobSelection { subscription, states, tenant, error, created_before, after }))
     }
 }
 

@@ -64,6 +64,7 @@ async fn list(
         before: params.before,
         limit: params.limit.unwrap_or(50),
     };
+
     let event = params.event.map(|event| event.parse()).transpose()?;
     let search = DeliverySearch::default().event(event).subject(params.subject);
     let page =
@@ -106,6 +107,7 @@ async fn redeliver(
         Some(key) => caller.redacted_endpoints().redeliver_once(id, &key).await?,
         None => caller.redacted_endpoints().redeliver(id).await?,
     };
+
     let why = match recalled {
         Recalled::NotWanted => {
             "the endpoint is disabled or no longer matches this event, or it was erased".into()
@@ -168,6 +170,7 @@ async fn recover(caller: As<Operator>, Body(body): Body<Recover>) -> Result<Json
         within: Some(WITHIN),
         ..Recovery::new(body.which, in_utc("since", body.since)?)
     };
+
     Ok(Json(caller.redacted_endpoints().resend(body.endpoint, &recovery, |_| ()).await?))
 }
 

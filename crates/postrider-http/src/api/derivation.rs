@@ -51,35 +51,13 @@ pub fn derive_document() -> String {
         all.merge((resource.describe)());
     }
     let mut document = About::openapi().nest("/v1", all);
-
-    let bearer = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
-        "A token from `postrider tokens create`. Until the first token is created, requests from \
-         localhost need none.",
-    ));
-    let components = document.components.get_or_insert_default();
-    let scheme = RefOr::T(SecurityScheme::Http(bearer.build()));
-    components.security_schemes.insert("token".into(), scheme);
-    let none: [&str; 0] = [];
-    document.security = Some(vec![SecurityRequirement::new("token", none)]);
+    require_token(&mut document);
     for item in document.paths.paths.values_mut() {
         operations(item).for_each(complete);
     }
 
     let mut document = serde_json::to_value(&document).expect(SERIALIZABLE);
-    super::schemas::describe(&mut document["components"]["schemas"]);
-    // The Rust type cannot grow, so the route of a job adds these optional fields to it.
-    if let Some(parts) = document["components"]["schemas"]["JobDetail"]["allOf"].as_array_mut() {
-        parts.push(json!({ "$ref": "#/components/schemas/JobContext" }));
-    }
-    for name in extended(&document) {
-        if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
-            schema.remove("additionalProperties");
-        }
-    }
-    for (alias, name) in ALIASES {
-        let reference = format!("#/components/schemas/{name}");
-        document["components"]["schemas"][alias] = json!({ "$ref": reference, "deprecated": true });
-    }
+    complete_schemas(&mut document);
     strip_rustdoc(&mut document);
     open_enums::open(&mut document);
     limits::declare(&mut document);
@@ -87,6 +65,41 @@ pub fn derive_document() -> String {
     let mut text = serde_json::to_string_pretty(&document).expect(SERIALIZABLE);
     text.push('\n');
     text
+}
+
+/// Declares that every operation takes a bearer token.
+fn require_token(document: &mut OpenApi) {
+    let bearer = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
+        "A token from `postrider tokens create`. Until the first token is created, requests from \
+         localhost need none.",
+    ));
+    let components = document.components.get_or_insert_default();
+    let scheme = RefOr::T(SecurityScheme::Http(bearer.build()));
+    components.security_schemes.insert("token".into(), scheme);
+
+    let no_scopes: [&str; 0] = [];
+    document.security = Some(vec![SecurityRequirement::new("token", no_scopes)]);
+}
+
+/// Makes the changes to the schemas that cannot be derived from their Rust types.
+fn complete_schemas(document: &mut Value) {
+    super::schemas::describe(&mut document["components"]["schemas"]);
+
+    // The released struct `JobDetail` cannot get fields, so a job's route sends `JobContext` too.
+    if let Some(parts) = document["components"]["schemas"]["JobDetail"]["allOf"].as_array_mut() {
+        parts.push(json!({ "$ref": "#/components/schemas/JobContext" }));
+    }
+
+    for name in extended(document) {
+        if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
+            schema.remove("additionalProperties");
+        }
+    }
+
+    for (alias, name) in ALIASES {
+        let reference = format!("#/components/schemas/{name}");
+        document["components"]["schemas"][alias] = json!({ "$ref": reference, "deprecated": true });
+    }
 }
 
 /// Why serializing the document cannot fail.

@@ -65,7 +65,7 @@ mod tests {
             parts.filter(|part| part.is_object()).flat_map(|part| within(part, at)).collect();
         closed.extend(fields.flat_map(|(name, field)| within(field, &format!("{at}.{name}"))));
 
-        // An alternative that takes any string in some place opens the enums in that place.
+        // An alternative that takes any string at some path opens the enums at that path.
         let is_any_string = |part: &Value| part["type"] == "string" && part.get("enum").is_none();
         let mut opened = Vec::new();
         for variant in variants("anyOf") {
@@ -75,7 +75,7 @@ mod tests {
             opened.extend(strings.map(|(name, _)| format!("{at}.{name}")));
         }
         let alternatives = variants("anyOf").flat_map(|variant| within(variant, at));
-        closed.extend(alternatives.filter(|place| !opened.contains(place)));
+        closed.extend(alternatives.filter(|path| !opened.contains(path)));
         closed
     }
 

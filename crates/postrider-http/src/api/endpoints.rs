@@ -261,6 +261,7 @@ async fn rotate(
     if overlap_s > OVERLAP_MAX_S {
         return Err(Problem::invalid("overlap_s", format!("overlap_s: at most {OVERLAP_MAX_S}")));
     }
+
     let overlap = Duration::from_secs(overlap_s);
     let secret = caller.redacted_endpoints().rotate_secret(id, overlap, secret.as_deref()).await?;
     Ok(Json(NewSecret { secret }))

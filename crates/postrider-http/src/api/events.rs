@@ -88,11 +88,13 @@ impl NewEventBody {
             let problem = Problem::invalid("body", "body: the API records JSON in `data` only");
             return Err(problem.hint("record bytes in SQL or with: postrider record --ndjson"));
         }
+
         let is_copy = input::is_printed_event(self.seq, self.occurred_at.as_deref())?;
         if self.printed_database.is_some() && !is_copy {
             let problem = Problem::invalid("database", "database: is not a field of an event");
             return Err(problem.hint("name the database in the path: /db/NAME/v1/events"));
         }
+
         // Generated clients send null for a field that was left out.
         if let Some(data) = self.data.filter(|data| is_copy || data.get() != "null") {
             event = event.raw_json(data);
@@ -103,6 +105,7 @@ impl NewEventBody {
         if let Some(tenant) = self.tenant {
             event = event.tenant(tenant)?;
         }
+
         let mut headers = self.headers.unwrap_or_default();
         if is_copy {
             input::remove_own_headers(&mut headers);
@@ -110,9 +113,11 @@ impl NewEventBody {
         for (name, value) in trace.missing_in(&headers).into_iter().chain(headers) {
             event = event.header(name, value)?;
         }
+
         if let Some(id) = self.id {
             event = event.id(id);
         }
+
         event.check()?;
         Ok(event)
     }
@@ -171,6 +176,7 @@ async fn record(
     let timeout = wait::timeout(wait.or(handled_by.is_some().then_some(wait::MAX_S)))?;
     new.id = new.id.or(caller.event_ids(&idempotency, 1).await?.pop());
     let event = new.event(&RequestTrace::of(&headers))?;
+
     // Only callers who may list subscriptions learn that this one does not exist. To a producer, it
     // looks like a subscription that does not match the event.
     if let Some(name) = &handled_by
@@ -179,9 +185,11 @@ async fn record(
     {
         return Err(Problem::not_found(format!("there is no subscription `{name}`")));
     }
+
     let ids = caller.redacted().record(&[event]).await?;
     let id = ids.first().copied().ok_or_else(|| Problem::bug("an event without an id"))?;
     let mut recorded = Recorded { id, fanned_out: None, handled: None };
+
     let waits = !timeout.is_zero() || handled_by.is_some();
     if waits && caller.listed().is_some() {
         let ended = caller.poll(timeout, || outcome(&caller, id, handled_by.as_deref())).await;
@@ -193,6 +201,7 @@ async fn record(
         // A caller who lost access while waiting gets the event's id but not its outcome.
         (recorded.fanned_out, recorded.handled) = caller.wait(ended).await.unwrap_or_default();
     }
+
     Ok((StatusCode::CREATED, Json(recorded)))
 }
 
@@ -232,6 +241,7 @@ async fn await_event(
             }
         }
     }
+
     let ended = wait::result(web.observer().await_fanout(&[id], timeout).await);
     (ended.map(|ended| ended == Awaited::Done(())), None)
 }
@@ -257,6 +267,7 @@ async fn record_many(
     for (new, id) in new.iter_mut().zip(ids) {
         new.id = new.id.or(Some(id));
     }
+
     let trace = RequestTrace::of(&headers);
     let events: Result<Vec<NewEvent>, Problem> =
         new.into_iter().map(|new| new.event(&trace)).collect();
@@ -314,6 +325,7 @@ async fn list(
         limit: params.limit.unwrap_or(50),
         look_max: Some(super::SCAN_MAX),
     };
+
     let search = EventSearch::default().key(params.key).error(params.error);
     Ok(Json(caller.redacted().event_page(&filter, &search).await?))
 }

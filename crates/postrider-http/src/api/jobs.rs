@@ -82,6 +82,7 @@ async fn enqueue(
     let job = job_of(new, &RequestTrace::of(&headers))?;
     let key = caller.request_key(&idempotency, "job").await?;
     let enqueued = caller.redacted().enqueue_request(&job, key.as_ref()).await?;
+
     let mut response = EnqueueResponse { enqueued, ended: None };
     if caller.listed().is_some() && !timeout.is_zero() {
         response.ended = caller.poll(timeout, || final_state(&caller, enqueued.job_id())).await;
@@ -93,6 +94,7 @@ async fn enqueue(
             response.ended = Some(state);
         }
     }
+
     Ok((StatusCode::CREATED, Json(response)))
 }
 
@@ -130,12 +132,14 @@ async fn enqueue_many(
         let hint = "give each job `unique_by`, or enqueue them one by one";
         return Err(Problem::invalid("idempotency-key", detail).hint(hint));
     }
+
     let trace = RequestTrace::of(&headers);
     let jobs = (1..).zip(new).map(|(position, new): (usize, Given<JobRequest>)| {
         job_of(new, &trace).map_err(|invalid| {
             Problem::invalid(invalid.field(), format!("job {position} of the batch: {invalid}"))
         })
     });
+
     let jobs = jobs.collect::<Result<Vec<JobRequest>, Problem>>()?;
     Ok((StatusCode::CREATED, Json(caller.redacted().enqueue_requests(&jobs).await?)))
 }

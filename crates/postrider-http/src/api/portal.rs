@@ -59,6 +59,7 @@ async fn create_portal_link(
         let detail = format!("lifetime_s: must be between {min} and {max}");
         return Err(Problem::invalid("lifetime_s", detail));
     }
+
     let lifetime = Duration::from_secs(new.lifetime_s);
     Ok((StatusCode::CREATED, Json(caller.portal_link(&new.tenant, lifetime).await?)))
 }

@@ -122,6 +122,7 @@ impl From<PulledDelivery> for LeasedEvent {
         let Pulled { receipt, attempt, is_replay, mut event } = pulled;
         // A reserved header would keep the client from recording the event again.
         event.headers.remove(postrider::REPLAY_ID_HEADER);
+
         let is_in_lane = receipt.is_in_lane();
         Self {
             receipt: receipt.to_string(),
@@ -165,6 +166,7 @@ async fn pull(
     let pulls = caller.pulls();
     let name = name.as_str();
     let may_handle = body.worker.is_some() && caller.may_handle().await?(name);
+
     let fetch = |request: PullRequest| async move {
         match body.worker {
             Some(worker) => {
@@ -173,6 +175,7 @@ async fn pull(
             None => pulls.pull_deliveries(name, &request).await,
         }
     };
+
     let receipt = |delivery: &PulledDelivery| delivery.pulled.receipt;
     let pulled = long_poll(&web, &caller, &body, fetch, receipt).await?;
     let events: Vec<LeasedEvent> = pulled.into_iter().map(LeasedEvent::from).collect();
@@ -201,9 +204,11 @@ async fn pull_jobs(
         return Err(Problem::invalid("jobs_max", detail));
     }
     let options = PullOptions { events_max: jobs_max, lease_ms, wait_ms, worker };
+
     let pulls = caller.pulls();
     let name = name.as_str();
     let may_handle = worker.is_some() && caller.may_handle().await?(name);
+
     let fetch = |request: PullRequest| async move {
         match worker {
             Some(worker) => {
@@ -212,6 +217,7 @@ async fn pull_jobs(
             None => pulls.pull_jobs(name, &request).await,
         }
     };
+
     let jobs = long_poll(&web, &caller, &options, fetch, |job: &PulledJob| job.receipt).await?;
     Ok(web.budget().respond(&jobs).await)
 }
@@ -232,27 +238,31 @@ async fn long_poll<T, F: Future<Output = Result<Vec<T>, postrider::Error>>>(
         return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "busy", detail)
             .hint("try again in a moment"));
     }
+
     let events_max = body.events_max;
     let lease = lease(body.lease_ms)?;
     let until = Instant::now() + Duration::from_millis(body.wait_ms);
     loop {
-        // In a listed database the wait is between the fetches, where it needs no connection.
+        // In a listed database, a fetch does not wait: `Scope::pause` does, without a connection.
         let left = match caller.listed() {
             Some(_) => Duration::ZERO,
             None => until.saturating_duration_since(Instant::now()),
         };
         let request = PullRequest { events_max, lease, wait: left.min(RECHECK_INTERVAL) };
         let pulled = fetch(request).await?;
+
         if let Some(scope) = caller.listed().filter(|_| pulled.is_empty()) {
             if scope.pause(until.into()).await? {
                 continue;
             }
             return caller.check_again().await.map(|()| pulled);
         }
+
         if pulled.is_empty() && left > RECHECK_INTERVAL {
             caller.check_again().await?;
             continue;
         }
+
         if let Err(problem) = caller.check_again().await {
             let receipts: Vec<Receipt> = pulled.iter().map(receipt).collect();
             caller.redacted().return_unseen(&receipts).await?;

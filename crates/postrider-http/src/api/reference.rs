@@ -40,16 +40,18 @@ fn body(message: &Value) -> String {
 fn describe(page: &mut Page, operation: &Value, role: &str) {
     page.add(format!("{} Role: `{role}`.", sentence(text(&operation["summary"]))));
     page.add(schema::description(operation));
+
     let parameters = items(&operation["parameters"]).map(|parameter| {
         let value = &parameter["schema"];
-        let place = text(&parameter["in"]);
-        let is_required = parameter["required"] == true && place != "path";
+        let location = text(&parameter["in"]);
+        let is_required = parameter["required"] == true && location != "path";
         let required = if is_required { "Required. " } else { "" };
         let meaning = format!("{required}{}{}", schema::meaning(parameter), schema::rules(value));
         let name = schema::name(value).replace(" or null", "");
-        [code(text(&parameter["name"])), place.to_owned(), name, meaning]
+        [code(text(&parameter["name"])), location.to_owned(), name, meaning]
     });
     page.table(["Parameter", "In", "Type", "Meaning"], parameters);
+
     let request = operation.get("requestBody").map(|it| format!("- **Request:** {}", body(it)));
     let responses = entries(&operation["responses"]).filter(|(status, _)| *status != "default");
     let responses = responses.map(|(status, response)| {
@@ -63,6 +65,7 @@ fn describe(page: &mut Page, operation: &Value, role: &str) {
 fn the_page_has_every_operation_and_schema() {
     let document: Value = serde_json::from_str(super::DOCUMENT).unwrap();
     let handlers = sources("crates/postrider-http/src/api");
+
     let mut by_tag = BTreeMap::<&str, Vec<_>>::new();
     for (path, item) in entries(&document["paths"]) {
         let mut methods = Vec::from_iter(entries(item));
@@ -71,11 +74,13 @@ fn the_page_has_every_operation_and_schema() {
             by_tag.entry(text(&operation["tags"][0])).or_default().push((method, path, operation));
         }
     }
+
     let mut page = Page::new("API operations", "the handlers in crates/postrider-http/src/api");
     page.add(INTRODUCTION);
     let links =
         by_tag.keys().chain(&["schemas"]).map(|tag| format!("[{}](#{tag})", capitalized(tag)));
     page.add(Vec::from_iter(links).join(" · "));
+
     for (tag, operations) in by_tag {
         page.add(format!("## {}", capitalized(tag)));
         for (method, path, operation) in operations {
@@ -83,6 +88,7 @@ fn the_page_has_every_operation_and_schema() {
             describe(&mut page, operation, &role(&handlers, method, path));
         }
     }
+
     page.add("## Schemas");
     page.add("A field in bold is required in a request, and always present in a response.");
     let schemas = entries(&document["components"]["schemas"]);
@@ -91,5 +97,6 @@ fn the_page_has_every_operation_and_schema() {
         page.add(schema::meaning(schema));
         schema::describe(&mut page, schema);
     }
+
     page.assert_current("docs/reference/api.md");
 }

@@ -41,6 +41,21 @@ pub(super) struct SourceChange {}
 
 /// Writes the described fields into the document's schemas.
 pub(super) fn describe(schemas: &mut Value) {
+    describe_requests(schemas);
+
+    // Generated clients get their constants only from a plain enum, so the names of other sinks
+    // are allowed by each field that refers to this one.
+    schemas["SinkKind"] = json!({
+        "type": "string",
+        "enum": SinkKind::ALL,
+        "description": "The sinks with a fixed name. Others, such as `sqs`, are plain strings.",
+    });
+
+    describe_responses(schemas);
+}
+
+/// Describes the schemas that only requests use.
+fn describe_requests(schemas: &mut Value) {
     for (name, description) in [
         ("NewEndpoint", &ENDPOINT),
         ("EndpointChange", &ENDPOINT_UPDATE),
@@ -61,14 +76,12 @@ pub(super) fn describe(schemas: &mut Value) {
             schema["required"] = required.map(|field| field.key).collect();
         }
     }
+
     schemas["NewKind"]["properties"]["policy"] = reference("Policy");
-    // Generated clients get their constants only from a plain enum. A field adds the other names.
-    schemas["SinkKind"] = json!({
-        "type": "string",
-        "enum": SinkKind::ALL,
-        "description": "The sinks with a fixed name. Others, such as `sqs`, are plain strings.",
-    });
-    // These schemas also describe responses, in which null never stands for a default.
+}
+
+/// Describes the schemas that responses use too. In a response, null never stands for a default.
+fn describe_responses(schemas: &mut Value) {
     for field in SUBSCRIPTION.fields() {
         let name = ["Subscription", "Policy", "Lanes"][field.key.matches('.').count()];
         let required = schemas[name].get("required").and_then(Value::as_array);
@@ -76,6 +89,7 @@ pub(super) fn describe(schemas: &mut Value) {
         schemas[name]["properties"][field.name()] =
             property(field, field.is_nullable() && !is_required, true);
     }
+
     for (name, description) in [("Endpoint", &ENDPOINT_UPDATE), ("WebhookSource", &SOURCE)] {
         for field in description.fields().filter(|field| !field.kind.is_sealed()) {
             let returned = &mut schemas[name]["properties"][field.key];
@@ -95,8 +109,10 @@ fn property(field: &Field, is_nullable: bool, has_default: bool) -> Value {
         }
         (reference, true) => json!({ "oneOf": [reference, { "type": "null" }] }),
     };
+
     let unit = if field.kind == FieldKind::Span { " In milliseconds." } else { "" };
     schema["description"] = json!(field.explanation() + unit);
+
     let example = Some(field.example).filter(|text| field.is_required && !text.is_empty());
     for (name, text) in [("default", field.default.filter(|_| has_default)), ("example", example)] {
         let value = text.and_then(|text| match field.kind {

@@ -107,6 +107,7 @@ async fn create(
     let token = new_token();
     let hash = web.token_hash(&token);
     let lifetime = Duration::from_secs(u64::from(days.unwrap_or(90)) * 86_400);
+
     let info = caller
         .redacted()
         .create_worker_token(&NewToken { name, role, hash, lifetime }, &handles)

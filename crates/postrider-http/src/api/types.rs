@@ -49,6 +49,17 @@ struct NewType {
     version: i32,
 }
 
+impl NewType {
+    fn into_type(self) -> Result<EventType, postrider::Invalid> {
+        let declared = EventType::new(self.name)?;
+        let declared = declared.description(self.description).version(self.version);
+        Ok(match self.exposure {
+            Exposure::External => declared.external(),
+            Exposure::Internal => declared,
+        })
+    }
+}
+
 fn first() -> i32 {
     1
 }
@@ -65,16 +76,6 @@ async fn declare(
     caller: As<Operator>,
     Body(body): Body<Vec<NewType>>,
 ) -> Result<Json<Vec<DeclaredType>>, Problem> {
-    let types: Result<Vec<EventType>, _> = body
-        .into_iter()
-        .map(|new| {
-            let declared = EventType::new(new.name)?;
-            let declared = declared.description(new.description).version(new.version);
-            Ok::<_, postrider::Invalid>(match new.exposure {
-                Exposure::External => declared.external(),
-                Exposure::Internal => declared,
-            })
-        })
-        .collect();
-    Ok(Json(caller.redacted().declare_types(&types?).await?))
+    let types = body.into_iter().map(NewType::into_type).collect::<Result<Vec<_>, _>>()?;
+    Ok(Json(caller.redacted().declare_types(&types).await?))
 }

@@ -102,6 +102,7 @@ async fn open(
     new.subscriptions = body.subscriptions;
     new.kinds = body.kinds;
     new.lease = lease(body.lease_ms)?;
+
     let id = caller.redacted().open_worker(&new, caller.may_handle().await?).await?;
     Ok((StatusCode::CREATED, Json(OpenedWorker { id })))
 }

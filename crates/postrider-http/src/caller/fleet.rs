@@ -27,8 +27,8 @@ impl<R: RequiredRole> As<R> {
         self.scope.as_ref().filter(|scope| scope.listed().is_some())
     }
 
-    /// Returns the owner of idempotency keys in a listed database. That database has no tokens, so
-    /// the owner itself must tell tokens of one name apart.
+    /// Returns the owner of idempotency keys in a listed database. That database has no table of
+    /// tokens, so the owner includes the token's id, which tells tokens of one name apart.
     pub(super) fn listed_key_owner(&self) -> Option<String> {
         let token_id = self.credential.token_id().unwrap_or(0);
         Some(idempotency::owner(&self.name, token_id, Some(self.listed()?.name())))
@@ -45,6 +45,7 @@ impl<R: RequiredRole> As<R> {
             let detail = "the portal shows unredacted payloads, which only admins may see";
             return Err(Problem::forbidden(detail).hint("ask an admin for the link"));
         }
+
         let settings = self.web.settings();
         let address = settings.portal.address.as_str();
         let keys = self.web.keys();
@@ -52,10 +53,12 @@ impl<R: RequiredRole> As<R> {
         let Some(fleet) = self.web.fleet() else {
             return PortalLink::create(None, &self.admin, keys, address, tenant, lifetime).await;
         };
+
         let scope = match &self.scope {
             Some(named) => named.clone(),
             None => Scope::new(fleet, &fleet.find_tenant(main, tenant).await?),
         };
+
         let name = if self.has_token() { actor(&self.name) } else { &self.name };
         let admin = scope.enter(main).await?.on_behalf_of(name, self.via);
         PortalLink::create(scope.listed(), &admin, keys, address, tenant, lifetime).await
@@ -70,6 +73,7 @@ impl<R: RequiredRole> As<R> {
     ) -> Option<T> {
         let scope = self.listed()?;
         let until = Instant::now() + timeout;
+
         let polling = async move {
             while scope.pause(until).await.ok()? {
                 if let Some(found) = check().await.ok()? {

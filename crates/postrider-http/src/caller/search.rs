@@ -14,11 +14,9 @@ impl As<Viewer> {
     /// # Errors
     /// 400 for an invalid search, and 404 if the server has no fleet.
     pub async fn search_fleet(&self, search: &FleetSearch) -> Result<FleetMatches, Problem> {
-        self.web
-            .fleet()
-            .ok_or_else(no_fleet)?
-            .search(&main_admin(&self.web, self.role).without_text(), search)
-            .await
+        let fleet = self.web.fleet().ok_or_else(no_fleet)?;
+        let main = main_admin(&self.web, self.role).without_text();
+        fleet.search(&main, search).await
     }
 
     /// Finds events and jobs in the request's database by an id, a subject, a key, or a JSON object
@@ -30,13 +28,15 @@ impl As<Viewer> {
         let search = self.text_search(text).await?;
         let here = self.database().unwrap_or(Fleet::MAIN);
         let mut found = Box::pin(search.run(here, &self.admin.without_text())).await?;
+
         if let (Some(fleet), (Some(name), _)) = (self.web.fleet(), split_id(text))
             && name != here
             && fleet.has(name)
         {
             let by_id = FleetSearch { id: Some(text.to_owned()), ..FleetSearch::default() };
             let there = Box::pin(self.search_fleet(&by_id));
-            // Searches that kept their turns here could wait for each other's.
+            // The search gives up its turn in this database while it asks the other one. Otherwise
+            // two searches could each wait for the other's turn.
             let there = match self.listed() {
                 Some(scope) => scope.aside(there).await??,
                 None => there.await?,
@@ -63,6 +63,7 @@ impl As<Viewer> {
             .filter(|token| token.role.includes(Role::Producer))
             .filter(|token| !token.name.starts_with(PERSON_PREFIX))
             .map(|token| (token.name, token.id));
+
         let search =
             TextSearch::new(text, &self.web, producers.chain([(LOCAL.to_owned(), 0)]).collect())?;
         self.admin.check_search(search.arguments().is_some())?;

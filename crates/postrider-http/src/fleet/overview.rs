@@ -58,12 +58,15 @@ impl FleetPage {
             let detail = format!("state: must be one of {}", names.join(", "));
             return Err(Problem::invalid("state", detail));
         }
+
         let overview = main.fleet_overview().await?;
         let mut all = overview.databases;
         let part = given(&filter.name).unwrap_or_default();
         all.retain(|one| one.name.contains(part) || one.place.contains(part));
+
         let count = |name| all.iter().map(|one| i64::from(one.state.as_str() == name)).sum();
         let states = names.map(|name| (name.to_owned(), count(name))).into();
+
         all.retain(|one| state.is_none_or(|state| one.state.as_str() == state));
         let after = filter.after.unwrap_or(0);
         let next = after.checked_add(limit).filter(|next| *next < all.len());

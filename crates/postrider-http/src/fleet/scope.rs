@@ -64,6 +64,7 @@ impl Scope {
             let detail = format!("path: names both `{}` and `{other}`", self.name);
             return Err(Problem::invalid("path", detail).hint("name only one database"));
         }
+
         let Some(name) = self.listed() else { return Ok(main.clone()) };
         lock(&self.turn).take();
         let (admin, turn) = Box::pin(self.databases.enter(name)).await?;
@@ -81,7 +82,8 @@ impl Scope {
         Ok((Arc::clone(incoming), turn))
     }
 
-    /// Waits until a listed database has no other large webhook in work. The main one never waits.
+    /// Waits until a listed database is recording no other large webhook. In the main database,
+    /// this returns `None` at once.
     pub(crate) async fn large_body_turn(&self) -> Option<OwnedSemaphorePermit> {
         let turns = Arc::clone(&self.databases.member(self.listed()?).ok()?.large_body_turns);
         turns.acquire_owned().await.ok()
@@ -93,17 +95,20 @@ impl Scope {
         let member = lock(&self.turn).take().map(|turn| Arc::clone(&turn.member));
         let Some(member) = member.filter(|_| Instant::now() < until) else { return Ok(false) };
         let _waiter = self.databases.0.waiters.try_acquire().map_err(|_| too_many_waiters())?;
+
         let next = async {
             sleep(POLL_INTERVAL).await;
             member.pace_poll().await;
             Turn::take(&member).await
         };
+
         let Ok(turn) = timeout_at(until, next).await else { return Ok(false) };
         *lock(&self.turn) = Some(turn?);
         Ok(true)
     }
 
-    /// Waits for the client or another database without a turn, so as to hold up no request.
+    /// Awaits the client or another database. Gives up the turn meanwhile, so that the wait delays
+    /// no other request.
     pub(crate) async fn aside<T>(&self, wait: impl Future<Output = T>) -> Result<T, Problem> {
         let member = lock(&self.turn).take().map(|turn| Arc::clone(&turn.member));
         let result = wait.await;
@@ -114,7 +119,7 @@ impl Scope {
         Ok(result)
     }
 
-    /// Permits a wait that cannot give up its turn.
+    /// Returns the permit that a request needs to keep its turn during a long wait.
     pub(crate) fn keep_turn(&self) -> Result<OwnedSemaphorePermit, Problem> {
         let permits = Arc::clone(&self.databases.member(&self.name)?.server.long_turns);
         permits.try_acquire_owned().map_err(|_| too_many_waiters())
@@ -141,6 +146,7 @@ pub(crate) fn route(
             return mount::not_found().into_response();
         };
         mount::retarget(&mut request, uri);
+
         let scope = names.first().map(|name| Scope {
             other: names.iter().find(|other| *other != name).cloned(),
             ..Scope::new(&databases, name)
@@ -148,6 +154,7 @@ pub(crate) fn route(
         if let Some(scope) = &scope {
             request.extensions_mut().insert(scope.clone());
         }
+
         let mut response = routes.oneshot(request).await.into_response();
         if let Ok(name) = HeaderValue::from_str(scope.as_ref().map_or(Fleet::MAIN, Scope::name)) {
             response.headers_mut().insert("postrider-database", name);
@@ -163,10 +170,12 @@ fn locate(bases: &[BasePath], path: &str) -> (String, Vec<String>) {
     if readings.is_empty() || !path.starts_with("/db/") {
         readings.push((String::new(), path.to_owned()));
     }
+
     let found = readings.iter().find_map(|(base, rest)| {
         let (plain, names) = take_names(rest);
         let path = format!("{base}{plain}");
-        // A probe is about the process, and must not seem to vouch for a listed database.
+        // Health probes describe the process. `/db/NAME/health` keeps its path and so gets a 404,
+        // because a success would seem to describe that database.
         (!names.is_empty() && resource(&plain) != "health")
             .then_some((path, if is_shared(&plain) { Vec::new() } else { names }))
     });
@@ -179,6 +188,7 @@ fn take_names(path: &str) -> (String, Vec<String>) {
         Some((name, rest)) => (format!("/{rest}"), vec![name.to_owned()]),
         None => (path.to_owned(), Vec::new()),
     };
+
     if WITH_IDS.contains(&resource(&path)) {
         let decoded = path.replace("%3A", ":").replace("%3a", ":");
         let segments = decoded.split('/').map(|segment| {

@@ -111,6 +111,7 @@ impl Databases {
         let limit = limit(search.limit)?;
         let mut names = only.map_or_else(|| self.names(), |name| vec![name.to_owned()]);
         names.retain(|name| name.starts_with(given(&search.prefix).unwrap_or_default()));
+
         let search = Arc::new(search.clone());
         let answers = self.ask(main, names, move |name, admin| async move {
             match id {
@@ -149,6 +150,7 @@ impl Databases {
         let list_problem = lock(&self.0.list_problem).clone();
         let mut all = FleetMatches { list_problem, ..FleetMatches::default() };
         let mut more_in = std::collections::BTreeSet::new();
+
         while let Some(answer) = answers.join_next().await {
             match answer.map_err(|_| Problem::bug("a search panicked"))? {
                 (database, Ok((items, has_more))) => {
@@ -165,6 +167,7 @@ impl Databases {
                 }
             }
         }
+
         all.more_in.extend(more_in);
         all.unsearched.sort_by(|one, other| one.database.cmp(&other.database));
         Ok(all)
@@ -187,12 +190,14 @@ impl Databases {
             let endpoints = admin.endpoints(&webhooks).of_tenant(wanted);
             Ok(!endpoints.list(None, 1).await?.items.is_empty())
         };
+
         // The tenant may have moved away from the database that has its name.
         let namesake = Vec::from_iter(self.member(tenant).ok().map(|_| tenant.to_owned()));
         let answer = self.ask(main, namesake.clone(), has_endpoints.clone()).join_all().await;
         if answer.iter().any(|(_, answer)| !matches!(answer, Ok(false))) {
             return Ok(tenant.to_owned());
         }
+
         let answers = self.ask(main, self.names(), has_endpoints);
         let mut found = Vec::new();
         let mut silent = Vec::new();
@@ -202,6 +207,7 @@ impl Databases {
                 Err(_) => silent.push(name),
             }
         }
+
         let why = match found.len() {
             1 => return Ok(found.remove(0)),
             0 if !namesake.is_empty() => return Ok(tenant.to_owned()),
@@ -230,29 +236,41 @@ impl Databases {
             let main = main.clone();
             let question = question.clone();
             answers.spawn(async move {
-                let scope = Scope::new(&databases, &name);
-                let member = databases.member(&name);
-                let answer = async {
-                    let admin = scope.enter(&main).await?.read_only();
-                    Box::pin(question(name.clone(), admin)).await
-                };
-                let in_order = async {
-                    let _of_server = match &member {
-                        Ok(member) => Some(member.server.searches.acquire().await),
-                        Err(_) => None,
-                    };
-                    let _of_fleet = databases.0.searches.acquire().await;
-                    timeout(DATABASE_TIME_MAX, answer).await
-                };
-                let answer = match timeout(TIME_MAX, in_order).await {
-                    Ok(Ok(answer)) => answer,
-                    Ok(Err(_)) => Err(unavailable(&name, "did not answer in time")),
-                    Err(_) => Err(unavailable(&name, "was left when the search ran out of time")),
-                };
+                let answer = databases.ask_one(&main, &name, question).await;
                 (name, answer)
             });
         }
         answers
+    }
+
+    /// Runs `question` in one database, once its server and the fleet allow another search.
+    async fn ask_one<T, F: Future<Output = Result<T, Problem>>>(
+        &self,
+        main: &RedactedAdmin,
+        name: &str,
+        question: impl FnOnce(String, RedactedAdmin) -> F,
+    ) -> Result<T, Problem> {
+        let scope = Scope::new(self, name);
+        let answer = async {
+            let admin = scope.enter(main).await?.read_only();
+            Box::pin(question(name.to_owned(), admin)).await
+        };
+
+        let member = self.member(name);
+        let with_permits = async {
+            let _of_server = match &member {
+                Ok(member) => Some(member.server.searches.acquire().await),
+                Err(_) => None,
+            };
+            let _of_fleet = self.0.searches.acquire().await;
+            timeout(DATABASE_TIME_MAX, answer).await
+        };
+
+        match timeout(TIME_MAX, with_permits).await {
+            Ok(Ok(answer)) => answer,
+            Ok(Err(_)) => Err(unavailable(name, "did not answer in time")),
+            Err(_) => Err(unavailable(name, "was left when the search ran out of time")),
+        }
     }
 }
 
@@ -297,15 +315,20 @@ impl FleetSearch {
         let by_text = JobSearch::default().subject(subject.clone().or(key.clone()));
         let has_subject = subject.is_some();
         let has_key = key.is_some();
+
         let filter = EventFilter { subject, tenant, limit, look_max, ..EventFilter::default() };
         let events = admin.search_events(&filter, &EventSearch::default().key(key)).await?;
-        // Most databases lack the subject, and so its deliveries, which cost more to look for.
+        // A database without an event of this subject has no delivery of one either. That is true
+        // of most databases, and saves the more expensive search for jobs.
         if has_subject && events.items.is_empty() {
             return Ok((Vec::new(), events.next.is_some()));
         }
+
         let mut jobs = admin.search_jobs(&of_jobs, &by_text).await?;
-        // That text matches both the subject of a delivery and the key of an enqueued job.
+        // The search for jobs matches both a delivery's subject and an enqueued job's key, so the
+        // matches of the field that was not asked for are dropped.
         jobs.items.retain(|job| if job.event_seq.is_some() { !has_key } else { !has_subject });
+
         let of_events = events.items.into_iter().map(|event| of_event(database, event));
         let items = of_events.chain(jobs.items.into_iter().map(|job| of_job(database, job)));
         Ok((items.collect(), events.next.or(jobs.next).is_some()))

@@ -16,7 +16,8 @@ use crate::Problem;
 pub(super) const POOL_SIZE: usize = 2;
 const SERVER_TURNS: usize = 8;
 pub(super) const DATABASE_TURNS: usize = 3;
-/// How many large incoming webhooks a database has in work. A connection stays free for the rest.
+/// How many large incoming webhooks a database records at once. One connection stays free for its
+/// other requests.
 pub(super) const LARGE_BODY_TURNS: usize = POOL_SIZE - 1;
 /// How many turns searches may have.
 const SEARCH_TURNS: usize = 4;
@@ -25,8 +26,10 @@ const LONG_TURNS: usize = 2;
 const TURN_WAIT_MAX: Duration = Duration::from_secs(20);
 /// How long an unused pool stays open.
 const IDLE_MAX: Duration = Duration::from_secs(3);
-/// The least time between a server's polls, with an open pool and with a closed one.
-const POLL_GAPS: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(50));
+/// The least time between two polls on one server, if the polled database's pool is open.
+const OPEN_POLL_GAP: Duration = Duration::from_millis(5);
+/// The least time between two polls on one server, if the poll has to log in first.
+const CLOSED_POLL_GAP: Duration = Duration::from_millis(50);
 
 /// A PostgreSQL server.
 pub(super) struct Server {
@@ -76,6 +79,7 @@ impl Turn {
         let Ok(Some(permits)) = timeout(TURN_WAIT_MAX, both).await else {
             return Err(unavailable(member.listed.name(), "or its server has too many requests"));
         };
+
         if let Some(evicted) = member.open() {
             evicted.evict();
         }
@@ -104,13 +108,15 @@ impl Member {
                 open.push(OpenPool { member, turns: 1, used_at: Instant::now() });
             }
         }
+
         open.sort_by_key(|pool| (pool.turns, pool.used_at));
         (open.len() > SERVER_TURNS).then(|| open.remove(0))?.member.upgrade()
     }
 
     fn evict(self: Arc<Self>) {
         self.close_if_unused();
-        // Sources write their counts up to a second later, and reconnect for that.
+        // A source writes its request counts up to a second later, which opens a connection again.
+        // So the pool of a database with sources is closed repeatedly for that long.
         if self.incoming.get().is_some() {
             tokio::spawn(async move {
                 for _ in 0..50 {
@@ -136,6 +142,6 @@ impl Member {
     /// logins.
     pub(super) async fn pace_poll(&self) {
         let _first = self.server.polls.lock().await;
-        sleep(if self.is_open() { POLL_GAPS.0 } else { POLL_GAPS.1 }).await;
+        sleep(if self.is_open() { OPEN_POLL_GAP } else { CLOSED_POLL_GAP }).await;
     }
 }

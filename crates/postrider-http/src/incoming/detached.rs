@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 const REQUESTS_MAX: usize = 256;
-/// How long a stop waits for them. A body of 25 MB takes a second or two.
+/// How long a stop waits for detached requests. A body of 25 MB takes a second or two.
 const FINISH_MAX: Duration = Duration::from_secs(20);
 
 /// The sources of one listener's detached requests, once for each request. Clones share them.

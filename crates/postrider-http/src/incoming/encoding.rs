@@ -40,7 +40,7 @@ impl Encoding {
             Self::Identity => Box::new(sent),
             Self::Gzip => Box::new(MultiGzDecoder::new(sent)),
             Self::Deflate if has_zlib_header(sent) => Box::new(ZlibDecoder::new(sent)),
-            // Against the standard, some senders leave that header out.
+            // Against the standard, some senders leave out the zlib header.
             Self::Deflate => Box::new(DeflateDecoder::new(sent)),
         };
 

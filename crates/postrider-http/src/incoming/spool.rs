@@ -3,7 +3,7 @@
 //!
 //! A body is charged for the bytes that have arrived, not for those that it announces, so a sender
 //! that stalls keeps nobody waiting. Only if no file can be written does a body wait, unread, for
-//! one of a few places in memory.
+//! one of a few permits to stay in memory.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, Write as _};
@@ -26,7 +26,7 @@ static ROOM: Room = Room::new(16 << 10, 4 << 20, std::env::temp_dir);
 struct Room {
     memory_kib: Semaphore,
     disk_kib: Semaphore,
-    /// Each of these keeps a body of any size in memory.
+    /// Each permit lets one body of any size stay in memory, when no file can be written.
     last_resorts: Semaphore,
     directory: fn() -> PathBuf,
 }
@@ -42,7 +42,7 @@ impl Room {
     }
 }
 
-enum Place {
+enum Storage {
     Memory(Vec<u8>),
     File(Arc<File>),
     LastResort(Vec<u8>),
@@ -51,8 +51,8 @@ enum Place {
 /// One body, as far as it has arrived.
 pub(super) struct Spool {
     room: &'static Room,
-    place: Place,
-    /// Its part of the room for that place.
+    storage: Storage,
+    /// The permits that the body has taken from the room for its storage.
     share: Option<SemaphorePermit<'static>>,
     length: usize,
 }
@@ -63,7 +63,7 @@ impl Spool {
     }
 
     fn within(room: &'static Room) -> Self {
-        Self { room, place: Place::Memory(Vec::new()), share: None, length: 0 }
+        Self { room, storage: Storage::Memory(Vec::new()), share: None, length: 0 }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -73,19 +73,19 @@ impl Spool {
     /// Appends a chunk. Fails only if a file cannot be read back.
     pub(super) async fn push(&mut self, chunk: Bytes) -> io::Result<()> {
         let length = self.length + chunk.len();
-        let needs_file = match self.place {
-            Place::Memory(_) => {
+        let needs_file = match self.storage {
+            Storage::Memory(_) => {
                 length > SMALL_BYTES_MAX && !grow(&mut self.share, &self.room.memory_kib, length)
             }
-            Place::File(_) => true,
-            Place::LastResort(_) => false,
+            Storage::File(_) => true,
+            Storage::LastResort(_) => false,
         };
 
         if needs_file && let Err(error) = self.write(chunk.clone()).await {
             warn_once(&error);
             self.take_last_resort().await?;
         }
-        if let Place::Memory(bytes) | Place::LastResort(bytes) = &mut self.place {
+        if let Storage::Memory(bytes) | Storage::LastResort(bytes) = &mut self.storage {
             if length > bytes.capacity() {
                 *bytes = copy(bytes, 2 * length);
             }
@@ -97,9 +97,9 @@ impl Spool {
 
     /// Returns a copy of the body. Blocks unless the body is small.
     pub(super) fn read(&self) -> io::Result<Vec<u8>> {
-        match &self.place {
-            Place::Memory(bytes) | Place::LastResort(bytes) => Ok(copy(bytes, self.length)),
-            Place::File(file) => read_start(file, self.length),
+        match &self.storage {
+            Storage::Memory(bytes) | Storage::LastResort(bytes) => Ok(copy(bytes, self.length)),
+            Storage::File(file) => read_start(file, self.length),
         }
     }
 
@@ -109,19 +109,19 @@ impl Spool {
         let length = self.length + chunk.len();
         let full = || io::Error::other("the temporary files have reached their limit");
 
-        let file = match &self.place {
-            Place::File(file) => {
+        let file = match &self.storage {
+            Storage::File(file) => {
                 grow(&mut self.share, &room.disk_kib, length).then_some(()).ok_or_else(full)?;
                 Arc::clone(file)
             }
-            Place::Memory(bytes) | Place::LastResort(bytes) => {
+            Storage::Memory(bytes) | Storage::LastResort(bytes) => {
                 let mut share = None;
                 grow(&mut share, &room.disk_kib, length).then_some(()).ok_or_else(full)?;
 
                 let so_far = copy(bytes, self.length);
                 let file = spawn_blocking(move || temporary_file(room, &so_far)).await??;
                 let file = Arc::new(file);
-                self.place = Place::File(Arc::clone(&file));
+                self.storage = Storage::File(Arc::clone(&file));
                 self.share = share;
                 file
             }
@@ -131,16 +131,16 @@ impl Spool {
 
     async fn take_last_resort(&mut self) -> io::Result<()> {
         let permit = self.room.last_resorts.acquire().await.map_err(io::Error::other)?;
-        let bytes = match &mut self.place {
-            Place::Memory(bytes) | Place::LastResort(bytes) => std::mem::take(bytes),
-            Place::File(file) => {
+        let bytes = match &mut self.storage {
+            Storage::Memory(bytes) | Storage::LastResort(bytes) => std::mem::take(bytes),
+            Storage::File(file) => {
                 let file = Arc::clone(file);
                 let length = self.length;
                 spawn_blocking(move || read_start(&file, length)).await??
             }
         };
 
-        self.place = Place::LastResort(bytes);
+        self.storage = Storage::LastResort(bytes);
         self.share = Some(permit);
         Ok(())
     }
@@ -152,8 +152,8 @@ fn grow(
     free_kib: &'static Semaphore,
     length: usize,
 ) -> bool {
-    let held = share.as_ref().map_or(0, SemaphorePermit::num_permits);
-    let missing = u32::try_from(length.div_ceil(1024) - held).unwrap_or(u32::MAX);
+    let taken_kib = share.as_ref().map_or(0, SemaphorePermit::num_permits);
+    let missing = u32::try_from(length.div_ceil(1024) - taken_kib).unwrap_or(u32::MAX);
     let Ok(more) = free_kib.try_acquire_many(missing) else { return false };
 
     match share {
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_body_moves_on_when_its_place_is_full_and_gives_all_room_back() {
+    async fn a_body_moves_on_when_its_storage_is_full_and_gives_all_room_back() {
         static ROOM: Room = Room::new(600, 1400, std::env::temp_dir);
         let free = || {
             [&ROOM.memory_kib, &ROOM.disk_kib, &ROOM.last_resorts].map(Semaphore::available_permits)

@@ -17,8 +17,9 @@ use super::spool::{SMALL_BYTES_MAX, Spool};
 
 const MEDIUM_BYTES_MAX: usize = 2 << 20;
 
-// The largest classes together leave one of a listener's four connections to the others. A
-// listed database has only two, so it admits one large body at a time, before these turns.
+// The two largest classes have three turns in all, which leaves one of a listener's four
+// connections to smaller bodies. A listed database has only two connections, so it also limits
+// itself to one large body at a time: see `Scope::large_body_turn`.
 static PLAIN: [Class; 2] = [Class::new(MEDIUM_BYTES_MAX, 2), Class::new(usize::MAX, 2)];
 static COMPRESSED: [Class; 2] = [Class::new(MEDIUM_BYTES_MAX, 1), Class::new(usize::MAX, 1)];
 

@@ -90,7 +90,7 @@ impl Operation {
     pub(super) fn check_parameter(&self, name: &str, value: &str) -> Result<(), Problem> {
         let bytes_max = self.input().parameters.get(name).and_then(|limits| limits.bytes_max);
         match excess_length(value, bytes_max) {
-            Some(excess) => Err(Place::Root(name).problem(&excess)),
+            Some(excess) => Err(Location::Root(name).problem(&excess)),
             None => Ok(()),
         }
     }
@@ -100,8 +100,11 @@ impl Operation {
         // A body that is a list is named after its resource, such as `events`.
         let resource = self.path.split('/').nth(1).unwrap_or("body");
         let excess = Cell::new(None);
-        let check =
-            Check { limits: &self.input().body, place: &Place::Root(resource), excess: &excess };
+        let check = Check {
+            limits: &self.input().body,
+            location: &Location::Root(resource),
+            excess: &excess,
+        };
 
         let checked = check.deserialize(&mut serde_json::Deserializer::from_str(body));
         checked.map_err(|error| excess.take().map_or(Refusal::Malformed(error), Refusal::Excess))
@@ -177,14 +180,14 @@ fn excess_length(text: &str, bytes_max: Option<usize>) -> Option<String> {
 }
 
 /// Where a value is in a request.
-enum Place<'a> {
+enum Location<'a> {
     /// A parameter, or the body.
     Root(&'a str),
     Field(&'a Self, &'a str),
     Item(&'a Self, usize),
 }
 
-impl Place<'_> {
+impl Location<'_> {
     /// Returns the innermost name.
     fn field(&self) -> &str {
         match self {
@@ -199,7 +202,7 @@ impl Place<'_> {
     }
 }
 
-impl fmt::Display for Place<'_> {
+impl fmt::Display for Location<'_> {
     /// Writes a path such as `[2].subject`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -215,7 +218,7 @@ impl fmt::Display for Place<'_> {
 #[derive(Clone, Copy)]
 struct Check<'a> {
     limits: &'a Limits,
-    place: &'a Place<'a>,
+    location: &'a Location<'a>,
     /// Carries the problem past the parser, whose errors hold only text.
     excess: &'a Cell<Option<Problem>>,
 }
@@ -223,7 +226,7 @@ struct Check<'a> {
 impl Check<'_> {
     fn refuse<E: Error>(self, excess: Option<String>) -> Result<(), E> {
         let Some(excess) = excess else { return Ok(()) };
-        self.excess.set(Some(self.place.problem(&excess)));
+        self.excess.set(Some(self.location.problem(&excess)));
         Err(E::custom(excess))
     }
 
@@ -249,7 +252,7 @@ impl<'de> Visitor<'de> for Check<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the declared type of `{}`", self.place)
+        write!(f, "the declared type of `{}`", self.location)
     }
 
     fn visit_unit<E: Error>(self) -> Result<(), E> {
@@ -279,12 +282,12 @@ impl<'de> Visitor<'de> for Check<'_> {
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
         // serde would read an array as the fields of a struct, past their limits.
         let Some(limits) = self.limits.entry.as_deref() else {
-            return Err(Error::custom(format!("`{}` cannot be an array", self.place)));
+            return Err(Error::custom(format!("`{}` cannot be an array", self.location)));
         };
 
         for index in 0.. {
-            let place = &Place::Item(self.place, index);
-            if list.next_element_seed(Check { limits, place, excess: self.excess })?.is_none() {
+            let location = &Location::Item(self.location, index);
+            if list.next_element_seed(Check { limits, location, excess: self.excess })?.is_none() {
                 break;
             }
             self.count(index + 1)?;
@@ -301,10 +304,14 @@ impl<'de> Visitor<'de> for Check<'_> {
             self.refuse(excess.map(|excess| format!("a name {excess}")))?;
 
             if let Some(limits) = self.limits.fields.get(&name) {
-                let place = &Place::Field(self.place, &name);
-                map.next_value_seed(Check { limits, place, excess: self.excess })?;
+                let location = &Location::Field(self.location, &name);
+                map.next_value_seed(Check { limits, location, excess: self.excess })?;
             } else if let Some(limits) = self.limits.entry.as_deref() {
-                map.next_value_seed(Check { limits, place: self.place, excess: self.excess })?;
+                map.next_value_seed(Check {
+                    limits,
+                    location: self.location,
+                    excess: self.excess,
+                })?;
             } else {
                 map.next_value::<IgnoredAny>()?;
             }

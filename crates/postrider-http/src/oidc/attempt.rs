@@ -38,7 +38,7 @@ impl Attempt {
 
     fn is_live(&self, now: u64) -> bool {
         let start = self.0.split('.').next().and_then(|start| start.parse::<u64>().ok());
-        // The clock of the server that began it may be ahead.
+        // The start may lie in the future, if the clock of the server that began it is ahead.
         start.is_some_and(|start| start.abs_diff(now) <= LIFETIME.as_secs())
     }
 

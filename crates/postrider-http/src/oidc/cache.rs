@@ -40,6 +40,7 @@ impl<T> Cache<T> {
         let mut state = self.0.lock().await;
         let now = Instant::now();
         let live = state.kept.clone().filter(|(_, until)| now < *until).map(|(kept, _)| kept);
+
         if let Some(kept) = &live {
             let is_outdated =
                 matches!((kept, outdated), (Ok(kept), Some(other)) if Arc::ptr_eq(kept, other));
@@ -48,8 +49,9 @@ impl<T> Cache<T> {
             }
             state.refetched_at = Some(now);
         }
+
         let fetched = fetch.await.map(Arc::new);
-        // A failed refetch leaves the document to those for whom it works.
+        // A failed refetch does not replace a live document, which still works for other sign-ins.
         if fetched.is_ok() || live.is_none() {
             let lifetime = if fetched.is_ok() { AGE_MAX } else { FAILURE_PAUSE };
             state.kept = Some((fetched.clone(), Instant::now() + lifetime));

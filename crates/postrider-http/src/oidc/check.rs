@@ -29,12 +29,14 @@ impl Oidc {
 
     async fn try_provider(&self) -> Result<Finding, Failure> {
         let metadata = self.0.metadata().await?;
+
         let is_accepted = |name: &String| name.parse().is_ok_and(signature::is_accepted);
         let algorithms = metadata.id_token_signing_alg_values_supported.as_ref();
         if algorithms.is_some_and(|names| !names.iter().any(is_accepted)) {
             let cause = format!("the provider signs ID tokens with none of {ALGORITHMS}");
             return Err(Failure::Misconfigured(cause));
         }
+
         let keys = self.0.keys(&metadata, None).await?.count();
         match self.0.redeem(&metadata, "postrider-doctor".to_owned(), hashing::secret()).await {
             // Entra ID refuses a malformed code before it looks at the client.
@@ -44,11 +46,13 @@ impl Oidc {
             Ok(_) | Err(Failure::Code(_)) => {}
             Err(failure) => return Err(failure),
         }
+
         let methods = metadata.code_challenge_methods_supported.as_ref();
         if methods.is_some_and(|methods| !methods.iter().any(|method| method == "S256")) {
             let found = "the provider does not offer PKCE with S256".to_owned();
             return Ok(finding(Level::Warning, found, Some("enable it for the client")));
         }
+
         let issuer = self.settings().issuer.as_str();
         let redirect_uri = self.redirect_uri();
         let found = format!("{issuer} responds; its client must allow {redirect_uri}");

@@ -27,7 +27,7 @@ impl Claims {
     }
 
     fn get(&self, name: &str) -> Option<&Value> {
-        // Some providers send the flag as a string.
+        // Some providers send `email_verified` as a string.
         let is_verified = |flag: &Value| *flag == true || *flag == "true";
         [&self.id_token, &self.userinfo]
             .into_iter()
@@ -74,6 +74,7 @@ impl Claims {
         if let Some(claim) = required.find(|claim| !self.has(&claim.name, &claim.value)) {
             return Err(format!("the account's `{}` claim is not the required one", claim.name));
         }
+
         let names = &settings.groups_claims;
         let is_member = |group: &str| names.iter().any(|name| self.has(name, group));
         let has_role = |role: &Role| {
@@ -92,6 +93,7 @@ impl Claims {
         if names.iter().any(|name| self.get(name).is_some()) {
             return "none of the account's groups has a role".to_owned();
         }
+
         // Entra ID replaces a long list with a link to its own API.
         if names.iter().any(|name| !self.id_token["_claim_names"][name].is_null()) {
             return "the account has too many groups for the provider to list".to_owned();

@@ -66,12 +66,13 @@ impl std::error::Error for Failure {}
 impl From<Failure> for Problem {
     fn from(failure: Failure) -> Self {
         let cause = failure.cause();
-        // Anyone can cause this one at will.
+        // An unknown sign-in is logged only for debugging, because anyone can cause one at will.
         if failure == Failure::Unknown {
             tracing::debug!(target: LOG, cause, "a sign-in failed");
         } else {
             tracing::warn!(target: LOG, cause, "a sign-in failed");
         }
+
         let unavailable = StatusCode::SERVICE_UNAVAILABLE;
         match failure {
             Failure::Unknown => {

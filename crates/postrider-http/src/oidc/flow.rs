@@ -42,6 +42,7 @@ fn client(settings: &OidcSettings, metadata: &Metadata) -> Result<Client, Failur
     let invalid = |name: &'static str| {
         move |error| Failure::Misconfigured(format!("{name} is not a valid URL: {error}"))
     };
+
     let authorization = AuthUrl::new(metadata.authorization_endpoint.clone());
     let token = TokenUrl::new(metadata.token_endpoint.clone());
     let redirect = RedirectUrl::new(settings.redirect_uri());
@@ -49,9 +50,11 @@ fn client(settings: &OidcSettings, metadata: &Metadata) -> Result<Client, Failur
         .set_auth_uri(authorization.map_err(invalid("the authorization endpoint"))?)
         .set_token_uri(token.map_err(invalid("the token endpoint"))?)
         .set_redirect_uri(redirect.map_err(invalid("panel_address"))?);
+
     if let Some(secret) = &settings.client_secret {
         client = client.set_client_secret(ClientSecret::new(secret.0.clone()));
     }
+
     let methods = metadata.token_endpoint_auth_methods_supported.iter().flatten();
     let offers = |method: &str| methods.clone().any(|offered| offered == method);
     if offers("client_secret_post") && !offers("client_secret_basic") {
@@ -89,12 +92,13 @@ impl Provider {
         let exchange = client
             .exchange_code(AuthorizationCode::new(code))
             .set_pkce_verifier(PkceCodeVerifier::new(verifier));
+
         let endpoint = TokenEndpoint { provider: self, url };
         // Without the box, the compiler cannot prove that the callers' futures are `Send`.
         let response: Boxed<'_, _> = Box::pin(exchange.request_async(&endpoint));
         response.await.map_err(|error| match error {
             RequestTokenError::Request(failure) => failure,
-            // The other errors quote the response, which may contain tokens.
+            // Other errors are not shown, because they quote the response with its tokens.
             _ => Failure::Misconfigured(format!("{url} responded with {UNEXPECTED_JSON}")),
         })
     }
@@ -104,11 +108,13 @@ impl Provider {
         if self.settings.client_secret.is_none() {
             return Ok(());
         }
+
         let client = client(&self.settings, metadata)?;
         let url = &metadata.token_endpoint;
         let scope = oauth2::Scope::new(format!("{}/.default", self.settings.client_id));
         let exchange = client.exchange_client_credentials().add_scope(scope);
         let endpoint = TokenEndpoint { provider: self, url };
+
         let response: Boxed<'_, _> = Box::pin(exchange.request_async(&endpoint));
         match response.await {
             // Any other refusal is about the grant, which a sign-in does not need.
@@ -127,14 +133,17 @@ impl Provider {
     ) -> Result<HttpResponse, Failure> {
         let answer = self.send(url, request).await?;
         let body: serde_json::Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+
         let Some(code) = body["error"].as_str().filter(|_| !is_outage(answer.status)) else {
             parse::<Tokens>(url, &answer)?;
             return Ok(HttpResponse::new(answer.body));
         };
+
         let mut description = body["error_description"].as_str().map(str::to_owned);
         if let Some(secret) = &self.settings.client_secret {
             description = description.map(|text| text.replace(&secret.0, "(secret)"));
         }
+
         let error = oauth_error(code, description.as_deref());
         if answer.status == 401 || matches!(code, "invalid_client" | "unauthorized_client") {
             return Err(Failure::Client(error));

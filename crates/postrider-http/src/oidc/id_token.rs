@@ -71,12 +71,14 @@ impl KeySet {
             let check = format!("the ID token is not signed with one of {ALGORITHMS}");
             return Err(Failure::Invalid(check));
         };
+
         let mut validation = Validation::new(header.alg);
         validation.leeway = LEEWAY_S;
         validation.validate_nbf = true;
         validation.set_required_spec_claims(&["iss", "sub", "aud", "exp"]);
         validation.set_issuer(&[expected.issuer]);
         validation.set_audience(&[expected.client_id]);
+
         for key in self.0.iter().filter(|key| key.fits(&header)) {
             match jsonwebtoken::decode::<Value>(token, &key.key, &validation) {
                 Ok(token) => return check(&token.claims, expected).map(|()| Some(token.claims)),
@@ -117,16 +119,19 @@ fn check(claims: &Value, expected: &Expected<'_>) -> Result<(), Failure> {
     if claims["iss"] != expected.issuer {
         return Err(rejected(OTHER_ISSUER));
     }
+
     let is_shared = claims["aud"].as_array().is_some_and(|audiences| audiences.len() > 1);
     if (is_shared || !claims["azp"].is_null()) && claims["azp"] != expected.client_id {
         return Err(rejected(OTHER_CLIENT));
     }
+
     if claims["nonce"] != expected.nonce {
         return Err(rejected("belongs to another sign-in"));
     }
     if claims["sub"] == "" {
         return Err(rejected("has no valid `sub` claim"));
     }
+
     match claims["iat"].as_f64() {
         None => Err(rejected("has no valid `iat` claim")),
         Some(at) if at > (jsonwebtoken::get_current_timestamp() + LEEWAY_S) as f64 => {

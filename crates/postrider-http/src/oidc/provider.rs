@@ -69,11 +69,13 @@ impl Provider {
         }
         Target::parse(&settings.issuer.discovery_url(), &guard)
             .map_err(|refused| OidcError::new("oidc_issuer", refused))?;
+
         let client = match &settings.ca_file {
             Some(path) => Client::with_ca_file(guard, path)
                 .map_err(|error| OidcError::new("oidc_ca_file", error))?,
             None => Client::new(guard),
         };
+
         Ok(Self {
             settings,
             client: client.body_limit(BODY_BYTES_MAX),
@@ -90,12 +92,14 @@ impl Provider {
     async fn discover(&self) -> Result<Metadata, Failure> {
         let issuer = &self.settings.issuer;
         let mut metadata: Metadata = self.get(&issuer.discovery_url(), None).await?;
+
         if metadata.issuer.trim_end_matches('/') != issuer.as_str() {
             let found = quote(&metadata.issuer);
             let expected = issuer.as_str();
             let cause = format!("the provider calls itself {found}, but oidc_issuer is {expected}");
             return Err(Failure::Misconfigured(cause));
         }
+
         let others = [&metadata.token_endpoint, &metadata.jwks_uri];
         for url in others.into_iter().chain(&metadata.userinfo_endpoint) {
             self.target(url)?;
@@ -130,14 +134,17 @@ impl Provider {
         let token = token.ok_or_else(|| Failure::invalid("it contains no ID token"))?;
         let client_id = &self.settings.client_id;
         let expected = Expected { issuer: &metadata.issuer, client_id, nonce };
+
         let keys = self.keys(metadata, None).await?;
         let id_token = match keys.validate(token, &expected)? {
             Some(claims) => Some(claims),
             // The provider may have rotated its keys.
             None => self.keys(metadata, Some(&keys)).await?.validate(token, &expected)?,
         };
+
         let unsigned = || Failure::invalid("none of the provider's keys signed the ID token");
         let mut claims = Claims { id_token: id_token.ok_or_else(unsigned)?, userinfo: Value::Null };
+
         let is_needed = claims.is_incomplete(&self.settings);
         if let (Some(url), Some(token)) = (&metadata.userinfo_endpoint, &tokens.access_token)
             && (is_needed || claims.readable_name().is_none())
@@ -146,7 +153,7 @@ impl Provider {
                 Ok(userinfo) if userinfo["sub"] == claims.subject() => claims.userinfo = userinfo,
                 Ok(_) => return Err(Failure::invalid("the userinfo is about another person")),
                 Err(failure) if is_needed => return Err(failure),
-                // The subject serves as the name.
+                // Only the readable name is missing, and the subject serves as one.
                 Err(_) => {}
             }
         }
@@ -168,6 +175,7 @@ impl Provider {
         access_token: Option<&str>,
     ) -> Result<T, Failure> {
         let mut request = HttpRequest::default();
+
         if let Some(token) = access_token {
             let malformed = |_| Failure::invalid("the access token is malformed");
             let value = format!("Bearer {token}").try_into().map_err(malformed)?;
@@ -179,23 +187,28 @@ impl Provider {
     /// Sends the method, the headers and the body of `request` to `url`.
     pub(super) async fn send(&self, url: &str, request: HttpRequest) -> Result<Answer, Failure> {
         let target = self.target(url)?;
+
         let (head, body) = request.into_parts();
         let method = head.method;
         let mut headers = head.headers;
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
         headers.insert(USER_AGENT, HeaderValue::from_static("Postrider"));
+
         // The semaphore is never closed.
         let _permit = self.requests.acquire().await;
         let sent =
             Box::pin(self.client.send(&target, method, headers, body.into(), DEADLINE)).await;
-        // Unlike a webhook's receiver, the provider is asked for what its body says.
+
+        // A cut response is a failure here, unlike for a webhook, because its body is needed.
         if sent.as_ref().is_ok_and(|answer| answer.is_cut && answer.body.len() < BODY_BYTES_MAX) {
             return Err(Failure::Unreachable(format!("{url}: the response is incomplete")));
         }
+
         sent.map_err(|failure| {
             let cause = format!("{url}: {failure}");
             match (failure.kind(), cause.split_once("; the receiver")) {
-                // The client's advice is about webhooks.
+                // The client's advice for an untrusted certificate is about webhooks, so it is
+                // replaced.
                 (_, Some((cause, _))) => Failure::Misconfigured(format!(
                     "{cause}; a private authority must be in oidc_ca_file"
                 )),

@@ -41,9 +41,11 @@ async fn start(
     let oidc = configured(&web)?;
     let next = local_path(&next);
     let now = get_current_timestamp();
+
     let attempt = Attempt::new(&next, now);
     let url = oidc.0.authorization_url(&attempt, web.keys()).await;
     let url = url.map_err(|failure| Problem::from(failure).of_sign_in(&next))?;
+
     let mut attempts = Attempts::read(Cookie::Attempts.get(&request), now);
     attempts.add(attempt);
     Ok(redirect(&url, &store(&oidc, &request, &attempts)))
@@ -77,10 +79,12 @@ async fn callback(
     let Some(attempt) = attempts.take(web.keys(), &returned.state) else {
         return Err(Problem::from(Failure::Unknown).of_sign_in("/"));
     };
+
     let finish = async {
         let (issuer, claims) = authenticate(&oidc, web.keys(), &attempt, returned).await?;
         admit(&web, &oidc, &issuer, &claims).await
     };
+
     let response = match Box::pin(finish).await {
         Ok(session) => {
             let settings = oidc.settings();
@@ -104,12 +108,14 @@ async fn authenticate(
     if let Some(error) = &returned.error {
         return Err(Failure::Denied(oauth_error(error, returned.error_description.as_deref())));
     }
+
     let metadata = provider.metadata().await?;
-    // RFC 9207.
+    // RFC 9207: `iss` must match, and a provider that has promised it must send it.
     let is_promised = metadata.authorization_response_iss_parameter_supported == Some(true);
     if returned.iss.map_or(is_promised, |issuer| issuer != metadata.issuer) {
         return Err(Failure::invalid("it does not name the expected issuer"));
     }
+
     let code = returned.code.ok_or_else(|| Failure::invalid("it contains no code"))?;
     let tokens = provider.redeem(&metadata, code, attempt.verifier(keys)).await?;
     let claims = provider.claims(&metadata, &tokens, &attempt.nonce(keys)).await?;
@@ -123,20 +129,23 @@ async fn admit(web: &Web, oidc: &Oidc, issuer: &str, claims: &Claims) -> Result<
     // An issuer cannot contain a newline, so the separator is unambiguous.
     let hash = web.keys().oidc_hash("person", &format!("{issuer}\n{subject}"));
     let name = format!("{PERSON_PREFIX}{}", claims.name());
+
     let role = match claims.role(settings) {
         Ok(role) => role,
         Err(reason) => {
-            // Sessions from before the person lost access end too.
+            // A person who has lost access also loses the sessions that are still open.
             web.admin().on_behalf_of(&name, Via::Panel).revoke_person(&hash, &name).await?;
             let groups = claims.groups_for_log(settings);
             return Err(Failure::NoAccess { name: claims.name(), reason, groups }.into());
         }
     };
+
     let lifetime = settings.session_lifetime;
     let revoked = || Problem::forbidden("an admin signed you out just now").hint("sign in again");
     let holder = web.admin().admit_person(&NewToken { name, role, hash, lifetime }).await?;
     let holder = holder.ok_or_else(revoked)?;
     let session = session::open(web, &holder, lifetime).await?.ok_or_else(revoked)?;
+
     tracing::info!(target: LOG, name = holder.name, subject, %role, "signed in");
     Ok(session)
 }

@@ -90,6 +90,7 @@ impl OidcSettings {
         if self.client_id.is_empty() || self.client_id.chars().any(char::is_control) {
             return invalid("oidc_client_id", "expected the id that the provider gave the client");
         }
+
         let address = self.panel_address.as_str();
         if !is_secure(self.panel_address.origin()) {
             let problem = "must begin with https://, because browsers drop the session cookie on \
@@ -102,11 +103,13 @@ impl OidcSettings {
         {
             return invalid("panel_address", "expected only the panel's host and base path");
         }
+
         if self.roles.is_empty() {
             let problem = "no group has a role, so nobody could sign in; set this, \
                            oidc_operator_groups or oidc_viewer_groups";
             return invalid("oidc_admin_groups", problem);
         }
+
         if self.groups_claims.is_empty() {
             return invalid("oidc_groups_claim", "expected the name of a claim, such as `groups`");
         }
@@ -117,6 +120,7 @@ impl OidcSettings {
             );
             return invalid("oidc_groups_claim", &problem);
         }
+
         if !LIFETIMES.contains(&self.session_lifetime) {
             return invalid("oidc_session_lifetime", "expected a duration from 1m to 7d");
         }

@@ -21,7 +21,7 @@ static PROVIDER: CryptoProvider = CryptoProvider {
 /// Makes `jsonwebtoken` use this module, unless the program has chosen another implementation.
 pub(super) fn install() {
     if CryptoProvider::try_get_default().is_none() {
-        // Losing the race against another thread is as good.
+        // This fails only if another thread has installed a provider meanwhile, which is as good.
         let _ = PROVIDER.install_default();
     }
 }

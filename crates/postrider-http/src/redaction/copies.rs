@@ -21,8 +21,9 @@ const REPLAY_ERROR_PREFIX: &str = "the last batch failed and will be retried: ";
 /// What precedes the error that a bulk action has searched for, in the audit log.
 const SEARCHED_ERROR_PREFIX: &str = ", error with ";
 
-/// Masks a sink's error in the details of an outage, and returns it. Nothing says which job had it.
-/// The details of a source that refuses webhooks name a sink too, but Postrider wrote their reason.
+/// Masks a sink's error in the details of an outage, and returns it. The error is always masked,
+/// because the details do not say which job had it. The details of a source that refuses webhooks
+/// name a sink too, but their reason stays, because Postrider wrote it.
 fn take_outage_error(details: &mut Map<String, Value>) -> Option<Value> {
     let is_outage = details.contains_key("sink") && !details.contains_key("source");
     let reason = details.get_mut("reason").filter(|reason| is_outage && reason.is_string())?;

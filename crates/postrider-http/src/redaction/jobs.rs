@@ -200,7 +200,7 @@ impl Redact for Delivered {
     }
 }
 
-/// A test has no customer's data to repeat, but a receiver can answer with some.
+/// A test message has no customer's data, but the receiver's response may have some.
 impl Redact for TestSent {
     async fn redact(tests: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
         for report in tests.iter_mut().filter_map(|test| test.report.as_mut()) {

@@ -100,6 +100,7 @@ impl RedactedAdmin {
         time_limit: Duration,
     ) -> Result<(BulkOutcome, i64), Problem> {
         self.check_error_search(selection.error.as_deref())?;
+
         let left_out = &AtomicI64::new(0);
         let changed = with_time_limit(time_limit, |tracker| async move {
             let progress = move |progress, left| {

@@ -31,12 +31,14 @@ pub(super) async fn test<U: EndpointUser>(
     let before = ctx.endpoints.get(id).await?.state;
     let sent = ctx.endpoints.test(id).await?;
     let after = ctx.endpoints.get(id).await?;
+
     let report = sent.report.as_ref().map(|report| report.get());
     let report = report.and_then(|report| serde_json::from_str::<Report>(report).ok());
     let title = match (&sent.failure, sent.status) {
         (Some(failure), _) => display::sentence(failure),
         (None, status) => format!("The receiver returned {}", status.unwrap_or_default()),
     };
+
     let body = html! {
         div .top {
             (ctx.crumb(Some(id), "test"))
@@ -96,6 +98,7 @@ pub(super) async fn confirm_rotate<U: EndpointUser>(
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?.about(id).await?;
     ctx.endpoints.get(id).await?;
+
     let form = html! {
         p { "Requests are signed with both secrets for a while, so the receiver can switch \
              without missing a webhook." }

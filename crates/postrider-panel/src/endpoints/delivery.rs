@@ -42,6 +42,7 @@ pub(super) async fn page<U: EndpointUser>(
     let waiting = ctx.endpoints.waiting(&[ids.job]).await?.remove(&ids.job);
     let is_held = waiting.as_ref().is_some_and(|one| one.reason == WaitReason::FailingEndpoint);
     let can_send = of.state != JobView::Running && job.event.is_some();
+
     let body = html! {
         div .top {
             (ctx.crumb(Some(ids.id), &format!("delivery {}", ids.job)))
@@ -195,6 +196,7 @@ pub(super) async fn again<U: EndpointUser>(
 ) -> Result<Response, Problem> {
     let ctx = user.context().await?;
     read(&ctx, ids).await?;
+
     let word = match ctx.endpoints.redeliver(ids.job).await? {
         Recalled::SentAgain => "sent-again",
         Recalled::NotWanted => "not-wanted",

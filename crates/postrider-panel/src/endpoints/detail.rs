@@ -37,6 +37,7 @@ pub(super) async fn page<U: EndpointUser>(
     let types = type_warning(&ctx, &endpoint).await;
     let deliveries = log::read(&ctx, id, &params).await?;
     let warning = health::warning(&ctx, &endpoint).await?;
+
     let body = html! {
         div .top {
             (ctx.crumb(None, &super::name(&endpoint)))

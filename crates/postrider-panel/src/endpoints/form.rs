@@ -56,12 +56,13 @@ async fn load(
         Some(id) => Some(ctx.endpoints.get(id).await?.values()),
         None => None,
     };
+
     let mut form = SettingsForm::new(&ENDPOINT, current, entered);
     form.fields.retain(|field| ctx.access(field) == Access::Write);
     form.custom = Some(picker::KEY);
     if !ctx.sees_tenants() {
         form.advanced = &["subjects", "headers", "format", "signing"];
-        // A tenant knows only one description: its own.
+        // A tenant sees only its own description, so the portal calls that field `description`.
         form.renamed = Some(("tenant_description", "description"));
     }
     Ok(form)
@@ -93,6 +94,7 @@ async fn save(
         ctx.endpoints.patch_sealed(id, &values).await?;
         return Ok(flash::redirect(&ctx.at(id, ""), "changed"));
     }
+
     if let Layout::Portal(frame) = &ctx.layout {
         values.set("tenant", frame.tenant.as_str());
     }

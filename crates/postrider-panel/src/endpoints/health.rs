@@ -48,6 +48,7 @@ fn failing(
     let error = endpoint.last_error.as_deref().unwrap_or("no error was recorded");
     let now = ctx.now();
     let ends = since + time::Duration::days(DISABLE_AFTER_DAYS);
+
     let waiting = match health.waiting.at_least {
         0 => "No delivery is waiting".to_owned(),
         1 => "1 delivery is waiting".to_owned(),

@@ -32,7 +32,7 @@ const STATES: [(&str, &str); 5] = [
 pub(super) struct Log {
     found: Page<Delivered>,
     waiting: HashMap<i64, Waiting>,
-    /// Empty during a search, which the counts cannot follow.
+    /// The deliveries in each state. Empty during a search, because the counts ignore it.
     counts: Vec<StateCount>,
     /// Why the event that was searched for has no delivery.
     why: Option<String>,
@@ -44,13 +44,16 @@ pub(super) async fn read(ctx: &EndpointContext, id: i64, params: &Params) -> Res
     let event = event.map_err(|_| {
         Problem::invalid("event", "this is not an event id; copy the `webhook-id` of a request")
     })?;
+
     let filter = DeliveryFilter { state, before: params.before, limit: PAGE_SIZE };
     let search = DeliverySearch::default().event(event).subject(non_empty(&params.subject));
     let found = ctx.endpoints.search_deliveries(id, &filter, &search).await?;
     let ids: Vec<i64> = found.items.iter().map(|item| item.id).collect();
     let waiting = ctx.endpoints.waiting(&ids).await?;
+
     let mut why = None;
-    // Tenants must not learn about internal events.
+    // Only operators are told why an event has no delivery, because tenants must not learn about
+    // internal events.
     if let Some(event) = event.filter(|_| ids.is_empty() && ctx.sees_tenants()) {
         why = match ctx.endpoints.trail(id, event).await {
             Ok(trail) => trail.recipient.why.map(|why| why.sentence),
@@ -60,6 +63,7 @@ pub(super) async fn read(ctx: &EndpointContext, id: i64, params: &Params) -> Res
             Err(error) => return Err(error.into()),
         };
     }
+
     let is_search = event.is_some() || non_empty(&params.subject).is_some();
     let counts = if is_search { Vec::new() } else { ctx.endpoints.delivery_counts(id).await? };
     Ok(Log { found, waiting, counts, why })
@@ -72,11 +76,14 @@ pub(super) fn view(ctx: &EndpointContext, id: i64, params: &Params, log: &Log) -
         let query = [("state", state), ("event", event), ("subject", subject), ("before", before)];
         address(&ctx.at(id, ""), &query)
     };
+
     let older = log.found.next.map(|next| at(&params.state, &next.to_string()));
-    let note = match older.is_some() && !params.subject.is_empty() {
-        true => "Each page searches up to 10,000 deliveries; older ones may also match.",
-        false => "",
+    let note = if older.is_some() && !params.subject.is_empty() {
+        "Each page searches up to 10,000 deliveries; older ones may also match."
+    } else {
+        ""
     };
+
     html! {
         div .head { h2 { "Deliveries" } }
         ul #states .tabs data-live { @for (word, name) in STATES {

@@ -41,6 +41,7 @@ pub(super) fn read(form: &mut SettingsForm) -> Result<(), Invalid> {
     chosen.extend(ticked.map(str::to_owned));
     let mut seen = BTreeSet::new();
     chosen.retain(|pattern| seen.insert(pattern.clone()));
+
     let stored = FieldKind::Globs.format(form.current.get(KEY));
     if seen == stored.iter().cloned().collect() {
         chosen = stored;
@@ -48,6 +49,7 @@ pub(super) fn read(form: &mut SettingsForm) -> Result<(), Invalid> {
         let wildcards = wildcards(&chosen);
         chosen.retain(|name| covering(&wildcards, name).is_none());
     }
+
     form.entered.insert(KEY.to_owned(), chosen.join(" "));
     let problem = match chosen.iter().find(|pattern| Glob::parse(*pattern).is_err()) {
         _ if chosen.is_empty() => "select at least one for this endpoint to receive".to_owned(),
@@ -82,6 +84,7 @@ fn groups(types: &[TypeSummary]) -> BTreeMap<&str, Vec<&TypeSummary>> {
         rests.all(|rest| rest.is_some_and(|rest| rest.contains('.')))
     };
     let start = first.rmatch_indices('.').map(|(dot, _)| dot + 1).find(is_namespace).unwrap_or(0);
+
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for one in types {
         // Names without a dot share the group without a name.
@@ -104,6 +107,7 @@ fn view(ctx: &EndpointContext, types: &PageAfter<TypeSummary>, chosen: &[String]
     let (ticked, others): (Vec<_>, Vec<_>) =
         chosen.iter().cloned().partition(|pattern| offered.contains(pattern));
     let picker = Picker { ctx, ticked: ticked.into_iter().collect(), typed: wildcards(&others) };
+
     html! { fieldset .picker {
         legend { "Event types (required)" }
         div .find hidden {

@@ -138,6 +138,7 @@ pub(super) async fn send<U: EndpointUser>(
     let ctx = user.context().await?.about(id).await?;
     let recovery = request.recovery(&ctx, false, SEND_TIMEOUT);
     let sent = ctx.endpoints.resend(id, &recovery, |_| ()).await?;
+
     let body = html! {
         div .top {
             (ctx.crumb(Some(id), "send again"))

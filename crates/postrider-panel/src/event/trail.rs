@@ -26,6 +26,7 @@ pub(super) fn view(frame: &Frame, trail: &EventTrail) -> Markup {
         trail.subscriptions.iter().chain(&trail.endpoints).partition(|one| one.is_unrelated());
     related.sort_by_key(|one| one.outcome());
     let count = i64::try_from(unrelated.len()).unwrap_or(i64::MAX);
+
     html! {
         section #fanout data-live {
             div .head { h2 { "Deliveries" } }
@@ -109,6 +110,7 @@ fn action(frame: &Frame, one: &Recipient) -> Markup {
         }
         _ => return html! {},
     };
+
     button(&frame.csrf, &path, text, ButtonStyle::Plain, &format!("job {}", job.id))
 }
 

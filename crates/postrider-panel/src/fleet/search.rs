@@ -28,15 +28,21 @@ pub(crate) async fn page(
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
     let Params { q, id, subject, key, tenant, prefix } = &params;
+    let trimmed = |text: &str| Some(text.trim().to_owned());
     let mut search = FleetSearch::default();
-    [search.id, search.subject, search.key, search.tenant, search.prefix] =
-        [id, subject, key, tenant, prefix].map(|text| Some(text.trim().to_owned()));
+    search.id = trimmed(id);
+    search.subject = trimmed(subject);
+    search.key = trimmed(key);
+    search.tenant = trimmed(tenant);
+    search.prefix = trimmed(prefix);
+
     let found = match (q.trim(), search.is_empty()) {
         ("", true) => None,
         ("", false) => Some(caller.search_fleet(&search).await?),
         (text, true) if prefix.is_empty() => Some(caller.search_everywhere(text).await?),
         _ => return Err(Problem::invalid("q", "search either by `q` or by the other filters")),
     };
+
     let frame = Frame::of(&caller).await?;
     let body = html! {
         div .top {
@@ -62,6 +68,7 @@ fn gaps(params: &Params, found: &FleetMatches) -> Markup {
     let query = [&query[..], &[("id", &*params.id), ("q", &params.q)]].concat();
     let page = if params.q.is_empty() { "events" } else { "search" };
     let databases = |count: usize| display::many(count as i64, "database", "databases");
+
     html! {
         (super::list_problem(found.list_problem.as_deref()))
         (search::unsearched(&found.unsearched))

@@ -81,7 +81,7 @@ pub(super) fn navigation(
     alerts: usize,
     database: Option<&str>,
 ) -> Markup {
-    let link = |(to, path, text): Link| {
+    let link = |to: Section, path: &str, text: &str| {
         html! { li { a href=(path) aria-current=[(Some(to) == current).then_some("page")] {
             svg aria-hidden="true" { path d=(to.icon()) {} }
             (text)
@@ -92,14 +92,15 @@ pub(super) fn navigation(
             }
         } } }
     };
+
     html! {
         @if let Some(name) = database { nav .fleet aria-label="Fleet" {
-            ul { (link((Section::Fleet, "/fleet", "Fleet"))) }
+            ul { (link(Section::Fleet, "/fleet", "Fleet")) }
             p #database { "Database " strong { (name) } }
         } }
         nav aria-label="Main" { @for (title, links) in GROUPS {
             @if !title.is_empty() { p { (title) } }
-            ul { @for to in links { (link(*to)) } }
+            ul { @for (to, path, text) in links { (link(*to, path, text)) } }
         } }
     }
 }

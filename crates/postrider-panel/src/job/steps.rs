@@ -40,6 +40,7 @@ pub(super) fn timeline(
     let first = shown.iter().map(|step| step.started_at).min();
     let Some((first, last)) = first.zip(shown.iter().map(end).max()) else { return html! {} };
     let scale = (100.0 - BAR_MIN) / (last - first).as_seconds_f64().max(0.001);
+
     let has_buttons = frame.may_act && can_retry;
     let mut table = Table::new(&["Step", "State", "Timeline", "Details", ""]);
     for step in shown {
@@ -64,6 +65,7 @@ pub(super) fn timeline(
             } },
         ]);
     }
+
     html! {
         div .head { h2 { "Steps" } @if has_buttons {
             span .note { "a retry from a step repeats its work, and that of all later steps" } } }

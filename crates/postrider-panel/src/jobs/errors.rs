@@ -45,12 +45,14 @@ fn row(frame: &Frame, params: &Params, group: &ErrorGroup) -> [Markup; 4] {
     let subscription = group.subscription.clone();
     let similar =
         group.common_text.clone().map(|error| Params { subscription, error, ..params.clone() });
+
     let url = match &similar {
         Some(similar) => similar.address(&params.state, ""),
         None => format!("/jobs/{}", group.job_id),
     };
     let retry = similar.filter(|_| frame.may_act);
     let retry = retry.and_then(|similar| bulk::preview_url(&similar, Action::Retry));
+
     let error = if group.error.trim().is_empty() { "(no message)" } else { &group.error };
     [
         html! { a href=(url) { (display::truncate(error, 200)) } },

@@ -49,6 +49,7 @@ pub(crate) async fn act(
         let frame = Frame::of(&caller).await?;
         return Ok(confirm_delete(&frame, &params, &ids).into_response());
     }
+
     let done = caller.redacted().change_jobs_by_id(action.bulk(), &ids).await?;
     let code = match action {
         _ if ids.is_empty() => "none-selected",
@@ -92,6 +93,7 @@ fn parse(fields: &[(String, String)]) -> Result<(Action, Vec<i64>), Problem> {
             _ => {}
         }
     }
+
     let unknown = || Problem::invalid("action", "action: must be retry, cancel or purge");
     Ok((action.ok_or_else(unknown)?, ids))
 }

@@ -37,7 +37,7 @@ impl Tone {
     }
 }
 
-/// Says what is missing, if no process turns events into jobs. Pull workers do not.
+/// Says what is missing if no process turns events into jobs. Pull workers run no relay.
 pub(super) fn missing_relay(overview: &Overview) -> Option<&'static str> {
     let alive = overview.processes.iter().filter(|process| process.state == ProcessState::Alive);
     match alive.map(|process| process.runs_relay).max() {
@@ -59,7 +59,8 @@ pub(super) struct Flow<'a> {
 
 /// Returns the flows: the worst first, then the busiest.
 ///
-/// The two stages of webhooks are one flow, and without endpoints none, unless they are in trouble.
+/// The two stages of webhooks, fan-out and delivery, appear as one flow, and only if there are
+/// endpoints. A stage that is in trouble always appears.
 pub(super) fn flows<'a>(
     all: &'a [SubscriptionInfo],
     has_endpoints: bool,
@@ -71,6 +72,7 @@ pub(super) fn flows<'a>(
     let paused = queues.iter().filter(|queue| queue.paused_at.is_some());
     let paused: HashSet<_> = paused.map(|queue| &queue.name).collect();
     let fanout = all.iter().find(|info| info.declared.name == FANOUT);
+
     let flow = |info: &'a SubscriptionInfo| {
         let name = &info.declared.name;
         let queue = &info.declared.policy.queue;
@@ -84,6 +86,7 @@ pub(super) fn flows<'a>(
         let types = &fanout.filter(|_| name == DELIVERY).unwrap_or(info).types;
         Flow { info, types, completed_per_s, tone, trouble }
     };
+
     let mut flows: Vec<_> = all.iter().map(flow).collect();
     flows.retain(|flow| match flow.info.declared.name.as_str() {
         _ if flow.tone > Tone::Good => true,
@@ -91,6 +94,7 @@ pub(super) fn flows<'a>(
         DELIVERY => has_endpoints,
         _ => true,
     });
+
     flows.sort_by(|a, b| b.tone.cmp(&a.tone).then(b.completed_per_s.total_cmp(&a.completed_per_s)));
     flows
 }
@@ -107,6 +111,7 @@ fn trouble(
     let mut concerns =
         attention.of_subscription(name).chain(of_endpoints.take_while(|_| name == DELIVERY));
     let kind = concerns.next().map(|concern| concern.kind);
+
     let words = match kind {
         _ if info.paused_at.is_some() => "paused".to_owned(),
         _ if is_queue_paused => "queue paused".to_owned(),

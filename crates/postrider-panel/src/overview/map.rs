@@ -76,6 +76,7 @@ pub(super) fn render(
     let from: Vec<_> = stops.iter().chain(from).collect();
     let to = column(rows.iter().map(|row| [&row.to]));
     let rest = rest(hidden);
+
     let middle = |index| centre(index, rows.len() + usize::from(rest.is_some()));
     let side = |nodes: &[&Node], node: &Node| {
         centre(nodes.iter().position(|one| *one == node).unwrap_or(0), nodes.len())
@@ -86,7 +87,7 @@ pub(super) fn render(
         ul .from { @for node in &from { (plain(node)) } }
         (lines(&html! { @for (index, row) in rows.iter().enumerate() { @for node in &row.from {
             @let tone = if row.flow.completed_per_s > 0.0 { Tone::Good } else { Tone::Idle };
-            // Rates are known by subscription, so it is open which of its types are moving.
+            // These lines are not animated: rates are known by subscription, and not by type.
             (line(side(&from, node), middle(index), tone, false))
         } } }))
         h3 .through { "Subscriptions and kinds" }
@@ -105,6 +106,7 @@ pub(super) fn render(
 /// Returns a box for each cause that keeps events from all subscriptions.
 fn stops(frame: &Frame, attention: &Attention, overview: &Overview) -> Vec<Node> {
     let stop = |tone, name, path: &str| Node { tone, ..Node::new(name, "", path) };
+
     let mut stops =
         Vec::from_iter(missing_relay(overview).map(|name| stop(Tone::Bad, name, "/workers")));
     let causes = attention::by_cause(&attention.items).map(|same| &same[0]);
@@ -112,9 +114,11 @@ fn stops(frame: &Frame, attention: &Attention, overview: &Overview) -> Vec<Node>
         let (_, path) = attention::details(frame, concern);
         stops.push(stop(Tone::of(concern.kind), attention::title(concern.kind), &path));
     }
+
     if overview.failing.at_least > 0 {
         stops.push(stop(Tone::Busy, "Events are failing", "/events?state=failing"));
     }
+
     if stops.is_empty() && overview.owed_age_ms >= Some(LATE_MS) {
         stops.push(stop(Tone::Busy, "Events are late", "/events?state=owed"));
     }
@@ -124,6 +128,7 @@ fn stops(frame: &Frame, attention: &Attention, overview: &Overview) -> Vec<Node>
 /// Connects the flows, in an order that stays the same while their rates change.
 fn rows<'a>(flows: &'a [Flow<'a>], attention: &Attention) -> Vec<Row<'a>> {
     let types = type_nodes(flows.iter().flat_map(|flow| flow.types).map(String::as_str).collect());
+
     let row = |flow: &'a Flow<'a>| {
         let declared = &flow.info.declared;
         let from = if declared.source == Source::Enqueue && declared.name != DELIVERY {
@@ -133,6 +138,7 @@ fn rows<'a>(flows: &'a [Flow<'a>], attention: &Attention) -> Vec<Row<'a>> {
         };
         Row { flow, from, to: destination(flow, attention) }
     };
+
     let mut rows: Vec<_> = flows.iter().map(row).collect();
     rows.sort_by_cached_key(|row| {
         (row.to.clone(), row.flow.types.is_empty(), row.flow.info.declared.name.clone())
@@ -149,6 +155,7 @@ fn type_nodes(types: BTreeSet<&str>) -> BTreeMap<&str, Node> {
         let has_room = groups.len() < TYPES_MAX || groups.contains_key(group);
         groups.entry(if has_room { group } else { "" }).or_default().push(name);
     }
+
     let events =
         |glob: &str, note: &str| Node::new(glob, note, &address("/events", &[("type", glob)]));
     let each = groups.into_iter().flat_map(|(group, names)| {
@@ -169,6 +176,7 @@ fn destination(flow: &Flow<'_>, attention: &Attention) -> Node {
     if [DELIVERY, FANOUT].contains(&declared.name.as_str()) {
         return endpoints(attention);
     }
+
     let queue = format!("queue {}", display::truncate(&declared.policy.queue, NAME_MAX));
     let workers = address("/workers", &[("queue", &declared.policy.queue)]);
     let node = match declared.sink {
@@ -176,6 +184,7 @@ fn destination(flow: &Flow<'_>, attention: &Attention) -> Node {
         SinkKind::Pull => Node::new("Pull clients", &queue, &workers),
         sink => Node::new(sink.as_str(), "sink", &subscriptions::path(&declared.name)),
     };
+
     let trouble = attention.of_subscription(&declared.name).find_map(|one| match one.kind {
         ConcernKind::UnhandledJobs => Some(Node {
             tone: Tone::of(one.kind),
@@ -202,6 +211,7 @@ fn endpoints(attention: &Attention) -> Node {
         tone = tone.max(Tone::of(same[0].kind));
         notes.push(format!("{} {word}", display::count(attention::count(same))));
     }
+
     let note = if notes.is_empty() { "webhooks".to_owned() } else { notes.join(", ") };
     Node { tone, ..Node::new("Endpoints", &note, "/endpoints") }
 }
@@ -228,8 +238,10 @@ impl Row<'_> {
             (_, "0") => trouble.clone(),
             _ => format!("{trouble} · {waiting} waiting"),
         };
+
         let from: Vec<_> = self.from.iter().map(|node| node.name.as_str()).collect();
         let from = display::truncate(&from.join(", "), NAME_MAX);
+
         Node { tone: *tone, ..Node::new(name, &note, &subscriptions::path(name)) }.render(
             &html! { @if *completed_per_s > 0.0 {
             span .rate { (display::rate(*completed_per_s)) "/s" } } },
@@ -240,13 +252,14 @@ impl Row<'_> {
 
 /// Lists the boxes of all rows once, each near its rows, so that few lines cross.
 fn column<'a>(rows: impl Iterator<Item = impl IntoIterator<Item = &'a Node>>) -> Vec<&'a Node> {
-    let mut places: BTreeMap<&Node, Vec<usize>> = BTreeMap::new();
+    let mut rows_by_node: BTreeMap<&Node, Vec<usize>> = BTreeMap::new();
     for (index, nodes) in rows.enumerate() {
         for node in nodes {
-            places.entry(node).or_default().push(index);
+            rows_by_node.entry(node).or_default().push(index);
         }
     }
-    let mut nodes: Vec<_> = places.into_iter().collect();
+
+    let mut nodes: Vec<_> = rows_by_node.into_iter().collect();
     nodes.sort_by_key(|(_, rows)| rows.iter().sum::<usize>() * 100 / rows.len());
     nodes.into_iter().map(|(node, _)| node).collect()
 }

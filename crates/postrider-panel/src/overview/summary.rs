@@ -48,6 +48,7 @@ impl Summary<'_> {
             let reason = "Events are not being delivered. Start one: `postrider serve`";
             return (Tone::Bad, answer, reason.to_owned());
         }
+
         let concerns = &self.attention.items;
         if let Some(tone) = concerns.iter().map(|concern| Tone::of(concern.kind)).max() {
             let problems = counted(attention::count(concerns), "problem", "problems");
@@ -58,15 +59,18 @@ impl Summary<'_> {
             let answer = if tone == Tone::Bad { STOPPED } else { "Something needs attention" };
             return (tone, answer, reason);
         }
+
         if let Some(flow) = self.flows.iter().find(|flow| flow.tone > Tone::Good) {
             return (flow.tone, DELAYED, format!("{}: {}.", flow.info.declared.name, flow.trouble));
         }
+
         if let Some(ms) = overview.owed_age_ms.filter(|ms| *ms >= LATE_MS) {
             return (Tone::Busy, DELAYED, format!("An event has waited {}.", display::span(ms)));
         }
         if totals.retryable.at_least + overview.failing.at_least > 0 {
             return (Tone::Busy, DELAYED, "It has failed, and will be retried.".to_owned());
         }
+
         if totals.discarded.at_least > 0 {
             let jobs = counted(totals.discarded, "job was", "jobs were");
             return (Tone::Good, "New work is arriving", format!("{jobs} discarded earlier."));
@@ -75,6 +79,7 @@ impl Summary<'_> {
             let reason = "Too many jobs are scheduled to tell whether some wait for a retry.";
             return (Tone::Good, "New work is arriving", reason.to_owned());
         }
+
         if self.flows.is_empty() {
             let reason = "There is no subscription, endpoint or job kind.";
             return (Tone::Idle, "Nothing to deliver yet", reason.to_owned());
@@ -91,8 +96,15 @@ impl Summary<'_> {
         let note = html! { @if let Some(events) = mean(|rate| rate.recorded_per_s) {
             a href="/events" { (events) " events/s" } " recorded"
         } @else { "not measured yet" } };
+
         let jobs = mean(|rate| rate.completed_per_s).unwrap_or_else(|| "–".to_owned());
-        tile("Flowing", Tone::Idle, "/jobs?state=completed", (jobs, "jobs/s"), &note)
+        tile(
+            "Flowing",
+            Tone::Idle,
+            "/jobs?state=completed",
+            &Figure { number: jobs, unit: "jobs/s" },
+            &note,
+        )
     }
 
     fn waiting(&self) -> Markup {
@@ -105,12 +117,14 @@ impl Summary<'_> {
             (events(self.overview.owed, "owed", "new"))
         };
         let tone = if oldest >= Some(LATE_MS) { Tone::Busy } else { Tone::Idle };
-        tile("Waiting", tone, "/jobs?state=pending", jobs(lags.map(|lag| lag.waiting).sum()), &note)
+
+        let waiting = jobs(lags.map(|lag| lag.waiting).sum());
+        tile("Waiting", tone, "/jobs?state=pending", &waiting, &note)
     }
 
     fn running(&self) -> Markup {
         let note = html! { a href="/workers" { "see the workers" } };
-        tile("Running", Tone::Idle, "/jobs?state=running", jobs(self.totals.running), &note)
+        tile("Running", Tone::Idle, "/jobs?state=running", &jobs(self.totals.running), &note)
     }
 
     fn failing(&self) -> Markup {
@@ -123,6 +137,7 @@ impl Summary<'_> {
             (events(self.overview.failing, "failing", "failing"))
             (events(self.overview.poisoned, "poisoned", "poisoned"))
         };
+
         let (tone, path) = match (retryable.at_least, discarded.at_least) {
             (0, 0) => (Tone::Idle, RETRYABLE),
             (_, 0) => (Tone::Busy, RETRYABLE),
@@ -134,7 +149,8 @@ impl Summary<'_> {
                 (_, 0) => Tone::Busy,
                 _ => Tone::Bad,
             });
-        tile("Failing", tone, path, jobs([retryable, discarded].into_iter().sum()), &note)
+
+        tile("Failing", tone, path, &jobs([retryable, discarded].into_iter().sum()), &note)
     }
 }
 
@@ -146,8 +162,14 @@ fn counted(count: Count, one: &str, more: &str) -> String {
     format!("{} {}", display::count(count), noun(count, one, more))
 }
 
-fn jobs(count: Count) -> (String, &'static str) {
-    (display::count(count), noun(count, "job", "jobs"))
+/// The large number of a tile.
+struct Figure {
+    number: String,
+    unit: &'static str,
+}
+
+fn jobs(count: Count) -> Figure {
+    Figure { number: display::count(count), unit: noun(count, "job", "jobs") }
 }
 
 /// Continues a note with the events in `state`, which have no jobs yet, if there are any.
@@ -157,8 +179,8 @@ fn events(count: Count, state: &str, adjective: &str) -> Markup {
     } } }
 }
 
-fn tile(name: &str, tone: Tone, path: &str, figure: (String, &str), note: &Markup) -> Markup {
-    let (number, unit) = figure;
+fn tile(name: &str, tone: Tone, path: &str, figure: &Figure, note: &Markup) -> Markup {
+    let Figure { number, unit } = figure;
     html! { div .paper .(tone.class()) {
         dt { (name) }
         dd { span .big { a href=(path) { (number) } } " " span .unit { (unit) }

@@ -32,6 +32,7 @@ pub(super) async fn list(
     let search = params.search.trim();
     let after = params.after.as_deref();
     let found = session.redacted_endpoints().event_types(search, after, PAGE_SIZE).await?;
+
     let frame = Frame::of(&session);
     let path = frame.catalogue();
     let mut table = Table::new(&["Event type", "Description"]);
@@ -41,6 +42,7 @@ pub(super) async fn list(
             html! { span { (prose(&display::truncate(&info.description, 200))) } },
         ]);
     }
+
     let at = |after: &str| address(&path, &[("search", search), ("after", after)]);
     let body = html! {
         div .top { h1 { "Event types" } }
@@ -77,6 +79,7 @@ pub(super) async fn detail(
     let info = session.redacted_endpoints().event_type(&name).await?;
     let frame = Frame::of(&session);
     let path = frame.catalogue();
+
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href=(path) { "Event types" } " / " (name) }
@@ -100,12 +103,14 @@ fn data(schema: &Value) -> Markup {
     for row in rows.into_iter().take(FIELDS_MAX) {
         table.row(row);
     }
+
     let json = |title: &str, value: &Value| {
         html! { section {
             div .head { h2 { (title) } }
             pre tabindex="0" { (published(value)) }
         } }
     };
+
     html! {
         @if !table.is_empty() { section {
             div .head { h2 { "Data" } @if is_cut { span .note { "more fields in the schema" } } }
@@ -123,11 +128,13 @@ fn collect_fields(schema: &Value, path: &str, rows: &mut Vec<[Markup; 4]>) {
     if let Some(items) = schema.get("items") {
         collect_fields(items, &format!("{path}[]"), rows);
     }
+
     let required = schema["required"].as_array();
     for (name, field) in schema["properties"].as_object().into_iter().flatten() {
         if rows.len() > FIELDS_MAX {
             return;
         }
+
         let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
         let is_required = required.is_some_and(|names| names.iter().any(|other| other == name));
         rows.push([

@@ -58,12 +58,15 @@ impl Entered {
     fn parse(&self, subscription: &str) -> Result<NewReplay, Invalid> {
         let given = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
         let mut new = NewReplay::new(subscription, self.since.parse()?);
+
         let until = given(&self.until).as_deref().map(parse_time).transpose();
         new.until = until.map_err(|problem| Invalid::new("until", problem))?;
+
         new.types = Globs::parse(FieldKind::Globs.split(&self.types))?;
         new.key = given(&self.key);
         new.tenant = given(&self.tenant);
         new.missed_only = self.missed_only;
+
         let rate = given(&self.rate).as_deref().map(str::parse::<i32>).transpose();
         new.rate = rate.map_err(|_| Invalid::new("rate", "must be a number from 1 to 1000000"))?;
         Ok(new)
@@ -83,6 +86,7 @@ pub(crate) async fn page(
     if caller.redacted().subscription(&name).await?.is_none() {
         return Err(Problem::not_found(format!("there is no subscription `{name}`")));
     }
+
     let frame = Frame::of(&caller).await?;
     let counted = match entered.parse(&name) {
         _ if !entered.count => Ok(None),
@@ -95,6 +99,7 @@ pub(crate) async fn page(
         Err(error) if error.field().is_none() => return Err(error.into()),
         Err(error) => (StatusCode::BAD_REQUEST, form(&name, &entered, Some(&error))),
     };
+
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" {
@@ -135,6 +140,7 @@ fn form(name: &str, entered: &Entered, error: Option<&Error>) -> Markup {
 fn confirm(frame: &Frame, name: &str, entered: &Entered, preview: &ReplayPreview) -> Markup {
     let events = display::many(preview.events, "event", "events");
     let events = if preview.is_complete { events } else { format!("at least {events}") };
+
     let mut values = entered.inputs().map(|(key, _, _, text)| (key, text)).to_vec();
     values.extend(entered.missed_only.then_some(("missed_only", "true")));
     let given = entered.inputs().map(|(_, title, _, text)| (title, html! { (text) }));
@@ -144,6 +150,7 @@ fn confirm(frame: &Frame, name: &str, entered: &Entered, preview: &ReplayPreview
         ("Matches", html! { (events) }),
         ("Oldest", html! { (oldest) }),
     ]));
+
     html! { form .paper .pad .ask method="post" action=(path(name)) {
         input type="hidden" name="csrf" value=(frame.csrf);
         @for (key, text) in &values { input type="hidden" name=(key) value=(text); }

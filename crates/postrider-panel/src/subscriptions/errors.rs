@@ -20,12 +20,14 @@ pub(super) async fn section(caller: &As<Viewer>, name: &str) -> Result<Markup, P
         found.items.truncate(SHOWN);
         groups.extend(found.items.into_iter().map(|group| (group, view, found.is_partial)));
     }
+
     groups.sort_by_key(|(group, ..)| Reverse(group.jobs));
     let mut table = Table::new(&["Latest error", "Jobs", "State"]);
     for (group, view, is_partial) in groups.iter().take(SHOWN) {
         let jobs = html! { (display::number(group.jobs)) @if *is_partial { "+" } };
         table.row([link(group, *view), jobs, state(view.as_str())]);
     }
+
     Ok(html! { section #errors data-live { @if !table.is_empty() {
         div .head { h2 { "Most frequent errors" } span .note { "among recent jobs" } }
         div .paper .rows { (table.render("Groups of similar errors, largest first")) }

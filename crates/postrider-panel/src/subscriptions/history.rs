@@ -15,6 +15,7 @@ pub(super) fn view(path: &str, span: Span, rates: &[SubscriptionRate]) -> Markup
     };
     let chart =
         |title, style, lines| Chart { title, unit: "", times: &times, lines }.render_as(style);
+
     html! { section {
         div .head {
             h2 { "Over time" }
@@ -44,6 +45,7 @@ pub(super) fn view(path: &str, span: Span, rates: &[SubscriptionRate]) -> Markup
 /// a killed process loses its last counts.
 pub(super) fn completed(span: Span, rates: &[SubscriptionRate]) -> Markup {
     let jobs = rates.iter().filter_map(|rate| rate.completed).reduce(i64::saturating_add);
+
     let name = match span {
         Span::Hour => "hour",
         Span::Day => "day",

@@ -92,8 +92,8 @@ pub(super) fn declare(document: &mut Value) {
     }
 }
 
-/// Declares the limits of a schema and its parts, and adds those that it refers to to `waiting`. A
-/// name that is in no table gets no limit, which a test reports.
+/// Declares the limits of a schema and its parts, and adds the schemas that it refers to to
+/// `waiting`. A name that is in no table gets no limit, which a test reports.
 fn limit(schema: &mut Value, owner: &str, name: &str, waiting: &mut Vec<String>) {
     if let Some(target) = referenced(schema) {
         return waiting.push(target.to_owned());
@@ -110,6 +110,7 @@ fn limit(schema: &mut Value, owner: &str, name: &str, waiting: &mut Vec<String>)
     {
         schema[keyword] = json!(limit);
     }
+
     if STORED_LONGER.contains(&own_name.as_str()) {
         schema[UNLESS_STORED] = json!(true);
     }

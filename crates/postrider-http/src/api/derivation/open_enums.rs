@@ -77,7 +77,8 @@ impl Opener {
         }
     }
 
-    /// Leaves `anyOf` alone, which the document uses only for enums that are open already.
+    /// Opens the enums within a schema. It skips `anyOf`, because the document uses that keyword
+    /// only for enums that are open already.
     fn open_parts(&mut self, schema: &mut Value) {
         for (keyword, part) in entries_mut(schema) {
             match keyword.as_str() {

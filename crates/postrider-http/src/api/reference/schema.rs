@@ -49,6 +49,7 @@ pub(super) fn rules(schema: &Value) -> String {
         value if keyword == "minimum" && value == 0 => None,
         value => Some(format!(" {label}: `{value}`.")),
     });
+
     let entries = [&schema["items"], &schema["additionalProperties"]];
     let lengths = entries.into_iter().filter_map(|entry| entry.get("maxLength"));
     rules.chain(lengths.map(|length| format!(" Maximum length of each: `{length}`."))).collect()
@@ -66,6 +67,7 @@ pub(super) fn name(schema: &Value) -> String {
     if schema["enum"].is_array() {
         return codes(items(&schema["enum"]).map(Value::to_string));
     }
+
     let types = items(&schema["type"]).map(text).chain(schema["type"].as_str());
     let values = &schema["additionalProperties"];
     let format = text(&schema["format"]);
@@ -75,6 +77,7 @@ pub(super) fn name(schema: &Value) -> String {
         "string" if !format.is_empty() => format.to_owned(),
         _ => simple.to_owned(),
     });
+
     // The page says once that enums are open, and not for each field.
     let is_other_value = |variant: &Value| variant["type"] == "string" && variant["enum"].is_null();
     let listed = items(&schema["anyOf"]).filter(|variant| !is_other_value(variant));
@@ -88,6 +91,7 @@ fn fields(schema: &Value, prefix: &str) -> Vec<[String; 3]> {
     let is_required = |key: &str| items(&schema["required"]).any(|required| required == key);
     let mut properties = Vec::from_iter(entries(&schema["properties"]));
     properties.sort_by_key(|(key, field)| (!is_required(key), field["enum"].is_null()));
+
     let mut rows = Vec::new();
     for (key, field) in properties {
         let bold = if is_required(key) { "**" } else { "" };
