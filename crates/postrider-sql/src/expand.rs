@@ -9,6 +9,20 @@ use crate::lexer::{code_of, leading_name};
 /// How deeply parts may include each other. Only a circle goes deeper.
 const DEPTH_MAX: usize = 16;
 
+/// The names in braces that are no parts. The library fills them when it runs: most in
+/// `Schema::render`, and the last two in single calls.
+const PLACEHOLDERS: [&str; 9] = [
+    "schema",
+    "schema_literal",
+    "channel",
+    "bell_key",
+    "duty_key",
+    "routing_key",
+    "mark_class",
+    "function",
+    "step",
+];
+
 /// All parts, by name.
 #[derive(Debug, Default)]
 pub(crate) struct Parts<'a>(BTreeMap<&'a str, Part<'a>>);
@@ -87,8 +101,7 @@ impl Expansion<'_> {
             let name = leading_name(inside);
             let replacement = match arguments.get(inside) {
                 Some(value) => value.clone(),
-                // The library fills the remaining placeholders, such as `{schema}`.
-                None if name == inside && !self.parts.0.contains_key(name) => format!("{{{name}}}"),
+                None if PLACEHOLDERS.contains(&inside) => format!("{{{inside}}}"),
                 None => self.part(name, &inside[name.len()..], arguments)?,
             };
 
@@ -98,7 +111,7 @@ impl Expansion<'_> {
 
             let line = result.rsplit('\n').next().unwrap_or_default();
             let indent = &line[..line.len() - line.trim_start().len()];
-            result += &replacement.replace('\n', &format!("\n{indent}"));
+            result += &indented(&replacement, indent);
         }
 
         Ok(result + &text[copied..])
@@ -136,6 +149,20 @@ impl Expansion<'_> {
         self.depth -= 1;
         text
     }
+}
+
+/// Puts `indent` before each line but the first, unless the line continues a quoted text.
+fn indented(text: &str, indent: &str) -> String {
+    let code = code_of(text);
+    let mut result = String::new();
+
+    for (offset, character) in text.char_indices() {
+        result.push(character);
+        if code.as_bytes()[offset] == b'\n' {
+            result += indent;
+        }
+    }
+    result
 }
 
 fn ends_in_comment(text: &str) -> bool {

@@ -10,6 +10,7 @@ pub fn code_of(text: &str) -> String {
         let rest = &text[code.len()..];
         let length = match next {
             '-' if rest.starts_with("--") => Some(rest.find('\n').unwrap_or(rest.len())),
+            '/' if rest.starts_with("/*") => rest.find("*/").map(|end| end + 2),
             '\'' | '"' => Some(quoted_length(rest, next, starts_escape_string(&code))),
             '$' => tagged_length(rest),
             _ => None,

@@ -110,6 +110,9 @@ impl Sources {
         let mut functions = BTreeMap::new();
         for (path, text) in self.below("functions/") {
             let expanded = parts.expand(text).map_err(in_file(path))?;
+            if let Some((_, name)) = statement::references(&code_of(&expanded.text)).first() {
+                return Err(in_file(path)(format!("a function cannot read :{name}")));
+            }
             functions.insert(path.to_owned(), expanded.text);
         }
 

@@ -51,7 +51,7 @@ impl Statement {
             check_call(&references, &parameters)?;
         }
 
-        let names = file.parameters.iter().map(|parameter| parameter.name.clone());
+        let names = parameters.iter().map(|parameter| parameter.name.clone());
         Ok(Self {
             path: path.to_owned(),
             name: crate::name_of(path).to_owned(),
@@ -66,7 +66,7 @@ impl Statement {
 }
 
 /// Finds each `:name`, with the offset of its colon. Casts and slices of arrays have none.
-fn references(code: &str) -> Vec<(usize, &str)> {
+pub(crate) fn references(code: &str) -> Vec<(usize, &str)> {
     let follows_value = |colon: usize| {
         code[..colon].ends_with(|before| is_in_name(before) || matches!(before, ':' | ')' | ']'))
     };

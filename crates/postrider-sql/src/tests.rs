@@ -75,6 +75,20 @@ fn a_part_passes_its_arguments_on_to_another_and_serves_functions_too() {
 }
 
 #[test]
+fn indenting_a_part_does_not_change_its_strings() {
+    assert_eq!(
+        body("(\n  {add(rows => 'a\nb', due => 1)})"),
+        "(\n  insert into {schema}.job\n  select 1, 1 from 'a\nb')"
+    );
+}
+
+#[test]
+fn a_function_cannot_include_a_part_with_parameters() {
+    let error = compile(&[NOW, ("functions/f.sql", "as $$ select {now} $$")]).unwrap_err();
+    assert_eq!(error.to_string(), "sql/functions/f.sql: a function cannot read :clock_shift");
+}
+
+#[test]
 fn a_mistake_is_reported_with_its_file() {
     for (text, problem) in [
         ("select :id", ":id is not declared"),
@@ -82,6 +96,8 @@ fn a_mistake_is_reported_with_its_file() {
         ("--   :id  int8\nselect :id", "the type of :id must be one of bigint,"),
         ("--   :tenant  text\nselect {of_tenant}", ":tenant is declared twice"),
         ("{ad(rows => x)}", "no part is named ad"),
+        ("select {nwo}", "no part is named nwo"),
+        ("select /* it's */ :id", ":id is not declared"),
         ("{add}", "{add} needs `rows`"),
         ("{add(rows => x, row => y)}", "{add} does not take `row`"),
         ("{add(rows => x, rows => y)}", "{add}: `rows` is given twice"),

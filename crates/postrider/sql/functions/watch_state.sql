@@ -36,7 +36,7 @@ begin
         from jsonb_each_text(names) n where n.key <> n.value)),
       -- The watch has the table's first columns in their order, so probably all were meant.
       (5, 'not_followed',
-        case when w.all_columns is null and watched = present[:cardinality(watched)]
+        case when w.all_columns is null and watched = present[1:cardinality(watched)]
         then nullif(array_to_string(present[cardinality(watched) + 1:], ', '), '') end)
     ) f(place, fault, detail) where f.detail is not null order by f.place limit 1;
   end if;
