@@ -279,7 +279,7 @@ const FUNCTIONS_REVISION: i32 = 44;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x001e_3fef_03dc_da94;
+const FUNCTIONS_HASH: u64 = 0x09ce_8da0_e440_a7cc;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -34,9 +34,10 @@ $$;
 
 -- Returns the selected jobs of `job` or `job_history` among the next 2,000. Deleting a tenant also
 -- selects the jobs that send its alerts. A finished job whose event has expired could be anybody's
--- in its tenant, so it is selected if it has a result.
+-- in its tenant, so it is selected if it has a result. A generic plan would lock the partitions of
+-- tables that the call does not read.
 create or replace function {schema}.selected_jobs(w jsonb, source text, after bigint,
-  out last bigint, out ids bigint[]) language plpgsql as $$
+  out last bigint, out ids bigint[]) language plpgsql set plan_cache_mode = force_custom_plan as $$
 declare
   needs_no_event boolean := not w ?| '{subject,payload}';
   former_names text[] := {schema}.former_subscriptions(w);
