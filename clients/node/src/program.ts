@@ -54,8 +54,11 @@ export function runProgram(database: Target, words: readonly string[]): Promise<
 /** Whether the program is too old for the newer fields of the first line, which it refuses. */
 export function programIsVersion01(): Promise<boolean> {
   return new Promise((resolve) => {
-    // A program that cannot run is reported when it is started.
-    execFile(findProgram(), ["--version"], (_, said) => resolve(said.startsWith("postrider 0.1.")));
+    // A program that cannot run is reported when it is started. One that does not answer counts as
+    // old, because every version accepts a first line without those fields.
+    execFile(findProgram(), ["--version"], { timeout: 10_000 }, (error, said) => {
+      resolve(error?.killed === true || said.startsWith("postrider 0.1."));
+    });
   });
 }
 
