@@ -2,7 +2,7 @@
 //!
 //! Pages written for that version read through [`Admin`], and redact each result themselves with a
 //! [`Visibility`]. The functions that hand out unredacted handles are deprecated, and the crates of
-//! the program deny deprecated items, so no page of Postrider can use them.
+//! the API, the panel and the MCP server deny deprecated items, so they cannot use these.
 //!
 //! Invariant: this file decides nothing about redaction. It asks the same
 //! [`Judge`](super::visibility::Judge) as [`RedactedAdmin`].

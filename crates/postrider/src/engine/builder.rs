@@ -225,7 +225,8 @@ impl EngineBuilder {
     /// Declares that the preceding handler completes its jobs in transactions of its own, with
     /// [`Delivery::complete`] or [`Job::complete`]. If its subscription is batched, each delivery
     /// then gets a row of its own before it runs, so that the transactions do not conflict. A
-    /// handler in the engine's transaction needs no declaration.
+    /// handler in the engine's transaction needs no declaration, and on a batch handler it has no
+    /// effect.
     ///
     /// ```no_run
     /// # use postrider::{Delivery, HandlerError, Subscription};

@@ -18,7 +18,7 @@
 //! | The call | Its jobs |
 //! |---|---|
 //! | returns | End as the consumer says |
-//! | panics or times out | Fail, except those that the consumer had ended before |
+//! | panics or times out | Fail, unless they had ended; see also [`Supervisor::end_batch`] |
 //! | is stopped | Return to pending without using an attempt; [`end_after_stop`] has exceptions |
 //!
 //! A call is stopped when all of its jobs are cancelled, when a shutdown has waited long enough,

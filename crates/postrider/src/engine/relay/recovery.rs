@@ -34,7 +34,7 @@ const SEARCH_SLEEP_MIN: Duration = Duration::from_secs(1);
 
 /// Paces the search for events to retry, which would otherwise follow every scan. The search has no
 /// lower bound, so it reads the index entries of all resolved failures that an open snapshot keeps.
-/// Only searches that find nothing count, so that the pace never slows down the retries themselves.
+/// Only searches that find nothing count, so a backlog of due retries is worked off without pauses.
 pub(super) struct RetrySearch {
     pace: Pace,
     /// Whether the last scan ended without a search.
