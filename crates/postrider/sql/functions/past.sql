@@ -54,8 +54,8 @@ begin
           or o.is_backfill and num_nonnulls(o.finished_at, o.paused_at) = 0
         then 2000000 else o.excused end as excused
     from {schema}.replay o join {schema}.subscription s on s.id = o.subscription_id
-    cross join lateral (select count(*) from {schema}.job j
-      where j.subscription_id = s.id and j.origin = 'replay' and j.attempt = 0) w(jobs)
+    cross join lateral (
+      {count_jobs(which => j.subscription_id = s.id and j.origin = 'replay' and j.attempt = 0)}) w
     -- Without lanes, live jobs overtake those of any replay but a backfill.
     where (o.is_backfill or s.lane_by is not null)
       and (o.finished_at is null or o.unstarted <> 0 or o.excused <> 0)

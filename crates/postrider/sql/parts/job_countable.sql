@@ -12,11 +12,6 @@
 by_index as materialized (
   select r.is_whole as is_bound,
     r.is_whole
-      and (
-        select j.id
-        from {schema}.job j
-        where j.batch_size is not null
-        order by j.id desc
-        limit 1) is null as is_exact
+      and not exists (select from {newest_batches(batches_max => 1)} b) as is_exact
   from (select count(*) <= {ids_max} as is_whole from {leased}) r
 )

@@ -35,12 +35,8 @@ select m.at, (select last_value from {schema}.event_seq),
       then (select count(*) from {schema}.job)
     else pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job'))
   end + (
-    select coalesce(sum(j.batch_size - 1), 0)
-    from (
-      select j.batch_size
-      from {schema}.job j
-      where j.batch_size is not null
-      order by j.id desc limit 100000) j),
+    select coalesce(sum(b.further_jobs), 0)
+    from {newest_batches(batches_max => 100000)} b),
   (select last_value - (not is_called)::integer from {schema}.batched_count)
 from moment m
 where not exists (select from {schema}.sample s where s.at = m.at)

@@ -1,0 +1,13 @@
+-- Reads the newest unfinished batches, by which a count of the rows of `job` falls short.
+--
+-- Takes:
+--   {batches_max}
+--
+-- Gives a subquery with a row for each batch. `further_jobs` counts its jobs but the first.
+--
+-- Index: job_batches, backwards.
+(select j.batch_size - 1 as further_jobs
+ from {schema}.job j
+ where j.batch_size is not null
+ order by j.id desc
+ limit {batches_max})
