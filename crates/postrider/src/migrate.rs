@@ -279,7 +279,7 @@ const FUNCTIONS_REVISION: i32 = 44;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x09ce_8da0_e440_a7cc;
+const FUNCTIONS_HASH: u64 = 0xef10_936e_2564_3c5c;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
