@@ -383,6 +383,7 @@ mod tests {
         let mut relay = relay(&test);
         taking(Duration::from_millis(500), relay.retry_if_due(&stop)).await.unwrap();
 
+        // tidy: sql — the data of a test.
         test.sql("insert into event_type (type) values ('a'); select record('a', 'x')").await;
         test.store.suspect_next(0, Duration::ZERO).await.unwrap().unwrap();
         relay.scan(&stop).await.unwrap();

@@ -115,6 +115,7 @@ mod tests {
 
     /// Runs a check, and returns whether it stored a sample, and one of the lags.
     async fn stores_samples(test: &StoppedClock, checks: &mut Checks) -> [bool; 2] {
+        // tidy: sql — the data of a test.
         test.sql("delete from sample; delete from subscription_sample").await;
         checks.run(&test.store, false).await.unwrap();
         [test.count("sample").await > 0, test.count("subscription_sample").await > 0]

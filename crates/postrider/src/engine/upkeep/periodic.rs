@@ -123,6 +123,7 @@ mod tests {
         taking(Duration::from_millis(500), check()).await.unwrap();
 
         test.sql(
+            // tidy: sql — the data of a test.
             "insert into periodic (name, kind, cron, time_zone, catch_up, catch_up_max, arguments,
               version, declared_at, next_due_at)
             select name, 'kind', '0 0 1 1 *', 'UTC', 'once', 1, '{}', 1, now(), now() - overdue
