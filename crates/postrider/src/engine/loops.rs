@@ -54,7 +54,7 @@ impl Loop {
         use WhileAsleep::{HasNoWork, RunsInUpkeep, WakesOn};
 
         match self {
-            Self::Relay => WakesOn(&["owed_event", "failed_fanout"]),
+            Self::Relay => WakesOn(&["owed_event", "failed_fanout", "unblocked_event"]),
             // The events for endpoints wait as jobs of the subscription `webhook.fanout`.
             Self::Endpoints | Self::Worker => WakesOn(&["due_job"]),
             Self::Rescue => WakesOn(&["late_session"]),

@@ -7,32 +7,10 @@
 --
 -- Indexes: fanout_failure_behind, one probe for each key; fanout_failure_of_key.
 -- Always one row, that of the part `fanout_summary`.
-with recursive {ordered_types},
+with {ordered_types},
 
--- The first waiting event of each key, found by skipping through the index from key to key.
-heads as (
-  (select f.tenant, f.key, f.seq
-   from {schema}.fanout_failure f
-   where f.is_behind
-   order by f.tenant, f.key, f.seq
-   limit 1)
-  union all
-  select n.tenant, n.key, n.seq
-  from heads h
-  cross join lateral (
-    select f.tenant, f.key, f.seq
-    from {schema}.fanout_failure f
-    where f.is_behind and (f.tenant, f.key) > (h.tenant, h.key)
-    order by f.tenant, f.key, f.seq
-    limit 1) n
-),
-
--- Keys that are still blocked do not count towards the limit, or they could hide all others.
 unblocked as materialized (
-  select h.seq
-  from heads h
-  where ({earlier_failure(event => h, types => ordered_types)}) is null
-  limit :keys_max
+  {unblocked_events(types => ordered_types, keys_max => :keys_max)}
 ),
 
 -- Locking a key's first event locks the key, so other relays skip it.

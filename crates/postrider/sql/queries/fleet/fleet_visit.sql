@@ -13,6 +13,8 @@
 -- watermark. No row: the lease is lost.
 with {watermark_checkpoint},
 
+{ordered_types},
+
 -- The owner's session, if it still has the lease.
 owner as materialized (
   select s.id, s.expires_at, {now} as at
@@ -141,6 +143,12 @@ work(condition, at) as (
   select 'failed_fanout', min(f.retry_at)
   from {schema}.fanout_failure f
   where :relays and f.poisoned_at is null
+
+  union all
+
+  select 'unblocked_event', now()
+  from ({unblocked_events(types => ordered_types, keys_max => 1)}) u
+  where :relays
 
   union all
 

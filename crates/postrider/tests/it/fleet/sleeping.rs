@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use postrider::admin::{NewReplay, Since};
+use postrider::admin::{EventRef, NewReplay, Since};
 use postrider::{Delivery, Job, Kind, Lanes, OnFailure, Periodic};
 use serde_json::Value;
 
@@ -60,6 +60,30 @@ async fn a_sleeping_database_wakes_for_each_kind_of_work() {
     asleep(database).await;
     engine.advance_clock(Duration::from_secs(3600));
     database.wait_count(COMPLETED, 10).await;
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn skipping_a_poisoned_event_wakes_the_database_for_the_events_behind_it() {
+    let stage = Stage::new(1).await;
+    let database = &stage.listed[0];
+    let ordered = mail().lanes(Lanes::in_order(OnFailure::Block));
+    let engine = stage.engine().subscribe(ordered, async |_: Delivery| ()).start().await.unwrap();
+    asleep(database).await;
+
+    let poisoned_and_next = "select postrider.record('order.placed', 'order:1');
+        with o as (delete from postrider.owed returning *)
+        insert into postrider.fanout_failure
+          (seq, occurred_at, tenant, key, attempts, poisoned_at, last_error)
+        select seq, occurred_at, '', 'order:1', 1, now(), 'broken' from o;
+        select postrider.record('order.placed', 'order:1')";
+    database.sql(poisoned_and_next).await;
+    database.wait_count("select count(*) from postrider.fanout_failure where is_behind", 1).await;
+    asleep(database).await;
+
+    let poisoned = database.count("select min(seq) from postrider.fanout_failure").await;
+    database.admin().await.skip_event(EventRef::Seq(poisoned)).await.unwrap();
+    database.wait_count(COMPLETED, 1).await;
     engine.shutdown().await;
 }
 

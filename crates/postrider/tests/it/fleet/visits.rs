@@ -64,6 +64,11 @@ fn work_for(name: &str, condition: &str) -> &'static str {
             "insert into postrider.fanout_failure (seq, occurred_at, tenant, key, retry_at)
             values (1, now(), '', 'order:1', now())"
         }
+        ("relay", "unblocked_event") => {
+            "insert into postrider.fanout_failure
+              (seq, occurred_at, tenant, key, retry_at, is_behind)
+            values (1, now(), '', 'order:1', 'infinity', true)"
+        }
         ("endpoints", "due_job") => {
             "select postrider.enqueue('report', run_at => now());
             update postrider.job set subscription_id = s.id
