@@ -21,7 +21,7 @@ import { flushHooks, type Hook } from "./hooks.js";
 import { stringify } from "./json.js";
 import type { Delivery, Received } from "./messages.js";
 import { checkSchema, checkStored, type StandardSchema, validated } from "./payloads.js";
-import { programIsVersion01, type Target } from "./program.js";
+import type { Target } from "./program.js";
 import { Recorder } from "./recorder.js";
 import type { Logger } from "./report.js";
 import type { Handler } from "./run.js";
@@ -426,11 +426,9 @@ export class App {
     const declaredIn = (section: Handled["section"]) =>
       handled.filter((each) => each.section === section).map((each) => each.declared);
     const batchHandlers = handled.flatMap((each) => (each.takesBatch ? [each.declared.name] : []));
-
-    // An older program notices such handlers by itself, after their first `complete`.
-    const completing = handled.filter((each) => each.completesInTransaction);
-    const isDeclared = completing.length > 0 && !(await programIsVersion01());
-    const completingNames = completing.map((each) => each.declared.name);
+    const completing = handled
+      .filter((each) => each.completesInTransaction)
+      .map((each) => each.declared.name);
 
     const start = stringify({
       type: "start",
@@ -442,7 +440,7 @@ export class App {
       // Only if needed, because an older program refuses these three.
       fleet: more.database?.fleet && true,
       batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
-      completes_in_transaction: isDeclared ? completingNames : undefined,
+      completes_in_transaction: completing.length > 0 ? completing : undefined,
       backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
       periodic: periodic.map((each) => each.declared),
     });

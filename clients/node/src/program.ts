@@ -51,17 +51,6 @@ export function runProgram(database: Target, words: readonly string[]): Promise<
   });
 }
 
-/** Whether the program is too old for the newer fields of the first line, which it refuses. */
-export function programIsVersion01(): Promise<boolean> {
-  return new Promise((resolve) => {
-    // A program that cannot run is reported when it is started. One that does not answer counts as
-    // old, because every version accepts a first line without those fields.
-    execFile(findProgram(), ["--version"], { timeout: 10_000 }, (error, said) => {
-      resolve(error?.killed === true || said.startsWith("postrider 0.1."));
-    });
-  });
-}
-
 export function startProgram(database: Target, words: readonly string[]): Child {
   const env = variables(database);
   // In a session of its own, the engine gets no Ctrl-C before the worker has decided.

@@ -3,9 +3,6 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import pg from "pg";
 import { z } from "zod";
@@ -251,27 +248,6 @@ test("the first claim splits batches for declared transactions", async (t) => {
   await start(3);
   await has(DONE, DONE, DONE);
   assert.equal(inBatch[0], "false,false,false");
-});
-
-test("only a new program is told of transactions", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "postrider-"));
-  const program = join(folder, "postrider");
-  const firstLine = join(folder, "line");
-  process.env.POSTRIDER_PROGRAM = program;
-  t.after(() => {
-    delete process.env.POSTRIDER_PROGRAM;
-    rmSync(folder, { recursive: true });
-  });
-
-  const app = new App();
-  app.job("book", { completesInTransaction: true }, () => {});
-  for (const [version, expected] of Object.entries({ "0.1.1": undefined, "0.2.0": ["book"] })) {
-    const script = `[ "$1" = --version ] && echo postrider ${version} || head -n 1 >"${firstLine}"`;
-    writeFileSync(program, `#!/bin/sh\n${script}\n`, { mode: 0o700 });
-    await app.declare();
-    const line = JSON.parse(readFileSync(firstLine, "utf8"));
-    assert.deepEqual(line.completes_in_transaction, expected);
-  }
 });
 
 for (const end of ["rollback", "commit"]) {

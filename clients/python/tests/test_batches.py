@@ -2,10 +2,8 @@
 
 import asyncio
 import contextlib
-import json
 from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 from uuid import uuid4
 
@@ -287,22 +285,6 @@ async def test_the_first_claim_splits_batches_for_declared_transactions(topic: T
     async with topic.app.running(concurrency=1, migrate=False, relay=False):
         await topic.has(DONE, DONE, DONE)
     assert in_batch[0] == [(False,)] * 3
-
-
-def test_only_a_new_program_is_told_of_transactions(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    app = App()
-    app.job("book", completes_in_transaction=True)(lambda _: None)
-    program, first_line = tmp_path / "postrider", tmp_path / "line"
-    monkeypatch.setenv("POSTRIDER_PROGRAM", str(program))
-
-    for version, expected in [("0.1.1", None), ("0.2.0", ["book"])]:
-        script = f'[ "$1" = --version ] && echo postrider {version} || head -n 1 >"{first_line}"'
-        program.write_text(f"#!/bin/sh\n{script}\n")
-        program.chmod(0o700)
-        app.declare()
-        assert json.loads(first_line.read_text()).get("completes_in_transaction") == expected
 
 
 @pytest.mark.parametrize("end", ["rollback", "commit and raise"])

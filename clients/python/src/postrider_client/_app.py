@@ -30,7 +30,7 @@ from ._fleet import Fleet, fleet_of_environment
 from ._json import Encode, dumps, exact_float
 from ._messages import Batch, Delivery, Job
 from ._models import annotated_parser, parser, unchanged
-from ._program import Program, program_is_version_0_1
+from ._program import Program
 from ._session import Session, Work
 from ._signals import exit_despite_threads, exit_now, exit_soon, noticing_signals, run_until_signal
 from ._supervised import Supervised
@@ -341,13 +341,11 @@ class App:
             line[section] = [
                 declared[each] for each in declared if each in handlers or not is_handled
             ]
-        # Only if needed, because an older program refuses the field.
+
+        # Only if needed, because an older program refuses these fields.
         if batch_handlers := [name for name, handler in handlers.items() if handler.takes_batch]:
             line["batch_handlers"] = batch_handlers
-
-        # An older program notices such handlers by itself, after their first `complete`.
-        completing = [name for name, each in handlers.items() if each.completes_in_transaction]
-        if completing and not program_is_version_0_1():
+        if completing := [name for name, each in handlers.items() if each.completes_in_transaction]:
             line["completes_in_transaction"] = completing
         return dumps(line, encode=self._encode)
 

@@ -10,8 +10,6 @@ from dataclasses import dataclass, field, replace
 from ._errors import EngineError
 from ._fleet import Fleet, fleet_variables
 
-VERSION_TIMEOUT_S = 10
-
 
 def find_program() -> str:
     """Prefers the program of this environment, which need not be activated, to one on the PATH."""
@@ -24,22 +22,6 @@ def find_program() -> str:
         return found
     hint = "Install the package postrider-server, or set POSTRIDER_PROGRAM."
     raise EngineError("cannot find the program `postrider`", hint=hint)
-
-
-def program_is_version_0_1() -> bool:
-    """Whether the program is too old for the newer fields of the first line, which it refuses."""
-    try:
-        ended = subprocess.run(
-            [find_program(), "--version"],
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            check=False,
-            timeout=VERSION_TIMEOUT_S,
-        )
-    except subprocess.TimeoutExpired:
-        # Every version accepts a first line without those fields.
-        return True
-    return ended.stdout.startswith(b"postrider 0.1.")
 
 
 def failure(code: int) -> EngineError:
