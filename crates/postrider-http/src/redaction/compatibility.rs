@@ -141,8 +141,9 @@ impl Databases {
 
 /// Redacts for one caller what was read through an [`Admin`].
 ///
-/// The methods without an `admin` can inspect only the documents that they are given. They do not
-/// notice that a job's error quotes another job of the same call, as [`RedactedAdmin`] does.
+/// The deprecated methods can inspect only the documents that they are given. Unlike
+/// [`RedactedAdmin`], they miss an error or a result that quotes an enqueued job's headers, another
+/// job of the same call, or a schedule's earlier arguments.
 #[derive(Clone)]
 pub struct Visibility(CallerVisibility);
 
@@ -170,11 +171,14 @@ impl Visibility {
     }
 
     /// Redacts a job that cannot have steps, such as a webhook delivery.
+    #[deprecated(since = "0.2.0", note = "it can miss a quoted value; use `As::redacted`")]
+    #[expect(deprecated, reason = "both methods have the same gap")]
     pub fn job(&self, job: JobDetail) -> JobDetail {
         self.job_and_steps(job, &mut JobSteps::default())
     }
 
     /// Redacts a job and its steps.
+    #[deprecated(since = "0.2.0", note = "it can miss a quoted value; use `As::redacted`")]
     pub fn job_and_steps(&self, job: JobDetail, steps: &mut JobSteps) -> JobDetail {
         let documents = documents_of(&job, steps);
         let context = JobContext::default();
@@ -226,6 +230,7 @@ impl Visibility {
     }
 
     /// Redacts a periodic job.
+    #[deprecated(since = "0.2.0", note = "it can miss a quoted value; use `As::redacted`")]
     pub fn periodic(&self, mut info: PeriodicInfo) -> PeriodicInfo {
         let mut documents = JobDocuments::default();
         documents.payloads.push(info.arguments.clone());
