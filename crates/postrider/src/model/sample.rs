@@ -42,7 +42,7 @@ pub struct SubscriptionRate {
     pub mean_ms: Option<f64>,
     /// The duration of the longest attempt, in milliseconds.
     pub longest_ms: Option<f64>,
-    /// The longest that a due job had waited, in milliseconds. It is measured once a minute.
+    /// The longest that a due job had waited, in milliseconds. Measured at most once a minute.
     pub lag_ms: Option<i64>,
 }
 
