@@ -12,7 +12,7 @@ pub(super) const ANYWAY: &str = "--anyway";
 pub(super) enum Tier {
     /// The tests that need only Rust and PostgreSQL, and little time.
     Basic,
-    /// All tests.
+    /// All tests but the longest torture runs.
     Full,
     /// All tests. Those that have two sizes run at the larger one.
     Long,

@@ -78,6 +78,8 @@ mod telemetry;
 mod tenant_moves;
 #[cfg(feature = "torture")]
 mod torture;
+#[cfg(feature = "torture")]
+mod torture_long;
 mod trail;
 mod trust;
 mod untrusted_text;

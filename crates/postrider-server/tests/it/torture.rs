@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use postrider_testkit::{by_tier, wait_until};
+use postrider_testkit::wait_until;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
@@ -26,17 +26,17 @@ const RULES: [(&str, &[&str]); 6] = [
 ];
 
 /// The working and temporary directory of a run. Its name is short, to leave room for sockets.
-struct Scratch(PathBuf);
+pub(crate) struct Scratch(PathBuf);
 
 impl Scratch {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let path =
             std::env::temp_dir().join(format!("torture-{}", uuid::Uuid::new_v4().as_fields().0));
         std::fs::create_dir(&path).unwrap();
         Self(path)
     }
 
-    fn torture(&self, arguments: &str) -> Command {
+    pub(crate) fn torture(&self, arguments: &str) -> Command {
         let mut command = Command::new(PROGRAM);
         command.args(["torture", "--json", "--shrink-minutes=0"]).args(arguments.split(' '));
         command.env("TMPDIR", &self.0).env("DATABASE_URL", "not a database");
@@ -45,7 +45,7 @@ impl Scratch {
     }
 
     /// Writes the program `broken`, which runs these lines of shell before the real one, `$REAL`.
-    fn break_program(&self, lines: &str) {
+    pub(crate) fn break_program(&self, lines: &str) {
         let path = self.0.join("broken");
         let script = format!("#!/bin/sh\nREAL='{PROGRAM}'\n{lines}\nexec \"$REAL\" \"$@\"\n");
         std::fs::write(&path, script).unwrap();
@@ -70,7 +70,7 @@ impl Drop for Scratch {
     }
 }
 
-async fn report_of(command: &mut Command, code: i32) -> Value {
+pub(crate) async fn report_of(command: &mut Command, code: i32) -> Value {
     let output = command.output().await.unwrap();
     let [text, errors] =
         [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
@@ -78,7 +78,7 @@ async fn report_of(command: &mut Command, code: i32) -> Value {
     serde_json::from_str::<Value>(&text).unwrap()["run"].take()
 }
 
-fn assert_that_rules_were_checked(report: &Value) {
+pub(crate) fn assert_that_rules_were_checked(report: &Value) {
     let loads = report["plan"]["loads"].as_array().unwrap();
     for (_, rules) in RULES.iter().filter(|(load, _)| loads.contains(&(*load).into())) {
         for rule in *rules {
@@ -109,7 +109,7 @@ async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
 }
 
 /// Lets these files of `workers` run the handlers of a torture command.
-async fn with_workers(mut command: Command, files: &[&str]) -> Command {
+pub(crate) async fn with_workers(mut command: Command, files: &[&str]) -> Command {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     if files.contains(&"worker.mjs") {
         let mut build = Command::new("npm");
@@ -141,22 +141,6 @@ async fn python_and_node_workers_survive_a_kill() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: runs torture, and needs other languages"]
-async fn each_language_runs_programs_beside_guilty_jobs() {
-    // Too slow for CI: a guilty job can take a minute.
-    for files in by_tier(&[][..], &[&[][..], &["worker.py"], &["worker.mjs"]]) {
-        let scratch = Scratch::new();
-        let command = scratch
-            .torture("--seed=1 --minutes=1 --rate=5 --loads=programs,neighbours --faults=kill");
-        let report = report_of(&mut with_workers(command, files).await, 0).await;
-
-        for rule in ["program", "value", "guilty"] {
-            assert!(report["counts"]["checked"][rule].is_u64(), "no {rule} in {report}");
-        }
-    }
-}
-
-#[tokio::test]
 #[ignore = "full tier: runs torture"]
 async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
     let scratch = Scratch::new();
@@ -167,58 +151,6 @@ async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
     assert!(report["findings"][0]["timeline"].to_string().contains("committed"), "{report}");
     let saved = std::fs::read(scratch.0.join("postrider-torture-1/plan.json")).unwrap();
     assert_eq!(serde_json::from_slice::<Value>(&saved).unwrap(), report["plan"]);
-}
-
-#[tokio::test]
-#[ignore = "full tier: runs torture"]
-async fn the_loads_that_run_only_if_named_survive_faults() {
-    // Too slow for CI, whose saved plans have the loads that need no fleet.
-    let runs = ["moves,fleet,least-privileges", "sources,logins,snapshots"];
-    for loads in by_tier(&[][..], &runs) {
-        let scratch = Scratch::new();
-        let mut command = scratch.torture("--seed=1 --minutes=2");
-        command.arg("--faults=kill,freeze,cut-commit,terminate,server-kill,server-restart");
-        let report = report_of(command.args(["--loads", loads]), 0).await;
-
-        assert!(report["counts"]["faults"].is_object(), "{report}");
-        assert_that_rules_were_checked(&report);
-    }
-}
-
-/// Cancels a moved tenant's jobs, drops events of the late database and of one source, and takes no
-/// snapshot.
-const LOSES_WORK: &str = r#"case "$*" in
-    *--switched) "$REAL" "$@" && exec "$REAL" jobs bulk cancel --tenant mover --in-database "$5" ;;
-    *'create fleet-ordered'*) set -- "$@" --filter '$.tenant != "north"' ;;
-    *'create incoming'*) set -- "$@" --filter '$.type starts with "incoming.github"' ;;
-    *--snapshot) set -- "$1" "$2" "$3" "$4" --include new ;;
-esac"#;
-
-/// Loads, lines of shell that break the program for them, and the rules that must notice.
-const BREAKAGES: [(&str, &str, &[&str]); 3] = [
-    ("moves,fleet,sources,snapshots", LOSES_WORK, &["twins", "lost", "source", "snapshot"]),
-    ("sources", r#"[ "$1 $2" = 'sources create' ] && set -- "$@" --tolerance 1d"#, &["source"]),
-    (
-        "logins",
-        r#"case "$*" in *mill*) set -- $(echo "$@" | sed 's/mill/shop/g; s/post/basic/'); esac"#,
-        &["login"],
-    ),
-];
-
-#[tokio::test]
-#[ignore = "full tier: runs torture"]
-async fn the_loads_that_run_only_if_named_notice_a_broken_program() {
-    for (loads, lines, rules) in by_tier(&[][..], &BREAKAGES) {
-        let scratch = Scratch::new();
-        scratch.break_program(lines);
-        let mut command = scratch.torture("--seed=1 --minutes=0.3 --program=broken --faults");
-        let report = report_of(command.args(["--loads", loads]), 1).await;
-
-        let findings = report["findings"].as_array().unwrap();
-        for rule in *rules {
-            assert!(findings.iter().any(|one| one["rule"] == *rule), "no {rule} in {report}");
-        }
-    }
 }
 
 #[tokio::test]
