@@ -321,14 +321,14 @@ fn at(position: Position, failure: Failure) -> Failure {
 
 /// Splits an error into the position in the chunk that it names, if any, and the remaining failure.
 fn split_position<I: Item>(error: Error) -> (Option<usize>, Failure) {
-    match position_in_batch(I::NAME, &error.to_string()) {
+    match position_in_chunk(I::NAME, &error.to_string()) {
         Some((position, reason)) => (Some(position), Failure::from(error).with_message(reason)),
         None => (None, error.into()),
     }
 }
 
 /// Splits `event 7 of the batch: reason` into the position and the reason.
-fn position_in_batch(name: &str, message: &str) -> Option<(usize, String)> {
+fn position_in_chunk(name: &str, message: &str) -> Option<(usize, String)> {
     let message = message.strip_prefix(name)?.strip_prefix(' ')?;
     let (position, reason) = message.split_once(" of the batch: ")?;
     let position = position.parse().ok().filter(|position| *position > 0)?;
@@ -340,10 +340,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_batch_position_is_parsed_from_the_message() {
-        let found = position_in_batch("event", "event 7 of the batch: type: x is not declared");
+    fn the_position_in_a_chunk_is_parsed_from_the_message() {
+        let found = position_in_chunk("event", "event 7 of the batch: type: x is not declared");
         assert_eq!(found, Some((7, "type: x is not declared".to_owned())));
-        assert_eq!(position_in_batch("event", "event 0 of the batch: x"), None);
-        assert_eq!(position_in_batch("job", "event 7 of the batch: x"), None);
+        assert_eq!(position_in_chunk("event", "event 0 of the batch: x"), None);
+        assert_eq!(position_in_chunk("job", "event 7 of the batch: x"), None);
     }
 }

@@ -15,7 +15,7 @@ use crate::model::count::{COUNT_MAX, Count};
 use crate::model::group::Stalls;
 use crate::model::source::WebhookSource;
 use crate::model::watch::{WatchReport, WatchState};
-use crate::store::{Backlog, CONCERNS_MAX, Examined, Holder, Outage, Store};
+use crate::store::{Backlog, CONCERNS_MAX, Examined, OldSnapshot, Outage, Store};
 
 /// How long a sink may be unreachable before an alert is raised.
 const OUTAGE_MAX_MS: i64 = 5 * 60 * 1_000;
@@ -197,9 +197,9 @@ fn of_stalls(stalls: &Stalls) -> Option<Concern> {
     Some(Concern::new(ConcernKind::StalledWaits, "waits and groups", details))
 }
 
-fn of_old_snapshots(holders: &[Holder], limits: &AlertLimits) -> Vec<Concern> {
+fn of_old_snapshots(holders: &[OldSnapshot], limits: &AlertLimits) -> Vec<Concern> {
     let limit = Duration::from_secs(u64::try_from(limits.held_max_s).unwrap_or(0));
-    let long = holders.iter().filter(|holder| holder.holds_for(limit));
+    let long = holders.iter().filter(|holder| holder.has_lasted(limit));
 
     long.map(|holder| {
         let known = [holder.application.as_str(), holder.detail.as_str()];

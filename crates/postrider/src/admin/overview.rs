@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 use super::Admin;
 use crate::Error;
 use crate::model::count::Count;
-use crate::store::{Holder, SessionInfo, SessionState};
+use crate::store::{OldSnapshot, SessionInfo, SessionState};
 
 /// A status summary of the whole instance.
 #[derive(Debug, Clone, Serialize)]
@@ -84,9 +84,9 @@ pub struct VacuumHolder {
     pub held_ms: Option<i64>,
 }
 
-impl From<Holder> for VacuumHolder {
-    fn from(holder: Holder) -> Self {
-        let Holder { kind, name, application, detail, transactions, held_ms, .. } = holder;
+impl From<OldSnapshot> for VacuumHolder {
+    fn from(holder: OldSnapshot) -> Self {
+        let OldSnapshot { kind, name, application, detail, transactions, held_ms, .. } = holder;
         Self { kind, name, application, detail, transactions, held_ms }
     }
 }

@@ -43,7 +43,7 @@ pub(super) struct Declared {
     pub(super) subscription: Subscription,
     pub(super) consumer: Arc<dyn Consumer>,
     /// Whether each attempt holds a pooled connection.
-    pub(super) holds_connection: bool,
+    pub(super) occupies_connection: bool,
 }
 
 impl Declared {
@@ -334,7 +334,9 @@ impl Sessions {
     /// The pool was not checked for that queue's limit, so its jobs must run one at a time.
     fn escaped_pool_check(&self, session: &Session, queue: &str) -> bool {
         session.registered.iter().zip(&self.config.declared).any(|((_, stored_queue), own)| {
-            stored_queue == queue && own.holds_connection && own.subscription.policy.queue != queue
+            stored_queue == queue
+                && own.occupies_connection
+                && own.subscription.policy.queue != queue
         })
     }
 }

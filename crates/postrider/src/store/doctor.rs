@@ -115,7 +115,7 @@ pub(crate) struct PartitionInfo {
 
 /// A session, transaction, slot or standby that holds back the vacuum horizon.
 #[derive(Debug, Clone)]
-pub(crate) struct Holder {
+pub(crate) struct OldSnapshot {
     /// `session`, `prepared`, `slot` or `standby`.
     pub(crate) kind: String,
     /// A process id or a name.
@@ -127,9 +127,9 @@ pub(crate) struct Holder {
     pub(crate) query_ms: Option<i64>,
 }
 
-impl Holder {
+impl OldSnapshot {
     /// Whether the horizon has been held back for at least `limit`.
-    pub(crate) fn holds_for(&self, limit: Duration) -> bool {
+    pub(crate) fn has_lasted(&self, limit: Duration) -> bool {
         match self.held_ms {
             Some(ms) => u128::try_from(ms).is_ok_and(|ms| ms >= limit.as_millis()),
             None => limit.is_zero() || self.transactions >= OLD_HORIZON_TRANSACTIONS,
@@ -271,11 +271,11 @@ impl Store {
     }
 
     /// The holders of the vacuum horizon, oldest first.
-    pub(crate) async fn horizon_holders(&self) -> Result<Vec<Holder>, Error> {
+    pub(crate) async fn horizon_holders(&self) -> Result<Vec<OldSnapshot>, Error> {
         let rows = self.query(sql::DoctorHorizon).await?;
         rows.iter()
             .map(|row| {
-                Ok(Holder {
+                Ok(OldSnapshot {
                     kind: row.try_get("kind")?,
                     name: row.try_get("name")?,
                     application: row.try_get("application")?,

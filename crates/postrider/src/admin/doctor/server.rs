@@ -9,7 +9,7 @@ use time::OffsetDateTime;
 use super::Finding;
 use crate::Error;
 use crate::model::duration::duration;
-use crate::store::{Connections, Holder, Locks, ServerInfo};
+use crate::store::{Connections, Locks, OldSnapshot, ServerInfo};
 
 /// Clocks further apart than this confuse people who compare logs; Postrider uses the database's.
 const CLOCK_DIFFERENCE: Duration = Duration::from_secs(1);
@@ -149,8 +149,8 @@ pub(super) fn notifications(usage: f64) -> Finding {
 }
 
 /// Returns one finding for each long-lived holder of the vacuum horizon.
-pub(super) fn horizon(holders: &[Holder], limit: Duration) -> Vec<Finding> {
-    let old = holders.iter().filter(|holder| holder.holds_for(limit));
+pub(super) fn horizon(holders: &[OldSnapshot], limit: Duration) -> Vec<Finding> {
+    let old = holders.iter().filter(|holder| holder.has_lasted(limit));
     let findings: Vec<Finding> = old.map(old_snapshot).collect();
     if findings.is_empty() {
         return vec![Finding::ok("vacuum horizon", "nothing has held it back for long")];
@@ -158,7 +158,7 @@ pub(super) fn horizon(holders: &[Holder], limit: Duration) -> Vec<Finding> {
     findings
 }
 
-fn old_snapshot(holder: &Holder) -> Finding {
+fn old_snapshot(holder: &OldSnapshot) -> Finding {
     let (who, advice) = describe_holder(holder);
     let transactions = holder.transactions;
     let since = holder.held_ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
@@ -175,8 +175,8 @@ fn old_snapshot(holder: &Holder) -> Finding {
 }
 
 /// Returns who keeps an old snapshot open, and how to end it.
-fn describe_holder(holder: &Holder) -> (String, String) {
-    let Holder { name, application, detail, .. } = holder;
+fn describe_holder(holder: &OldSnapshot) -> (String, String) {
+    let OldSnapshot { name, application, detail, .. } = holder;
     match holder.kind.as_str() {
         "session" => {
             let application = if application.is_empty() { "no name" } else { application };
@@ -245,7 +245,7 @@ mod tests {
 
     #[test]
     fn slots_and_standbys_are_reported_by_transaction_age_with_advice() {
-        let holder = |kind: &str, detail: &str, transactions| Holder {
+        let holder = |kind: &str, detail: &str, transactions| OldSnapshot {
             kind: kind.into(),
             name: "it's".into(),
             application: "replica".into(),
@@ -254,7 +254,7 @@ mod tests {
             held_ms: None,
             query_ms: None,
         };
-        let check = |holder: Holder| horizon(&[holder], Duration::from_secs(300)).remove(0);
+        let check = |holder: OldSnapshot| horizon(&[holder], Duration::from_secs(300)).remove(0);
         assert_eq!(check(holder("slot", "not in use", 99_999)).level, Level::Ok);
         let slot = check(holder("slot", "not in use", 100_000));
         assert_eq!(slot.level, Level::Warning);

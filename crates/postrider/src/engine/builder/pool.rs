@@ -60,7 +60,7 @@ impl EngineBuilder {
     fn transactional_queues(&self) -> BTreeMap<&str, usize> {
         self.subscriptions
             .iter()
-            .filter(|(_, handler)| handler.holds_connection())
+            .filter(|(_, handler)| handler.occupies_connection())
             .map(|(subscription, _)| subscription.policy.queue.as_str())
             .map(|queue| (queue, self.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT)))
             .collect()

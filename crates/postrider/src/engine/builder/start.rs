@@ -73,7 +73,7 @@ impl EngineBuilder {
         let recorder = Arc::new(Recorder::new(&self.schema));
         let declare = |(subscription, handler): (Subscription, Handler)| Declared {
             subscription,
-            holds_connection: handler.holds_connection(),
+            occupies_connection: handler.occupies_connection(),
             consumer: handler.consumer(&store, &recorder),
         };
 
@@ -164,7 +164,7 @@ impl EngineBuilder {
         let slots = *self.queues.entry(webhook::QUEUE.to_owned()).or_insert(webhook::SLOTS_DEFAULT);
         let consumer = Arc::new(WebhookConsumer::new(store.clone(), webhooks, slots));
         let subscription = webhook::policy::kind().into_subscription();
-        Ok(Some(Declared { subscription, consumer, holds_connection: false }))
+        Ok(Some(Declared { subscription, consumer, occupies_connection: false }))
     }
 
     #[cfg(not(feature = "webhook"))]

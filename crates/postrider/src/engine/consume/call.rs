@@ -1,7 +1,7 @@
-//! One call of a consumer, which attempts one job or a batch of them.
+//! One call of a consumer, which attempts one job or several.
 //!
 //! A consumer returns a [`CallResult`]. A call that times out, panics or is stopped returns
-//! nothing, but some of its jobs may have ended already: a sink has delivered a part of its batch,
+//! nothing, but some of its jobs may have ended already: a sink has delivered some of its events,
 //! or a handler has committed. A consumer saves such results in its [`CallContext`], and the
 //! supervisor looks there only if the call did not return.
 
@@ -43,7 +43,7 @@ pub(crate) enum StopReason {
 pub(crate) struct CallResult {
     /// The end of every job that has none of its own.
     pub(super) end: Option<AttemptEnd>,
-    /// The ends of single jobs of a batch.
+    /// The ends of single jobs of the call.
     own_ends: Vec<Option<AttemptEnd>>,
     /// Whether the consumer completed each job in a transaction, which may not have committed.
     completed: Vec<bool>,

@@ -332,7 +332,7 @@ impl Handler {
     }
 
     /// Whether the handler holds a pooled connection while it runs.
-    pub(crate) fn holds_connection(&self) -> bool {
+    pub(crate) fn occupies_connection(&self) -> bool {
         matches!(self.code, HandlerCode::Function(Function::InTransaction(_)))
     }
 

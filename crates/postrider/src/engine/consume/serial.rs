@@ -17,10 +17,10 @@ use crate::engine::claim::{Capacity, Dispatcher, JobWithSlot, QueueSlots, Room};
 use crate::engine::lease::Status;
 use crate::engine::settle::{AttemptEnd, Unreached};
 
-/// The first and the longest cooldown after a batch of which the sink accepted nothing.
+/// The first and the longest cooldown after a call of which the sink accepted nothing.
 const COOLDOWN_MIN: Duration = Duration::from_millis(100);
 const COOLDOWN_MAX: Duration = Duration::from_secs(2);
-/// After this many consecutive unreached batches (about two minutes), the sink is probed with one
+/// After this many consecutive unreached calls (about two minutes), the sink is probed with one
 /// job at a time, because every attempt adds a row to the log.
 const OUTAGES_BEFORE_PROBING: u32 = 60;
 
@@ -33,7 +33,7 @@ pub(super) struct SerialLimits {
     pub(super) permits: Option<Arc<Semaphore>>,
 }
 
-/// Takes a subscription's jobs in batches. Jobs that it has taken still run after it is dropped.
+/// Gathers a subscription's jobs into calls. Jobs that it has taken still run after it is dropped.
 #[derive(Clone)]
 pub(super) struct SerialDispatcher {
     runner: Arc<SerialRunner>,
@@ -158,15 +158,15 @@ impl SerialRunner {
 /// Backoff for a sink that accepts nothing, so that its backlog is not claimed in vain.
 #[derive(Debug, Default)]
 struct Cooldown {
-    /// The number of consecutive batches of which the sink accepted nothing.
+    /// The number of consecutive calls of which the sink accepted nothing.
     in_a_row: AtomicU32,
-    /// The number of consecutive unreached batches.
+    /// The number of consecutive unreached calls.
     outages: AtomicU32,
     until: Mutex<Option<Instant>>,
 }
 
 impl Cooldown {
-    /// Records whether the sink accepted any event of a batch.
+    /// Records whether the sink accepted any event of a call.
     fn note(&self, was_taken: bool) {
         let until = if was_taken {
             self.in_a_row.store(0, Ordering::Relaxed);
@@ -178,7 +178,7 @@ impl Cooldown {
         *self.until.lock().unwrap_or_else(PoisonError::into_inner) = until;
     }
 
-    /// Records whether a batch was unreached. Returns whether an outage began or ended.
+    /// Records whether a call was unreached. Returns whether an outage began or ended.
     fn note_outage(&self, is_outage: bool) -> bool {
         let before = self.outages.load(Ordering::Relaxed);
         let outages = if is_outage { before.saturating_add(1) } else { 0 };
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn one_delivered_batch_ends_the_probing() {
+    fn one_delivered_call_ends_the_probing() {
         let cooldown = Cooldown::default();
         let changes = (0..OUTAGES_BEFORE_PROBING).filter(|_| cooldown.note_outage(true)).count();
         assert_eq!(

@@ -1,4 +1,4 @@
-//! The consumer that gives batches of events to a broker's [`Sink`].
+//! The consumer that gives events to a broker's [`Sink`].
 //!
 //! Sinks answer per event, so a timeout or panic retries only the unanswered events. No database
 //! connection is held during a delivery, and the secrets of the settings are removed from errors.
@@ -25,22 +25,22 @@ impl Consumer for SinkConsumer {
         context: Arc<CallContext>,
     ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
-            let mut batch = Vec::with_capacity(jobs.len());
+            let mut events = Vec::with_capacity(jobs.len());
             let mut ends = Vec::with_capacity(jobs.len());
             for job in jobs {
                 match job.into_outgoing() {
                     Ok(outgoing) => {
-                        batch.push(outgoing);
+                        events.push(outgoing);
                         ends.push(None);
                     }
                     Err(error) => ends.push(Some(AttemptEnd::Outcome(Outcome::Discard(error)))),
                 }
             }
 
-            let answers = Answers::new(batch.len());
+            let answers = Answers::new(events.len());
             let mut delivery = OpenDelivery { answers, ends, context, settings: &self.settings };
-            if !batch.is_empty() {
-                self.sink.deliver(&batch, &delivery.answers).await;
+            if !events.is_empty() {
+                self.sink.deliver(&events, &delivery.answers).await;
             }
             delivery.take_result()
         })
@@ -55,7 +55,7 @@ impl Consumer for SinkConsumer {
     }
 }
 
-/// A batch that the sink is delivering. If the call is aborted or panics, dropping this saves the
+/// Events that the sink is delivering. If the call is aborted or panics, dropping this saves the
 /// answers that the sink has given so far.
 struct OpenDelivery<'a> {
     answers: Answers,
@@ -69,8 +69,8 @@ struct OpenDelivery<'a> {
 impl OpenDelivery<'_> {
     fn take_result(&mut self) -> CallResult {
         let mut ends = std::mem::take(&mut self.ends);
-        let of_batch = ends.iter_mut().filter(|end| end.is_none());
-        for (end, answer) in of_batch.zip(self.answers.take_answers()) {
+        let of_sent = ends.iter_mut().filter(|end| end.is_none());
+        for (end, answer) in of_sent.zip(self.answers.take_answers()) {
             *end = answer.and_then(|answer| self.end_of(answer));
         }
         CallResult::of_each(ends)
