@@ -22,7 +22,7 @@ const RULES: [Rule; 5] = [
     },
     Rule {
         texts: &["insert into {schema}.job_history"],
-        owners: &["end_jobs", "discard_unmatched", "batches", "tenant_import"],
+        owners: &["end_jobs", "discard_filter_errors", "batches", "tenant_import"],
         advice: "include the part `end_jobs`",
     },
     Rule {

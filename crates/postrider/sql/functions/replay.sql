@@ -170,7 +170,7 @@ begin
     lane_id => w.lane_id,
     place => case when s.lane_on_failure is not null then w.seq end)},
   failed_filters as (
-    {discard_unmatched(
+    {discard_filter_errors(
       source => wanted w where w.failure is not null,
       id => w.job_id,
       subscription_id => s.id,

@@ -31,9 +31,10 @@ numbered as materialized (
           select from {schema}.event_default e
           where e.seq between (select min(seq) from {taken}) and (select max(seq) from {taken}))
           then 1
-        -- A single job's place in its lane is its event's seq. But the batches of the events 10 and
-        -- 14 both get the place 9, so they would overtake a job that has or gets the place 12. Such
-        -- a job may come from a change of lanes or a replay, or be there because 10 came late.
+        -- A single job's place in its lane is its event's seq. All batches that this fan-out adds
+        -- to a lane share the place just below their lowest seq, and run in the order of their ids.
+        -- No other job can come between them, so none is made if one might have to: during a change
+        -- of lanes or a replay, or if these events came late and a later one is in the lane.
         when s.lane_by is not null and (
           s.lanes_change_up_to is not null
           or exists (
@@ -99,7 +100,7 @@ deliveries as not materialized (
 ),
 
 failed_filters as (
-  {discard_unmatched(
+  {discard_filter_errors(
     id => n.ids[nth],
     subscription_id => n.subscription_id,
     origin => 'fanout',

@@ -1,4 +1,4 @@
--- The result of a fan-out, which is short because it is sent under locks. Reading it also runs the
+-- The result of a fan-out, short so that sending it cannot prolong locks. Reading it also runs the
 -- checks that roll a fan-out back, and notifies the other processes, which saves a round trip.
 --
 -- Takes:

@@ -1,5 +1,5 @@
--- The event types that go to an ordered subscription. Only their events must be fanned out in the
--- order of their keys. A subscription is ordered if it has a policy for failures in a lane.
+-- The event types that go to an ordered subscription, which is one with a policy for failures in a
+-- lane. Only their events must be fanned out in the order of `seq` within each tenant and key.
 --
 -- Gives the CTE `ordered_types (type)`.
 ordered_types as materialized (

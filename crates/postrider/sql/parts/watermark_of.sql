@@ -4,8 +4,8 @@
 --   {checkpoint}  the relay's checkpoint: [watermark, xid, seq, xid, seq, ...]
 --
 -- The relay moves its watermark past transactions that stay open for long. Each pair names one of
--- them, and a lower seq above which its events may lie. They show once it has committed, and from
--- then on that lower seq is the watermark.
+-- them, and a lower seq above which its events may lie. Once that transaction has ended, the
+-- watermark drops back to its seq, so that its events are found.
 --
 -- Gives a query of one row with `seq`.
 select least({checkpoint}[1], min({checkpoint}[pair + 1])) as seq

@@ -15,7 +15,7 @@ const STARTED: &str = "select count(*) from postrider.job j
 const HANG: &str = "
     create function public.hang() returns trigger language plpgsql as $$
     begin
-      perform pg_sleep(600) where current_query() like '-- Fans out the single%';
+      perform pg_sleep(600) where current_query() like '%share_routing(%';
       return new;
     end $$;
     create trigger hang before insert on postrider.fanout

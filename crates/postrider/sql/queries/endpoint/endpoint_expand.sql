@@ -144,7 +144,7 @@ delivery as materialized (
   lane_id => d.lane_id)},
 
 failed_filters as (
-  {discard_unmatched(
+  {discard_filter_errors(
     source => delivery d where d.failure is not null,
     id => d.job_id,
     subscription_id => (select delivery_id from stage),

@@ -1,5 +1,5 @@
--- Fans out the single event that woke the relay, in a transaction of its own and with the least
--- latency. Jobs that the relay's own worker can run at once are inserted as running.
+-- Fans out one owed event, the oldest, when a notification has woken the relay. To save latency, it
+-- is a whole transaction, and jobs that the relay's own worker can run at once start as running.
 --
 -- Handles only the common case. It changes nothing and returns no row if nothing is owed, the type
 -- is undeclared, a subscription filters, coalesces or has lanes, the routing is changing, or the
@@ -8,12 +8,13 @@
 -- Parameters:
 --   :above          bigint     the scan starts after this seq
 --   :session        uuid       that of the relay's worker
---   :subscriptions  integer[]  those for which that worker is idle and has slots
+--   :subscriptions  integer[]  those for which that worker is idle and has slots; a queue that
+--                              it knows to be paused has none
 --
 -- Returns the started jobs in the columns of `lease_jobs`, or one row without a job. A backend
--- buffers 8 kB of output until the commit, and nothing may be sent under locks, so for larger jobs
--- only the lease is returned. The relay notifies other processes afterwards: notifying here would
--- slow the commit, and this process would get the notification before the response.
+-- sends output over 8 kB before the commit, so a stalled relay would keep its locks. For larger
+-- jobs, only the lease is therefore returned. The relay notifies other processes afterwards: a
+-- notification here would slow the commit, and would reach this process before the response.
 --
 -- Indexes: owed_pkey, event_is_one of the day's partition, event_type_pkey, a_type_routes_once,
 -- subscription_pkey.
@@ -22,14 +23,15 @@ with event as materialized (
   from (
     select o.ctid as address, o.seq, o.occurred_at
     from {schema}.owed o
-    -- Takes the routing lock. That fails if the routing has changed since this snapshot.
+    -- `share_routing` takes the routing lock, and is false if the routing is not this snapshot's.
     where o.seq > :above and (select {schema}.share_routing(r.version) from {schema}.routing r)
     order by o.seq
     limit 1
     for no key update skip locked) o
   cross join lateral (
-    -- The time range prunes all but one or two partitions. `recent_event` would lock `event` after
-    -- `fanout`, the reverse of retention's order, and the routing lock is not held yet.
+    -- The days prune partitions at planning, and the hours all but one or two at execution.
+    -- Tables are locked before `share_routing` runs. Naming `event` here, and not through a
+    -- function, locks it before `fanout`. Retention has the same order, so they cannot deadlock.
     select *
     from {schema}.event e
     where e.seq = o.seq and e.occurred_at = o.occurred_at

@@ -14,8 +14,8 @@
 -- - A rate allows `rate_jobs` starts per `rate_per_ms`. It is a token bucket, stored as the time at
 --   which the bucket is full again. Each start moves that time on by one job's share.
 -- - A batch is one row of `job` that stands for several jobs of a batched subscription. Batches may
---   take a claim over `jobs_max`. Such a subscription has no rate and only ordered lanes, which
---   many keys share. Jobs of different keys may therefore run together in one of its lanes.
+--   take a claim over `jobs_max`. If such a subscription has lanes, they are ordered, have no rate,
+--   and are shared by many keys. "One at a time" then holds for each key, not for the lane.
 --
 -- Two claims cannot exceed a lane's limit together, because each locks the lane's row before it
 -- counts the running jobs there, and adds its own under that lock.
@@ -219,8 +219,8 @@ claimed as materialized (
 ),
 
 -- Creates the lease, if any job starts. Leases expire by the real clock, not by `moment`.
--- `claimed_jobs` lists every job of the batches. It also calls `keep_batches_whole`, without which
--- a trigger would take the update below to mean only each batch's first job.
+-- `claimed_jobs` lists every job of the batches. As a side effect, it turns off the trigger that
+-- splits an updated batch. That happens before `start_jobs`, which needs the token.
 leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at, lane_ids)
   select :session,
@@ -281,7 +281,7 @@ result as materialized (
 ),
 
 -- Deletes the lanes that are over. Whoever adds a job also adds a row to `lane_call`, from which
--- the next claim creates the lane again, so a job that this snapshot does not see is not lost.
+-- `lanes_drain_calls` creates the lane again, so a job that this snapshot does not see is not lost.
 gone as (
   delete from {schema}.lane l
   where l.id = any(array(select id from result where is_over))
@@ -292,7 +292,8 @@ moved as (
   update {schema}.lane l
   set running = l.running || r.started,
     version = l.version + 1,
-    -- Turns on the CHECK that bounds a prefetch, which the jobs of a batch would exceed.
+    -- `lane.in_order` only turns on a CHECK on the length of `running`, which bounds a prefetch.
+    -- It stays false for a batched lane, which is ordered too but leases more jobs.
     in_order = (select in_order and not is_batched from pick),
     is_full = r.running_before + r.count >= r.running_max,
     -- An empty lane gets a last turn when its bucket is full, at which it can be deleted.

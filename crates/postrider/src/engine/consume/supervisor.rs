@@ -1,4 +1,4 @@
-//! The supervisor, which calls a subscription's consumer and makes sure that each call ends.
+//! The supervisor, which calls a subscription's consumer and gives each attempt an end.
 //!
 //! A *consumer* does the work of jobs: it is a handler, a worker in another process, a sink, a SQL
 //! function or the sender of webhooks. One *call* attempts one job, or several for a batch handler
@@ -10,10 +10,10 @@
 //! 3. [`Supervisor::send_to_settler`] passes the jobs to the *settler*, which writes their ends to
 //!    the database.
 //!
-//! Every accepted job gets exactly one end, even if its consumer panics, hangs or blocks its
-//! thread. Only a worker in another process is waited for, because it cannot be aborted; an answer
-//! after its timeout counts. A job that skips step 2 ends as unstarted and returns to pending, but
-//! one with an unreadable payload is discarded.
+//! Every accepted job gets exactly one end. A call in this process that does not return is aborted,
+//! and abandoned if it blocks its thread. A worker in another process cannot be aborted, so it is
+//! awaited until it answers or the engine stops; an answer after its timeout counts. A job that
+//! skips step 2 returns to pending as unstarted, but one with an unreadable payload is discarded.
 //!
 //! | The call | Its jobs |
 //! |---|---|
@@ -25,8 +25,9 @@
 //! and when the session is lost. The settler ends a stopped job as cancelled if that was asked for.
 //!
 //! An expired lease may yet be renewed, but another process may also start its jobs or their
-//! successors. That would break the order of a lane or the global limit of a queue, so only such
-//! jobs are stopped. The others keep running, so that a database outage does not waste their work.
+//! successors. That would break a lane's order or limit, or a queue's global limit, so the jobs of
+//! lanes and of such queues are stopped. The others keep running, so that a database outage does
+//! not waste their work.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -390,7 +391,8 @@ impl Supervisor {
 
         let was_asked = if self.consumer.outlives_its_future() && !task.has_exited() {
             // Aborting the task would not end a handler in another process. Its jobs stay here
-            // until it answers or the engine stops, so that they do not run twice at once.
+            // until it answers or the engine stops, so that they do not run twice at once. A lost
+            // session never reaches `Stopping`, but nothing waits long for its calls.
             context.ask_to_stop(reason);
             tokio::select! {
                 _ = task.exit() => {}
@@ -415,6 +417,8 @@ impl Supervisor {
     /// - the next call of a serial consumer,
     /// - the call for the next job of an ordered lane, which is one with a policy for failures,
     /// - or a new session's attempt at the same job.
+    ///
+    /// The wait has a limit, so a handler that blocks its thread for longer does overlap.
     fn must_await_exit(&self, job: &SupervisedJob, exit: &CallExit) -> bool {
         let is_ordered = job.result.terms.lane.is_some_and(|lane| lane.on_failure.is_some());
         self.mode == CallMode::Serial
@@ -444,6 +448,7 @@ impl Supervisor {
             // Only a webhook's call has a report, and it has one job.
             job.result.report = call.result.report.take();
 
+            // A handler that called `complete` has settled the job if its transaction committed.
             job.result.may_be_settled = call.result.is_completed(index);
             if job.result.may_be_settled {
                 self.undeclared_transactions.note();
@@ -519,8 +524,9 @@ impl Supervisor {
 
 /// Returns the end of a job whose call the engine stopped, given what its consumer `reported`.
 ///
-/// A success always counts. What the stop may have caused does not: any end after the request to
-/// stop, and a receiver that was not reached. Such a job ends as stopped, which uses no attempt.
+/// A success always counts. No other end counts if the consumer was asked to stop, because the
+/// request may have caused it, nor does a sink or endpoint that was not reached. Such a job ends as
+/// stopped, which uses no attempt.
 fn end_after_stop(reported: Option<AttemptEnd>, was_asked_to_stop: bool) -> AttemptEnd {
     match reported {
         Some(done @ AttemptEnd::Outcome(Outcome::Done(_))) => done,
@@ -546,7 +552,7 @@ async fn wait_for_permit(
 
 /// Stores the ids of a call's jobs with each that failed. The failed job's error may quote their
 /// payloads, so redaction and erasure need the list. A job of a batched subscription gets it even
-/// if it ran alone, because a missing list would look like an attempt by version 0.1.
+/// if it ran alone, because redaction takes a missing list for unknown neighbours.
 fn note_neighbours(jobs: &mut [&mut SupervisedJob]) {
     let needs_list = jobs.len() > 1 || jobs.iter().any(|job| job.result.terms.is_batched);
     let has_failed =

@@ -1,5 +1,5 @@
--- Stores jobs whose filter failed as discarded, so that an operator sees why and can retry them.
--- They never were in `job`.
+-- Stores jobs whose filter raised an error as discarded, so that an operator sees why and can retry
+-- them. They never were in `job`.
 --
 -- Takes a FROM clause, and an expression over it for each column:
 --   {source}  what follows `from`, with its conditions
