@@ -97,6 +97,38 @@ async fn of_two_relays_the_later_leaves_a_key_alone_whose_earlier_event_the_othe
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn released_events_share_batches_and_keep_the_order_of_their_keys() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    in_order(&fixture, "s").await;
+    fixture.sql("update postrider.subscription set batch_max = 10").await;
+    // That began a change of lanes, during which no batch is made.
+    fixture.sql("update postrider.subscription set lanes_change_up_to = null").await;
+
+    let record = "select postrider.record('a.b', 'k' || n % 40) from generate_series(1, 160) n";
+    fixture.sql(record).await;
+    set_all_aside(&fixture, "nothing").await;
+
+    // The first pass leaves some keys behind, so the second meets later events in its lanes.
+    let client = &fixture.client;
+    for limits in ["keys_max => 30, events_max => 70", "keys_max => 40, events_max => 200"] {
+        fixture.sql("begin").await;
+        Statement::named("routing_share").query(client, "is_durable => false").await;
+        Statement::named("fanout_behind").query_one(client, limits).await;
+        fixture.sql("commit").await;
+    }
+
+    let after_their_predecessor = "select count(*) from (
+          select array[j.place, j.id]
+            > lag(array[j.place, j.id]) over (partition by e.key order by e.seq) as is_after
+          from postrider.job j
+          join postrider.event e on e.seq = any(coalesce((j.batch).seqs, array[j.event_seq]))) jobs
+        where is_after";
+    assert_eq!(fixture.count(after_their_predecessor).await, 120);
+    assert!(fixture.count("select count(batch_size) from postrider.job").await > 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn types_that_go_to_nobody_in_order_are_never_deferred() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b", "a.c"]).await;
