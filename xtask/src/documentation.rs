@@ -42,9 +42,7 @@ async fn document(artifact: &Artifact) -> anyhow::Result<bool> {
     let name = artifact.path.file_name().unwrap_or_default();
     let mut rustdoc = command("rustdoc", &arguments);
     rustdoc.args(["-D", "warnings", "--out-dir"]).arg(Path::new(PAGES).join(name));
-    // The variables that cargo would provide to `env!`.
-    rustdoc.env("CARGO_MANIFEST_DIR", &artifact.package);
-    rustdoc.env("CARGO_PKG_NAME", "").env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
+    rustdoc.envs(recorded.variables);
 
     if artifact.is_program {
         // Only contributors read the documentation of a binary.

@@ -72,8 +72,7 @@ async fn check(artifacts: &[Artifact], name: &str, choices: &[&str]) -> anyhow::
 
         let mut rustc = command("rustc", &arguments);
         rustc.args(["-D", "warnings", "--emit=metadata", "--out-dir", "target/features"]);
-        rustc.env("CARGO_MANIFEST_DIR", &library.package);
-        rustc.env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
+        rustc.envs(recorded.variables.clone());
 
         if !run_quietly(rustc).await?.success() {
             eprintln!("the errors above are with the features {choice:?}");

@@ -5,15 +5,20 @@
 
 use anyhow::{Context as _, bail};
 use std::os::unix::fs::{DirEntryExt as _, MetadataExt as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Compiler options that take a value.
 const WITH_VALUE: [&str; 8] =
     ["--crate-name", "--crate-type", "-C", "--cfg", "--check-cfg", "--out-dir", "-L", "--extern"];
 
-/// The arguments for one crate: options with their values, and the source file.
+/// How one crate was compiled.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Recorded(Vec<(String, Option<String>)>);
+pub(crate) struct Recorded {
+    /// Options with their values, and the source file.
+    arguments: Vec<(String, Option<String>)>,
+    /// The variables that the crate reads with `env!`, such as its build script's `OUT_DIR`.
+    pub(crate) variables: Vec<(String, String)>,
+}
 
 impl Recorded {
     /// Loads the arguments that built the library or binary at `artifact`.
@@ -22,42 +27,56 @@ impl Recorded {
     ///
     /// If none were recorded, because the crate was built without the wrapper.
     pub(crate) fn of(artifact: &Path) -> anyhow::Result<Self> {
-        let text = read(artifact).with_context(|| {
+        let load = || {
+            let stem = stem_in_deps(artifact)?;
+            let read = |extension| std::fs::read_to_string(stem.with_extension(extension));
+            anyhow::Ok(Self::parse(&read("args")?, &read("d")?))
+        };
+        load().with_context(|| {
             format!("cannot read the compiler arguments of {}", artifact.display())
-        })?;
-        Ok(Self::parse(text.lines()))
+        })
     }
 
-    fn parse<'a>(lines: impl IntoIterator<Item = &'a str>) -> Self {
-        let mut lines = lines.into_iter();
+    /// Parses the wrapper's file of arguments, and the compiler's list of the crate's inputs.
+    fn parse(arguments: &str, inputs: &str) -> Self {
+        let mut lines = arguments.lines();
         let mut arguments = Vec::new();
         while let Some(line) = lines.next() {
             let value = WITH_VALUE.contains(&line).then(|| lines.next()).flatten();
             arguments.push((line.to_owned(), value.map(str::to_owned)));
         }
 
-        Self(arguments)
+        let variables = inputs
+            .lines()
+            .filter_map(|line| line.strip_prefix("# env-dep:")?.split_once('='))
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .collect();
+
+        Self { arguments, variables }
     }
 
     /// Returns the arguments for which `keep(option, value)` is true.
     pub(crate) fn only(&self, keep: impl Fn(&str, &str) -> bool) -> Vec<&str> {
-        let kept = self.0.iter().filter(|(name, value)| keep(name, value.as_deref().unwrap_or("")));
+        let kept = self
+            .arguments
+            .iter()
+            .filter(|(name, value)| keep(name, value.as_deref().unwrap_or("")));
         kept.flat_map(|(name, value)| [Some(name.as_str()), value.as_deref()]).flatten().collect()
     }
 }
 
-/// Reads the artifact's `.args` file.
-fn read(artifact: &Path) -> anyhow::Result<String> {
+/// Returns the path of the files that describe an artifact, without their extension.
+fn stem_in_deps(artifact: &Path) -> anyhow::Result<PathBuf> {
     let inode = std::fs::metadata(artifact)?.ino();
 
     // Cargo builds the file in `deps` under a suffixed name and hard-links it to its final path.
     for entry in artifact.with_file_name("deps").read_dir()? {
         let entry = entry?;
         if entry.ino() == inode {
-            let path = entry.path().with_extension("args");
+            let path = entry.path().with_extension("");
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
             let name = if artifact.extension().is_some() { &name["lib".len()..] } else { name };
-            return Ok(std::fs::read_to_string(path.with_file_name(name))?);
+            return Ok(path.with_file_name(name));
         }
     }
     bail!("no matching file in `deps`")
@@ -70,8 +89,14 @@ mod tests {
     #[test]
     fn options_keep_their_values() {
         let lines = ["--crate-name", "a", "src/lib.rs", "--edition=2024", "-C", "metadata=1"];
-        let recorded = Recorded::parse(lines);
+        let recorded = Recorded::parse(&lines.join("\n"), "");
         let kept = recorded.only(|name, _| name != "-C");
         assert_eq!(kept, ["--crate-name", "a", "src/lib.rs", "--edition=2024"]);
+    }
+
+    #[test]
+    fn only_variables_that_were_set_are_repeated() {
+        let inputs = "src/lib.rs:\n# env-dep:UNSET\n# env-dep:OUT_DIR=a=b\n";
+        assert_eq!(Recorded::parse("", inputs).variables, [("OUT_DIR".into(), "a=b".into())]);
     }
 }
