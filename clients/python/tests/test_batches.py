@@ -63,7 +63,9 @@ class Topic:
 
     async def has(self, *expected: tuple[Any, ...]) -> None:
         """Waits for each job's state, attempts and error."""
-        columns = "state, attempt, split_part(last_error, e'\\n', 1)"
+        # On a busy machine, an error may get a note that a handler blocked the event loop.
+        error = "regexp_replace(last_error, ' [(]event .* blocked the event loop .*', '', 'n')"
+        columns = f"state, attempt, split_part({error}, e'\\n', 1)"
         try:
             await until(lambda: self.jobs(columns) == list(expected))
         finally:
