@@ -46,11 +46,16 @@ impl Recorded {
         let file = self.values("--extern").find_map(|one| one.strip_prefix(&format!("{name}=")));
         let file = Path::new(file.unwrap_or_else(|| panic!("add {name} to released/Cargo.toml")));
         let stem = file.file_stem().unwrap().to_str().unwrap().strip_prefix("lib").unwrap();
-        let library = Self::read(&file.with_file_name(stem).with_extension("args"));
+        let stem = file.with_file_name(stem);
+
+        let library = Self::read(&stem.with_extension("args"));
         let mut rustdoc = library.command("rustdoc", &["--crate-name", "--cfg", "-L", "--extern"]);
-        let package = format!("{ROOT}/crates/{}", name.replace('_', "-"));
-        rustdoc.arg(format!("{package}/src/lib.rs")).env("CARGO_MANIFEST_DIR", package);
-        rustdoc.env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
+        rustdoc.arg(format!("{ROOT}/crates/{}/src/lib.rs", name.replace('_', "-")));
+
+        // The compiler's list of inputs has the variables that the crate reads with `env!`.
+        let inputs = std::fs::read_to_string(stem.with_extension("d")).unwrap();
+        let variables = inputs.lines().filter_map(|line| line.strip_prefix("# env-dep:"));
+        rustdoc.envs(variables.filter_map(|variable| variable.split_once('=')));
         rustdoc
     }
 
