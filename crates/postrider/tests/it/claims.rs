@@ -86,6 +86,17 @@ async fn lanes_share_a_claim_equally() {
 }
 
 #[tokio::test]
+async fn an_ordered_lane_starts_nothing_while_its_first_job_is_not_due() {
+    let fixture = prepared().await;
+    fixture.sql(IN_ORDER).await;
+    fixture.sql("select enqueue('k', key => 'x') from generate_series(1, 4)").await;
+    fixture.sql("update job set due_at = now() + interval '1 hour' where id = 1").await;
+
+    fixture.execute(CLAIM_IN_LANES).await;
+    assert!(running(&fixture).await.is_empty());
+}
+
+#[tokio::test]
 async fn a_prefetch_stops_before_the_first_job_that_is_not_due() {
     let fixture = prepared().await;
     fixture.sql(IN_ORDER).await;
