@@ -7,7 +7,7 @@ use crate::setup::{NODE_CLIENT, PYTHON};
 /// in groups because mypy refuses two modules with the same name.
 const PYTHON_PROGRAMS: [&str; 6] = [
     "clients/python/tests examples/python/consumer.py examples/python/worker.py \
-     examples/python/order_process.py",
+     examples/python/order_process.py examples/python/workflow_patterns.py",
     "released/interface.py released/43/client.py released/43/worker.py",
     "released/56/app.py released/56/client.py released/56/pipe.py released/56/test_app.py",
     "crates/postrider/tests/it/conformance/worker.py",

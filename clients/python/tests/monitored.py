@@ -82,6 +82,10 @@ def thread(job: Job) -> None:
     begin(job)
     if job.arguments["do"] == "sleep":
         job.sleep("rest", HOUR)
+    elif job.arguments["do"] == "step":
+        job.step("divide", lambda: 1 / 0, max_attempts=2)
+    elif job.arguments["do"] == "call":
+        job.call("child", coroutine, {"do": "called"}, delay=HOUR)
     elif job.arguments["do"] == "hide":
         with contextlib.suppress(StepError):
             job.step("outer", lambda: job.sleep("inner", 0))
@@ -123,7 +127,7 @@ def produce(db: psycopg.Connection) -> None:
     slow.enqueue(db, payload("hang"))
 
     if WAY == "app":
-        thread.enqueue_many(db, [payload("sleep"), payload("hide")])
+        thread.enqueue_many(db, map(payload, ["sleep", "hide", "step", "call"]))
 
     for action in ["pass", "fail"]:
         with tracer.start_as_current_span(f"record {action}"):

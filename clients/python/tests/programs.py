@@ -11,14 +11,16 @@ import json
 import os
 import threading
 from dataclasses import dataclass
+from pathlib import Path
 from random import Random
 from typing import Any
 
-from postrider_client import App, Job
+from postrider_client import App, ChildFailed, Discard, Job, Retry, StepFailed
 
 Part = list[Any]
 
 EFFECTS = "effects.jsonl"
+WAITS = ["sleep", "event", "either", "until", "call", "map"]
 SIMPLE = ["steps", "loop", "branch", "except", "finally", "swallow"]
 CONCURRENT = ["gather", "gather_all", "group", "asyncio.wait", "race", "open_race", "timeout"]
 
@@ -26,19 +28,22 @@ CONCURRENT = ["gather", "gather_all", "group", "asyncio.wait", "race", "open_rac
 def generate(seed: int, *, is_async: bool) -> Part:
     random, names = Random(seed), map(str, itertools.count())
 
-    def part(depth: int, *, may_wait: bool) -> Part:
+    def part(depth: int, *, may_wait: bool, is_alone: bool) -> Part:
         if depth == 0:
-            kind = random.choice(["step", "step", "sleep", "event"] if may_wait else ["step"])
+            # A step that will be retried ends the run at once, which may cut a step beside it.
+            steps = ["step", "step", "step", "timed", "failed", *["retried"] * is_alone]
+            kind = random.choice(steps + WAITS * may_wait)
             return [kind, next(names), random.randrange(4)]
 
         kind = random.choice(SIMPLE + CONCURRENT * is_async)
         # A job has one wait at a time, so only one of two concurrent parts may have any.
         waits = random.sample([may_wait, False], 2) if kind in CONCURRENT[:4] else [may_wait] * 2
-        inner = [part(random.randrange(depth), may_wait=each) for each in waits]
+        is_alone = is_alone and kind not in CONCURRENT[:4]
+        inner = [part(random.randrange(depth), may_wait=each, is_alone=is_alone) for each in waits]
         return [kind, next(names), *inner]
 
     ending = ["steps", "", ["sleep", "rest", 0], ["step", "last", 0]]
-    return ["steps", "", part(3, may_wait=True), ending]
+    return ["steps", "", part(3, may_wait=True, is_alone=True), ending]
 
 
 @dataclass
@@ -56,7 +61,13 @@ class Run:
         kind, name = part[0], prefix + part[1]
         if kind == "step":
             return await self.step(name, value, turns=part[2])
-        if kind in ("sleep", "event"):
+        if kind == "timed":
+            return await self.step(name, value, turns=part[2], timeout=3600)
+        if kind in ("failed", "retried"):
+            return await self.compensate(name, value, attempts=1 if kind == "failed" else 3)
+        if kind in ("call", "map"):
+            return await self.children(kind, name, value, count=part[2])
+        if kind in WAITS:
             return await self.wait(kind, name, value)
 
         async def first(given: int = value, prefix: str = prefix) -> int:
@@ -112,7 +123,7 @@ class Run:
             return await getattr(self.job, f"{method}_async")(*arguments, **options)
         return getattr(self.job, method)(*arguments, **options)
 
-    async def step(self, name: str, value: int, turns: int = 0) -> int:
+    async def step(self, name: str, value: int, turns: int = 0, timeout: int | None = None) -> int:
         async def work() -> int:
             self.note("effect", name, value)
             await self.reach(f"in {name}")
@@ -120,9 +131,34 @@ class Run:
                 await self.job.report_progress_async(name)
             return (value * 31 + len(name) + turns) % 1009
 
-        result = await self.call("step", name, work if self.is_async else lambda: finish(work()))
+        function = work if self.is_async else lambda: finish(work())
+        result = await self.call("step", name, function, timeout=timeout)
         await self.reach(f"after {name}")
         return int(result)
+
+    async def compensate(self, name: str, value: int, attempts: int) -> int:
+        def fail() -> None:
+            raise Retry(str(value), delay=0)
+
+        try:
+            return int(await self.call("step", name, fail, max_attempts=attempts))
+        except StepFailed as failure:
+            return await self.step(f"{name} undo", int(failure.error) + failure.attempts)
+
+    async def children(self, kind: str, name: str, value: int, count: int) -> int:
+        items = [
+            [self.job.id, f"{name}.{place} child", value + place] for place in range(count + 1)
+        ]
+        if kind == "call":
+            try:
+                return int(await self.call("call", name, "child", items[0]))
+            except ChildFailed as failure:
+                return int(failure.error)
+
+        children = await self.call("map", name, "child", items[1:])
+        for each in [each async for each in children] if self.is_async else children:
+            value = value * 3 + (int(each.error) if isinstance(each, ChildFailed) else each)
+        return value
 
     async def race(self, name: str, value: int, *, cancels: bool) -> int:
         """The step that begins first cannot win, unless a later run changes the order."""
@@ -153,7 +189,14 @@ class Run:
             return value
 
         subject = f"{'late' if is_late else 'early'}:{name}"
-        event = await self.call("wait_for_event", name, "came", subject, timeout=3600)
+        if kind == "until":
+            check = Path(self.folder, subject).exists
+            return value + int(
+                await self.call("wait_until", name, check, "came", subject, timeout=3600)
+            )
+
+        types = ["went", "came"] if kind == "either" else "came"
+        event = await self.call("wait_for_event", name, types, subject, timeout=3600)
         return value + int(event.data)
 
     async def reach(self, point: str) -> None:
@@ -168,9 +211,13 @@ class Run:
         await asyncio.Future()
 
     def note(self, *what: object) -> None:
-        file = os.open(f"{self.folder}/{EFFECTS}", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
-        os.write(file, f"{json.dumps([self.job.id, *what])}\n".encode())
-        os.close(file)
+        note(self.folder, self.job.id, *what)
+
+
+def note(folder: str, job: int, *what: object) -> None:
+    file = os.open(f"{folder}/{EFFECTS}", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+    os.write(file, f"{json.dumps([job, *what])}\n".encode())
+    os.close(file)
 
 
 def finish(coroutine: Any) -> Any:
@@ -184,6 +231,15 @@ def finish(coroutine: Any) -> Any:
 def new_app(folder: str, schema: str | None = None) -> App:
     app = App(schema=schema)
     app.event("came")
+    app.event("went")
+
+    @app.job("child", backoff="1ms")
+    async def child(job: Job[tuple[int, str, int]]) -> int:
+        parent, name, value = job.arguments
+        note(folder, parent, "effect", name, value)
+        if value % 3 == 0:
+            raise Discard(str(value))
+        return value * 7 % 1009
 
     @app.job("coroutine", max_attempts=2, backoff="1ms", timeout=3600)
     async def coroutine(job: Job) -> int:

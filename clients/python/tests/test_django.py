@@ -228,3 +228,34 @@ def test_the_engine_connects_as_django_does(new_project: Project, way: str) -> N
         run(new_project, script, DATABASES={"default": {"ENGINE": DATABASE["ENGINE"], **ways[way]}})
     finally:
         new_project.db.execute(f'drop owned by "{role}" cascade; drop role "{role}"')
+
+
+def test_a_failed_step_leaves_its_atomic_block_usable(project: Project) -> None:
+    script = """
+    from django.db import transaction
+    from postrider_client import StepFailed
+    from postrider_client.testing import Testing
+
+    written, committed = app.event("written"), []
+
+    def write(name):
+        # As `Model.save` does, this marks the enclosing block for a rollback if it fails.
+        with transaction.atomic(savepoint=False):
+            written.record(connection, name)
+            transaction.on_commit(lambda: committed.append(name))
+            assert name == "refund"
+
+    @app.job("saga")
+    def saga(job):
+        with transaction.atomic():
+            try:
+                job.step("ship", lambda: write("ship"), connection=connection, max_attempts=1)
+            except StepFailed:
+                job.step("refund", lambda: write("refund"), connection=connection)
+
+    app.declare()
+    saga.enqueue(connection)
+    Testing(app).run_due()
+    assert [event.subject for event in Testing(app).recorded(connection)] == committed == ["refund"]
+    """
+    run(project, script, DATABASES={"default": DATABASE})

@@ -13,10 +13,12 @@ from typing import Any
 import programs
 import pytest
 from conftest import PATIENCE, SCHEMA, Project, Server, finished, said
-from postrider_client import App, Discard, Job, Recorder, Snooze, StepError, Suspended, _steps
+from postrider_client import App, Discard, Job, Recorder, Snooze, StepError, Suspended, _waits
 from postrider_client.testing import Testing
 
 PROGRAMS = 3
+# The first round has every kind of step and wait.
+FIRST_SEED = 1935
 ROUNDS = 50 if os.environ.get("POSTRIDER_TEST_LONG") else 1
 
 
@@ -45,13 +47,18 @@ class Trial:
         return job
 
     def finish(self) -> None:
-        awaited = "select distinct subject from job_step where finished_at is null and subject > ''"
+        awaited = """select distinct subject from job_step
+            where finished_at is null and subject ~ '^(early|late):'"""
         while self.project.rows("select from job"):
             for (subject,) in self.project.rows(awaited):
                 if subject not in self.recorded:
                     self.recorded.add(subject)
+                    (self.project.folder / subject).touch()
                     self.recorder.record(self.project.db, "came", subject, 7)
-            self.testing.run_due()
+
+            for run in self.testing.run_due(raise_errors=False):
+                if run.name != "child" and run.error not in run.failed_steps.values():
+                    assert isinstance(run.error, Suspended | None)
 
     def noted(self, what: str) -> dict[int, Counter[Any]]:
         notes: dict[int, Counter[Any]] = {job: Counter() for job in self.jobs}
@@ -77,7 +84,7 @@ class Trial:
             for seed, job in self.straight.items()
             for name, _ in effects[job]
             for where in ("in", "after")
-            if not name.endswith("loser")
+            if not name.endswith(("loser", "child"))
         ]
 
         worker = self.project.start(programs.__file__, PROGRAMS_FOLDER=str(self.project.folder))
@@ -87,6 +94,8 @@ class Trial:
         finished(worker, -signal.SIGKILL if how == "kill" else 0)
 
         stored = set(self.project.rows("select job_id, name from job_step"))
+        children = self.testing.enqueued(self.project.db, "child")
+        stored |= {tuple(child.arguments[:2]) for child in children if child.due_at is None}
         begun = self.noted("effect")
         cut = {job: [each for each in begun[job] if (job, each[0]) not in stored] for job in jobs}
         self.finish()
@@ -96,6 +105,9 @@ class Trial:
         effects = self.noted("effect")
         rows = self.project.rows("select id, state::text, output, attempt from job_history")
         ends = {job: (state, output) for job, state, output, _ in rows}
+        attempts = {job: attempt for job, *_, attempt in rows}
+        retried = "select job_id, sum(failures - 1) from job_step where kind = 'failure' group by 1"
+        retries = dict(self.project.rows(retried))
 
         for job, case in self.jobs.items():
             if case[1] == how:
@@ -104,15 +116,21 @@ class Trial:
                 assert effects[job].keys() == effects[straight].keys(), case
                 assert effects[job] <= effects[straight] + Counter(cut.get(job, [])), case
                 assert ends[job] == ("completed", ends[straight][1]), case
-        assert how == "kill" or {attempt for *_, attempt in rows} == {1}
+                assert how == "kill" or attempts[job] == 1 + retries.get(job, 0), case
 
 
-@pytest.mark.parametrize("first", range(0, ROUNDS * PROGRAMS, PROGRAMS))
+@pytest.mark.parametrize("first", range(FIRST_SEED, FIRST_SEED + ROUNDS * PROGRAMS, PROGRAMS))
 def test_generated_programs_have_the_same_effects(project: Project, first: int) -> None:
     trial = Trial(project, range(first, first + PROGRAMS))
     trial.suspend_at_each_point()
     trial.end_process_at_each_point("deployment")
     trial.end_process_at_each_point("kill")
+
+
+def test_the_first_round_has_every_kind_of_step_and_wait() -> None:
+    seeds = range(FIRST_SEED, FIRST_SEED + PROGRAMS)
+    text = json.dumps([programs.generate(seed, is_async=seed % 3 > 0) for seed in seeds])
+    assert all(f'"{kind}"' in text for kind in [*programs.WAITS, "timed", "failed", "retried"])
 
 
 async def errors_of(
@@ -131,7 +149,7 @@ async def test_a_second_wait_fails_whether_or_not_the_first_is_over(
     server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # On a busy machine the second thread can begin much later.
-    monkeypatch.setattr(_steps, "SECOND_WAIT_WITHIN", PATIENCE)
+    monkeypatch.setattr(_waits, "SECOND_WAIT_WITHIN", PATIENCE)
 
     async def handle(job: Job[tuple[str, int]]) -> None:
         form, duration = job.arguments

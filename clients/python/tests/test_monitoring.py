@@ -86,7 +86,10 @@ class Result:
         failures = {"slow hang": ["TimeoutError"]}
         for kind in ("thread", "coroutine"):
             failures |= {f"{kind} fail": ["ValueError"] * 2, f"{kind} capture": ["KeyError"] * 2}
-        return failures | ({"thread hide": ["StepError"] * 2} if self.way == "app" else {})
+        if self.way == "app":
+            failures["thread hide"] = ["StepError"] * 2
+            failures["thread step"] = ["ZeroDivisionError", "StepFailed"]
+        return failures
 
 
 @pytest.fixture(scope="module", params=["app", "http"])
@@ -157,6 +160,11 @@ def test_a_trace_continues_into_handlers_and_the_jobs_that_they_enqueue(result: 
     children = [each for each in received.spans if each["name"] == f"process {result.way}.thread"]
     assert chains <= {each["parent_id"] for each in children}
 
+    if result.way == "app":
+        [parent] = received.spans_of(result.jobs["thread call"])
+        headers = result.headers[result.jobs["coroutine called"]]
+        assert parent["context"]["span_id"].removeprefix("0x") in headers["traceparent"]
+
     [own] = received.spans_of(result.jobs["thread own"])
     [untraced] = received.spans_of(result.jobs["thread untraced"])
     assert own["context"]["trace_id"] == f"0x{OTHER_TRACE}" and untraced["parent_id"] is None
@@ -182,6 +190,9 @@ def test_a_batch_links_to_the_span_of_each_event(result: Result) -> None:
 
 def test_only_a_failure_sets_the_status_of_its_span(result: Result) -> None:
     for name, job in result.jobs.items():
+        if name == "coroutine called":  # It is not due yet.
+            continue
+
         spans = result.received.spans_of(job)
         errors = result.failed_attempts().get(name, [None])
         assert [span["attributes"].get("error.type") for span in spans] == errors, name
@@ -214,7 +225,7 @@ def test_each_attempt_has_its_stack_and_a_scope_of_its_own(result: Result) -> No
             continue  # On a busy machine, the time can run out before the handler begins.
 
         assert began == [f"job{event['tags']['postrider.job_id']}"]
-        assert {"begin", "coroutine", "<lambda>"} & set(functions_of(event))
+        assert {"begin", "coroutine", "step", "<lambda>"} & set(functions_of(event))
         assert "start of the worker" not in json.dumps(event.get("breadcrumbs"))
 
     assert len({event["contexts"]["trace"]["trace_id"] for event in events}) == len(events)

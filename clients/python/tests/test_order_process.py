@@ -1,83 +1,122 @@
-"""The example of an order process, killed at every step."""
+"""The example of an order process, killed at every point.
+
+Each order stops at a point of its own, so that one kill serves all points.
+"""
 
 import asyncio
+import contextlib
+import json
+import os
+import runpy
 import signal
-import subprocess
+from collections.abc import Callable
 from pathlib import Path
 
+import psycopg
 import pytest
-from conftest import PATIENCE, Project, finished
-from postrider_client import App
+from conftest import PATIENCE, Project, finished, until
+from postrider_client.testing import Testing
 
 EXAMPLE = Path(__file__).parents[3] / "examples/python/order_process.py"
+SEATS = 50 if os.environ.get("POSTRIDER_TEST_LONG") else 2
 
-# Runs the example unchanged, and kills it before or after the commit of a new effect.
-KILLER = """
-    import os, runpy, signal, sys
-    import psycopg
+# Runs the example unchanged. An order stays before or after the call that `points` names for it.
+STOPPER = """
+    import contextvars, json, logging, sys, threading
+    from postrider_client._channel import Channel
 
-    example, moment = sys.argv[1:]
-    commit = psycopg.Connection.commit
+    sys.path.insert(0, sys.argv[1])
+    import order_process as example
 
-    def deadly_commit(db):
-        new = "select effect from order_effect where xmin = pg_current_xact_id()::xid"
-        [effect] = db.execute(new).fetchone() or [None]
-        if moment == f"before {effect}":
-            os.kill(os.getpid(), signal.SIGKILL)
-        commit(db)
-        if moment == f"after {effect}":
-            os.kill(os.getpid(), signal.SIGKILL)
+    points, order = json.loads(sys.argv[2]), contextvars.ContextVar("order")
 
-    psycopg.Connection.commit = deadly_commit
-    runpy.run_path(example, run_name="__main__")
+    @example.app.around
+    def note_order(job):
+        order.set(job.arguments.get("order_id") or job.arguments["id"])
+        yield
+
+    def reach(point):
+        if points[order.get() - 1] == point:
+            open(f"reached-{order.get()}", "w").close()
+            threading.Event().wait()
+
+    def stopping(function, name_of):
+        def wrapped(*arguments):
+            reach(f"before {name_of(*arguments)}")
+            try:
+                return function(*arguments)
+            finally:
+                reach(f"after {name_of(*arguments)}")
+        return wrapped
+
+    def name_of_request(channel, request):
+        return "{type} {name}".format_map(json.loads(request))
+
+    example.ask_service = stopping(example.ask_service, lambda order, effect, key: effect)
+    Channel.ask = stopping(Channel.ask, name_of_request)
+    logging.disable()
+    example.app.run(concurrency=len(points) + 2, migrate=False)
 """
+
+TICKETS = [f"ticket {number}" for number in range(1, SEATS + 1)]
+SHIPPED = f"shipped {SEATS} tickets"
+EFFECTS = {
+    "shipped": ["charged", *TICKETS, SHIPPED],
+    "no address": ["charged", *TICKETS, "refunded"],
+    "declined": ["charged", "cancelled"],
+    "unanswered": ["charged", "cancelled"],
+}
+# The effects, and the requests to the engine, that are new on each way.
+CALLS = {
+    "shipped": [
+        *["charged", "save charge", "wait payment"],
+        *["children tickets", "ticket 2", "results tickets"],
+        *[SHIPPED, "save ship"],
+    ],
+    "no address": ["fail ship", "step refund", "refunded", "save refund"],
+    "declined": ["cancelled", "save cancel"],
+    "unanswered": ["wait payment", "cancelled"],
+}
+CASES = [
+    (way, f"{when} {call}") for way in CALLS for call in CALLS[way] for when in ("before", "after")
+]
 
 
 def test_each_effect_happens_once(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
-    app, db = App(schema=project.schema), project.db
-    app.job("order.fulfil")(print)
-    app.declare()
+    monkeypatch.setenv("POSTRIDER_SCHEMA", project.schema)
     monkeypatch.setenv("PGOPTIONS", f"-c search_path={project.schema}")
-    project.write("killer.py", KILLER)
+    example, db = runpy.run_path(str(EXAMPLE)), project.db
+    testing = Testing(example["app"])
+    testing.app.declare()
+    example["create_table"]()
 
-    def start(moment: str) -> "subprocess.Popen[str]":
-        # Skips the backoff of a killed attempt.
-        db.execute("update job set due_at = now() where last_error is not null")
-        return project.start("killer.py", str(EXAMPLE), moment)
+    for order, (way, _) in enumerate(CASES, 1):
+        address = "" if way == "no address" else "1 Main Street"
+        example["fulfil"].enqueue(db, {"id": order, "seats": SEATS, "address": address})
+        if way != "unanswered":
+            example["declined" if way == "declined" else "paid"].record(db, f"order:{order}")
 
-    def effects(order: int) -> list[str]:
-        query = f"select effect from order_effect where order_id = {order} order by 1"
-        return [effect for (effect,) in project.rows(query)]
+    def pass_time_until(condition: Callable[[], bool]) -> None:
+        def is_met() -> bool:
+            # The worker is running, and may lock the same rows in another order.
+            with contextlib.suppress(psycopg.errors.DeadlockDetected):
+                db.execute("select advance_time('1 day')")
+            return condition()
 
-    def kill_around(effect: str, order: int) -> None:
-        for moment, count in [("before", 0), ("after", 1)]:
-            finished(start(f"{moment} {effect}"), -signal.SIGKILL)
-            assert effects(order).count(effect) == count
+        asyncio.run(asyncio.wait_for(until(is_met), PATIENCE * SEATS))
 
-    def wait_for(query: str, count: int) -> None:
-        asyncio.run(asyncio.wait_for(project.has(query, [(count,)]), PATIENCE))
-
-    db.execute("select enqueue('order.fulfil', '1')")
-    kill_around("charged", 1)
-
-    # Order 1 is shipped, order 2 has no address, and order 3 is never packed.
-    db.execute("insert into shop_order values (1, 'Main Street'), (2, ''), (3, 'Side Street')")
-    db.execute("select enqueue('order.fulfil', '2'), enqueue('order.fulfil', '3')")
-    worker = start("never")
-    wait_for("select count(*) from job, job_status(id) s where s.waits_in = 'packed'", 3)
+    project.write("stopper.py", STOPPER)
+    worker = project.start("stopper.py", str(EXAMPLE.parent), json.dumps([p for _, p in CASES]))
+    pass_time_until(lambda: len(list(project.folder.glob("reached-*"))) == len(CASES))
     worker.kill()
     finished(worker, -signal.SIGKILL)
 
-    db.execute("select record('parcel.packed', 'order:1', '{}')")
-    kill_around("shipped", 1)
-    db.execute("select record('parcel.packed', 'order:2', '{}')")
-    kill_around("refunded", 2)
+    # Shipping has three attempts, and a wait that was not begun needs its day.
+    for _ in range(3):
+        testing.advance(example["DAY"])
+        testing.run_due(raise_errors=False)
 
-    db.execute("update shop_order set address = 'Too Late Lane' where id = 2")
-    db.execute("select advance_time('1 hour')")
-    worker = start("never")
-    wait_for("select count(*) from job_history where state = 'completed'", 3)
-    worker.terminate()
-    finished(worker)
-    assert effects(1) == ["charged", "shipped"]
-    assert effects(2) == effects(3) == ["charged", "refunded"]
+    assert {job.state for job in testing.enqueued(db)} == {"completed"}
+    for order, (way, point) in enumerate(CASES, 1):
+        effects = project.rows(f"select effect from order_effect where order_id = {order}")
+        assert sorted(effect for (effect,) in effects) == sorted(EFFECTS[way]), (way, point)

@@ -1,6 +1,8 @@
 """Record events, enqueue jobs and run workers with Postrider."""
 
 from ._app import App, RunOptions
+from ._child_step import ChildOptions
+from ._children import Children
 from ._definitions import EventType, JobKind, PeriodicOptions, Policy, SubscriptionOptions
 from ._errors import (
     BackpressureError,
@@ -17,11 +19,12 @@ from ._errors import (
     UndeclaredKindError,
     UndeclaredTypeError,
 )
+from ._event import Event, parse_event
 from ._fleet import Database, Fleet
 from ._inbox import AsyncInbox, Inbox
 from ._json import dumps, loads
-from ._messages import Batch, Delivery, Event, Job, parse_event
-from ._outcomes import Discard, Interrupted, Retry, Snooze, Suspended
+from ._messages import Batch, Delivery, Job
+from ._outcomes import ChildFailed, Discard, Interrupted, Retry, Snooze, StepFailed, Suspended
 from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewEvent, NewJob, Recorder
 from ._status import GroupStatus, JobStatus
 from ._worker import Worker
@@ -32,6 +35,9 @@ __all__ = [
     "AsyncRecorder",
     "BackpressureError",
     "Batch",
+    "ChildFailed",
+    "ChildOptions",
+    "Children",
     "Database",
     "Delivery",
     "Discard",
@@ -64,6 +70,7 @@ __all__ = [
     "Snooze",
     "StaleError",
     "StepError",
+    "StepFailed",
     "SubscriptionOptions",
     "Suspended",
     "TooLargeError",

@@ -5,9 +5,9 @@ import functools
 import inspect
 import sys
 import typing
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from types import NoneType, UnionType
-from typing import Any, ForwardRef, TypeVar, Union, get_args, get_origin
+from typing import Any, ForwardRef, Never, NoReturn, TypeVar, Union, get_args, get_origin
 
 from ._errors import invalid
 
@@ -111,16 +111,31 @@ def is_required(model: Any, name: str) -> bool:
     return name in model.__required_keys__
 
 
-def first_parameter_type(handler: Callable[..., object]) -> Any:
-    """Evaluates only this annotation, because the others may need `TYPE_CHECKING`."""
+def signature_of(handler: Callable[..., object]) -> inspect.Signature:
+    """Evaluates no annotation, because some may need `TYPE_CHECKING`."""
     options: dict[str, Any] = {}
     if sys.version_info >= (3, 14):
         import annotationlib
 
         options["annotation_format"] = annotationlib.Format.FORWARDREF
 
+    return inspect.signature(handler, **options)
+
+
+def output_type(handler: Callable[..., object]) -> Any:
+    """Returns the type that a handler returns, or `Any` if it names none."""
+    names = getattr(inspect.unwrap(handler), "__globals__", {})
+    model = unwrapped(evaluated(lambda: signature_of(handler).return_annotation, names, "model"))
+    if get_origin(model) in (Awaitable, Coroutine):
+        model = unwrapped(get_args(model)[-1])
+
+    # A handler that returns nothing can still give `complete` an output.
+    return Any if model in (inspect.Signature.empty, NoneType, Never, NoReturn) else model
+
+
+def first_parameter_type(handler: Callable[..., object]) -> Any:
     try:
-        parameter = next(iter(inspect.signature(handler, **options).parameters.values()))
+        parameter = next(iter(signature_of(handler).parameters.values()))
     except (StopIteration, TypeError, ValueError):
         raise invalid("handler", "must be a function that takes the job or delivery") from None
 

@@ -21,11 +21,10 @@ from ._definitions import (
     SubscriptionOptions,
     check_batch,
     declaration,
-    reject_unknown,
 )
 from ._drivers import quote
 from ._duration import DAY, Duration, seconds
-from ._errors import invalid
+from ._errors import invalid, reject_unknown
 from ._fleet import Fleet, fleet_of_environment
 from ._json import Encode, dumps, exact_float
 from ._messages import Batch, Delivery, Job

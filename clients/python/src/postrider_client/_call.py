@@ -13,6 +13,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from ._errors import InvalidError, invalid
+from ._failures import logged_failure, unwrapped
 from ._fleet import MAIN
 from ._json import Encode, dumps
 from ._loop import BLOCK_LOGGED, BLOCK_MIN, CURRENT, Usage, Watch, Watched, is_ctrl_c
@@ -25,8 +26,8 @@ from ._monitoring import (
     stack_of_coroutine,
     stack_of_thread,
 )
-from ._outcomes import STOPS, Discard, Retry, Snooze, Unstorable
-from ._report import cut, describe, leaves
+from ._outcomes import STOPS
+from ._report import cut, describe
 
 log = logging.getLogger("postrider_client")
 
@@ -96,13 +97,6 @@ def name_of(message: Job | Delivery) -> str:
     if isinstance(message, Job):
         return f"job {where}{message.id} of {message.kind}"
     return f"event {where}{message.event.id} of {message.subscription}"
-
-
-def unwrapped(error: BaseException) -> BaseException:
-    """Returns the outcome that the tasks of a group have chosen, or else the error itself."""
-    first, *others = leaves(error)
-    is_unanimous = all(type(other) is type(first) for other in others)
-    return first if is_unanimous and isinstance(first, Discard | Retry | Snooze) else error
 
 
 class Call:
@@ -261,17 +255,7 @@ class Call:
 
     def failure(self, error: BaseException, of: Delivery | None = None) -> dict[str, Any]:
         """Logs an error of the call or of one delivery, and returns what the engine needs of it."""
-        text, name = self.describe(error), name_of(of) if of else self
-        if isinstance(error, Retry | Discard):
-            log.error("%s failed: %s", name, text)
-        else:
-            log.error("%s failed: %s", name, text.partition("\n")[0], exc_info=error)
-        delay = error.delay if isinstance(error, Retry) else None
-        delay_ms = None if delay is None else round(delay * 1000)
-        is_permanent = isinstance(error, Discard) or (
-            isinstance(error, BaseExceptionGroup) and error.subgroup(Unstorable) is not None
-        )
-        return {"error": text, "delay_ms": delay_ms, "permanent": is_permanent}
+        return logged_failure(name_of(of) if of else str(self), error, self.describe(error))
 
     def note_failure(self, error: BaseException, of: Delivery | None = None) -> None:
         """Keeps an error of the call or of one delivery for the monitors."""

@@ -13,8 +13,9 @@ from queue import SimpleQueue
 from typing import Any
 
 from ._errors import StepError
+from ._failures import FailedAttempt
 from ._flow import Flow
-from ._outcomes import Interrupted, Suspended, Unstorable
+from ._outcomes import Interrupted, StepFailed, Suspended, Unstorable
 
 Reply = dict[str, Any]
 Waiter = SimpleQueue[Reply] | asyncio.Future[Reply]
@@ -33,6 +34,7 @@ class Channel:
         self._closed_because: str | None = None
         self.flow = Flow()
         self.is_suspended = False
+        self.failed_attempts: list[FailedAttempt] = []
 
     def ask(self, request: str) -> Reply:
         refuse_on_event_loop()
@@ -44,6 +46,10 @@ class Channel:
         waiter: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
         self._send(request, waiter)
         return checked(await waiter)
+
+    def tell(self, request: str) -> None:
+        """Sends a request whose reply does not matter."""
+        self._send(request, SimpleQueue())
 
     def take(self, reply: Reply) -> Waiter | None:
         """Returns the waiter for a reply. A suspension counts even if that was cancelled."""
@@ -75,8 +81,8 @@ def refuse_on_event_loop() -> None:
     except RuntimeError:
         return
     raise RuntimeError(
-        "this call would block the event loop: await `step_async`, `sleep_async`, "
-        "`wait_for_event_async` or `report_progress_async`"
+        "this call would block the event loop: await the method that ends in `_async`, such as "
+        "`step_async`, and read children with `async for`"
     )
 
 
@@ -89,6 +95,12 @@ def checked(reply: Reply) -> Reply:
         case "failed":
             raise (Unstorable if reply["permanent"] else StepError)(reply["error"])
     return reply
+
+
+def raise_stored_failure(name: str, reply: Reply, cause: BaseException | None = None) -> None:
+    """Apart from `checked`, because a failure must wait for its turn as a result does."""
+    if reply["result"] == "step_failed":
+        raise StepFailed(name, reply["error"], reply["attempts"]) from cause
 
 
 def wake(replies: list[tuple[Waiter, Reply]]) -> None:

@@ -4,13 +4,14 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Generic, Literal, TypedDict, TypeVar, Unpack
 from uuid import UUID
 
+from ._annotations import output_type
 from ._arrival import checked_payload
 from ._drivers import AsyncConnection, Connection
 from ._duration import DAY, Duration, seconds
-from ._errors import invalid
+from ._errors import InvalidError, invalid
 from ._json import Encode, exact_float
 from ._messages import Job
-from ._models import Parser
+from ._models import Parser, parser
 from ._recorder import (
     AsyncRecorder,
     Enqueued,
@@ -77,11 +78,6 @@ class PeriodicOptions(TypedDict, total=False):
     version: int
 
 
-def reject_unknown(options: Mapping[str, object], known: Any) -> None:
-    for name in options.keys() - known.__optional_keys__:
-        raise invalid(name, f"is no option; use {', '.join(sorted(known.__optional_keys__))}")
-
-
 def check_batch(batch: object) -> None:
     if not isinstance(batch, int) or not 2 <= batch <= BATCH_MAX:
         raise invalid("batch", f"must be between 2 and {BATCH_MAX} events, got {batch!r}")
@@ -136,6 +132,7 @@ class JobKind(Definition, Generic[T, R]):
     """A job kind and its handler, from `App.job`. Calling it calls the handler."""
 
     function: Callable[[Job[T]], R]
+    _parse_output: Parser | None = None
 
     def __call__(self, job: Job[T]) -> R:
         return self.function(job)
@@ -184,6 +181,16 @@ class JobKind(Definition, Generic[T, R]):
         return await self._async_recorder.cancel_job(
             connection, job_id, tenant=tenant, kind=self.name
         )
+
+    def _output_parser(self) -> Parser:
+        """Reads the handler's return type on first use, because only a parent needs it."""
+        if self._parse_output is None:
+            try:
+                self._parse_output = parser(output_type(self.function))
+            except InvalidError as error:
+                hint = f"This is the return type of {self.name}. `model=object` gives plain JSON."
+                raise InvalidError(str(error), field="model", hint=hint) from None
+        return self._parse_output
 
     def _jobs(self, arguments: Iterable[T | None], options: JobOptions) -> list[NewJob]:
         checked = (self._checked(each, "arguments") for each in arguments)

@@ -1,8 +1,9 @@
 """The package's errors, and their translation from driver errors."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
+from typing import Any
 
 
 class PostriderError(Exception):
@@ -88,6 +89,11 @@ BY_CODE: dict[str, type[PostriderError]] = {
 
 def invalid(field: str, problem: str) -> InvalidError:
     return InvalidError(f"{field}: {problem}", field=field)
+
+
+def reject_unknown(options: Mapping[str, object], known: Any) -> None:
+    for name in options.keys() - known.__optional_keys__:
+        raise invalid(name, f"is no option; use {', '.join(sorted(known.__optional_keys__))}")
 
 
 def diagnostics(error: BaseException | None) -> tuple[str, str, str | None, str | None]:

@@ -22,6 +22,8 @@ Task = asyncio.Task[Any]
 ENDED = "the job's handler has ended; finish all steps before it does"
 
 INSIDE_STEP: ContextVar["tuple[Flow, str] | None"] = ContextVar("postrider_step", default=None)
+# The names of the enclosing steps that have a connection.
+WRITERS: ContextVar[tuple[str, ...]] = ContextVar("postrider_writers", default=())
 
 
 class Flow:
@@ -31,6 +33,7 @@ class Flow:
         self._lock = threading.Lock()
         self._steps: dict[str, Task | None] = {}
         self._wait: tuple[str, Task | None] | None = None
+        self._writers: dict[str, tuple[str, bool]] = {}
         self._watchers: list[asyncio.Future[None]] = []
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
 
@@ -38,7 +41,7 @@ class Flow:
         self._answer: Callable[[], None] | None = None
         self._failures: list[tuple[Exception, Task | None]] = []
         self.mistake: StepError | None = None
-        """An unsupported wait. It fails the attempt even if the handler catches it."""
+        """An unsupported step or wait. It fails the attempt even if the handler catches it."""
         self.has_mistake = threading.Event()
 
     @contextlib.contextmanager
@@ -64,7 +67,7 @@ class Flow:
 
     @contextlib.contextmanager
     def wait(self, name: str, task: Task | None = None) -> Iterator[None]:
-        """Surrounds a sleep or a wait for an event."""
+        """Surrounds a sleep, or a wait for an event, a condition or children."""
         with self._lock:
             self.check()
             self._check_wait(name)
@@ -76,6 +79,28 @@ class Flow:
             with self._lock:
                 if self._wait is opened:
                     self._wait = None
+
+    @contextlib.contextmanager
+    def writing(self, name: str, transaction: str, *, has_savepoint: bool) -> Iterator[None]:
+        """Surrounds a step's use of a transaction, which only steps without savepoints share."""
+        enclosing = WRITERS.get()
+        with self._lock:
+            for other, (used, other_has_savepoint) in self._writers.items():
+                is_shared = used == transaction and other not in enclosing
+                if is_shared and (has_savepoint or other_has_savepoint):
+                    self._refuse(
+                        f"step `{name}`: cannot run beside `{other}` in one transaction, because a "
+                        "failure would undo the writes of both; give each its own connection"
+                    )
+            self._writers[name] = (transaction, has_savepoint)
+
+        WRITERS.set((*enclosing, name))
+        try:
+            yield
+        finally:
+            WRITERS.set(enclosing)
+            with self._lock:
+                del self._writers[name]
 
     def turns(self) -> Turns:
         """Returns the order of the steps on the running event loop."""

@@ -16,7 +16,7 @@ from ._drivers import (
     run_in_transaction_async,
 )
 from ._errors import invalid
-from ._messages import Event
+from ._event import Event
 
 
 class BaseInbox:

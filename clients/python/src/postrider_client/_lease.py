@@ -40,6 +40,8 @@ class Lease:
     token: str
     write: Callable[[str], None]
     """Sends a line to the engine."""
+    can_renew: bool = False
+    """Whether this last attempt earns the job more if it stores a step or is suspended."""
     is_used: bool = False
     is_cut: bool = False
     """Whether an interruption has stopped a step or wait, so that the job's work is not done."""

@@ -1,15 +1,15 @@
-"""The events and jobs that handlers receive."""
+"""The jobs, deliveries and batches that handlers receive."""
 
 import contextlib
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic, overload
+from typing import Any, Generic
 from uuid import UUID, uuid4, uuid5
 
 from . import _requests
-from ._channel import Reply
+from ._child_methods import ChildMethods
 from ._drivers import (
     AsyncConnection,
     Call,
@@ -17,60 +17,25 @@ from ._drivers import (
     run_in_transaction,
     run_in_transaction_async,
 )
-from ._duration import Duration
 from ._errors import EngineError, invalid
+from ._event import Event, T, to_event
 from ._fleet import Database
-from ._json import loads
 from ._lease import Lease
 from ._outcomes import STOPS, Interrupted, Suspended
-from ._recorder import type_name
-from ._steps import Step, wait, wait_async
 from ._threads import LazyEvent
 
-if TYPE_CHECKING:
-    # `typing` supports defaults only from Python 3.13.
-    from typing_extensions import TypeVar
-
-    from ._definitions import EventType
-
-    T = TypeVar("T", default=Any)
-else:
-    from typing import TypeVar
-
-    T = TypeVar("T")
-
-R = TypeVar("R")
-
 
 @dataclass(kw_only=True)
-class Event(Generic[T]):
-    """A recorded event. If its payload is not JSON, `data` is None and `body` has the bytes."""
-
-    id: UUID
-    seq: int
-    type: str
-    subject: str
-    key: str
-    occurred_at: datetime
-    data: T
-    tenant: str = ""
-    headers: Mapping[str, str] = field(default_factory=dict)
-    body: bytes | None = None
-    content_type: str | None = None
-
-    def __sentry_repr__(self) -> str:
-        """Keeps the payload out of the variables that Sentry sends with a stack."""
-        return f"<Event {self.id} of {self.type}>"
-
-
-@dataclass(kw_only=True)
-class Message:
+class Message(ChildMethods):
     """What a job and a delivery have in common."""
 
     attempt: int = 1
     """The number of this attempt, 1 for the first."""
-    is_last_attempt: bool = field(default=False, compare=False)
-    """Whether a failure would discard the job. Always false for a delivery over HTTP."""
+    is_last_attempt: bool = field(default=False, repr=False, compare=False)
+    """Whether a failure would discard the job. Always false for a delivery over HTTP.
+
+    Once a handler has read it as true, that holds even if the run stores a new step.
+    """
     interrupted: threading.Event = field(default_factory=LazyEvent, repr=False, compare=False)
     """Set when the handler must stop. It must then raise, because returning completes the job."""
     database: Database = field(default=Database(), repr=False, compare=False)
@@ -113,138 +78,6 @@ class Message:
         await run_in_transaction_async(connection, lease.completion(output))
         lease.is_used = True
 
-    @overload
-    def step(
-        self,
-        name: str,
-        function: Callable[[], object],
-        *,
-        connection: "Connection | None" = ...,
-        model: type[R],
-    ) -> R: ...
-    @overload
-    def step(
-        self,
-        name: str,
-        function: Callable[[], object],
-        *,
-        connection: "Connection | None" = ...,
-        model: Any = ...,
-    ) -> Any: ...
-    def step(
-        self,
-        name: str,
-        function: Callable[[], object],
-        *,
-        connection: "Connection | None" = None,
-        model: Any = Any,
-    ) -> Any:
-        """Calls `function` and stores its result, or returns the result of an earlier run.
-
-        The result is read back from JSON, as a `model` if one is given. With a `connection`, it is
-        stored in that transaction, so the function's writes happen exactly once. Commit right
-        afterwards.
-        """
-        with self._new_step() as lease:
-            return Step(lease, name, function, model).run(connection, self.raise_if_interrupted)
-
-    @overload
-    async def step_async(
-        self,
-        name: str,
-        function: Callable[[], object],
-        *,
-        connection: "AsyncConnection | None" = ...,
-        model: type[R],
-    ) -> R: ...
-    @overload
-    async def step_async(
-        self,
-        name: str,
-        function: Callable[[], object],
-        *,
-        connection: "AsyncConnection | None" = ...,
-        model: Any = ...,
-    ) -> Any: ...
-    async def step_async(
-        self,
-        name: str,
-        function: Callable[[], object],
-        *,
-        connection: "AsyncConnection | None" = None,
-        model: Any = Any,
-    ) -> Any:
-        """Like `step`, in a coroutine. It awaits the function's result if that is awaitable."""
-        with self._new_step() as lease:
-            step = Step(lease, name, function, model)
-            return await step.run_async(connection, self.raise_if_interrupted)
-
-    def sleep(self, name: str, duration: Duration) -> None:
-        """Raises `Suspended` until `duration` has passed since the first call with this name."""
-        self._wait(name, _requests.sleep(name, duration))
-
-    async def sleep_async(self, name: str, duration: Duration) -> None:
-        """Like `sleep`, in a coroutine."""
-        await self._wait_async(name, _requests.sleep(name, duration))
-
-    @overload
-    def wait_for_event(
-        self,
-        name: str,
-        type: "EventType[R]",
-        subject: str,
-        *,
-        timeout: Duration,
-        since: datetime | None = ...,
-    ) -> Event[R] | None: ...
-    @overload
-    def wait_for_event(
-        self, name: str, type: str, subject: str, *, timeout: Duration, since: datetime | None = ...
-    ) -> Event | None: ...
-    def wait_for_event(
-        self,
-        name: str,
-        type: "EventType[Any] | str",
-        subject: str,
-        *,
-        timeout: Duration,
-        since: datetime | None = None,
-    ) -> Event | None:
-        """Returns the oldest event with this type and subject that the job has not had yet.
-
-        Earlier events count too, from `since` on. Raises `Suspended` until there is one, and
-        returns None after the timeout.
-        """
-        request = _requests.wait(name, type_name(type), subject, timeout, since)
-        return awaited(self._wait(name, request), type)
-
-    @overload
-    async def wait_for_event_async(
-        self,
-        name: str,
-        type: "EventType[R]",
-        subject: str,
-        *,
-        timeout: Duration,
-        since: datetime | None = ...,
-    ) -> Event[R] | None: ...
-    @overload
-    async def wait_for_event_async(
-        self, name: str, type: str, subject: str, *, timeout: Duration, since: datetime | None = ...
-    ) -> Event | None: ...
-    async def wait_for_event_async(
-        self,
-        name: str,
-        type: "EventType[Any] | str",
-        subject: str,
-        *,
-        timeout: Duration,
-        since: datetime | None = None,
-    ) -> Event | None:
-        """Like `wait_for_event`, in a coroutine."""
-        request = _requests.wait(name, type_name(type), subject, timeout, since)
-        return awaited(await self._wait_async(name, request), type)
-
     def report_progress(self, value: object) -> None:
         """Stores up to 1 KiB of JSON, for `Recorder.job_status` and operators."""
         if lease := self._lease_for_progress():
@@ -280,16 +113,6 @@ class Message:
                 self._lease.is_cut = True
             raise
 
-    def _wait(self, name: str, request: str) -> Reply | None:
-        with self._new_step() as lease:
-            return wait(lease, name, request, self.raise_if_interrupted) if lease else None
-
-    async def _wait_async(self, name: str, request: str) -> Reply | None:
-        with self._new_step() as lease:
-            if lease is None:
-                return None
-            return await wait_async(lease, name, request, self.raise_if_interrupted)
-
     def _held_alone(self) -> Lease:
         if isinstance(self, Delivery) and self.batch:
             raise RuntimeError("this delivery is part of a batch: use the batch's `complete`")
@@ -309,6 +132,25 @@ class Message:
         return self._lease
 
 
+class LastAttempt:
+    """Notes a read of `is_last_attempt`: the handler may compensate, so no attempt may follow."""
+
+    def __get__(self, message: Message | None, _: object = None) -> bool:
+        if message is None:
+            return False
+
+        if message._lease:
+            message._lease.can_renew = False
+        return bool(message.__dict__["is_last_attempt"])
+
+    def __set__(self, message: Message, value: bool) -> None:
+        message.__dict__["is_last_attempt"] = value
+
+
+# After the class is made, so that the field keeps its type and its default.
+Message.is_last_attempt = LastAttempt()  # type: ignore[assignment]
+
+
 @dataclass(kw_only=True)
 class Delivery(Message, Generic[T]):
     """An attempt to deliver an event to a subscription."""
@@ -321,6 +163,9 @@ class Delivery(Message, Generic[T]):
     subscription: str = field(default="", compare=False)
     batch: "Batch[T] | None" = field(default=None, init=False, repr=False, compare=False)
     """The batch that contains this delivery, if a batch handler gets it."""
+
+    def _tenant(self) -> str:
+        return self.event.tenant
 
 
 class Batch(Generic[T]):
@@ -410,35 +255,8 @@ class Job(Message, Generic[T]):
     """The scheduled time, if a periodic job enqueued this job."""
     headers: Mapping[str, str] = field(default_factory=dict, compare=False)
 
-
-def parse_event(text: str | bytes) -> Event:
-    """Reads an event as `postrider tail` prints it."""
-    return to_event(loads(text))
-
-
-def to_event(fields: dict[str, Any]) -> Event:
-    return Event(
-        id=UUID(fields["id"]),
-        seq=fields["seq"],
-        type=fields["type"],
-        subject=fields["subject"],
-        key=fields["key"],
-        occurred_at=datetime.fromisoformat(fields["occurred_at"]),
-        data=fields.get("data"),
-        tenant=fields["tenant"],
-        headers=fields["headers"],
-        body=bytes.fromhex(fields["body"]) if "body" in fields else None,
-        content_type=fields.get("content_type"),
-    )
-
-
-def awaited(reply: Reply | None, type: "EventType[Any] | str") -> Event | None:
-    if reply is None or reply["output"] is None:
-        return None
-    event = to_event(reply["output"])
-    if not isinstance(type, str):
-        event.data = type._parse(event.data, "data")
-    return event
+    def _tenant(self) -> str:
+        return self.tenant
 
 
 def to_delivery(fields: dict[str, Any]) -> Delivery:

@@ -21,7 +21,7 @@ from ._duration import Duration, seconds
 from ._errors import invalid
 from ._json import Encode, loads
 from ._propagation import add_trace
-from ._status import Cancellation, GroupStatus, JobState, JobStatus
+from ._status import Cancellation, GroupCancellation, GroupStatus, JobState, JobStatus
 
 if TYPE_CHECKING:
     from ._definitions import EventType
@@ -140,6 +140,9 @@ class BaseRecorder:
         function = f"{self._schema}.close_group(input ->> 0, input ->> 1, input ->> 2)"
         return Call(f"(select true from {function})", [name, type, tenant])
 
+    def _cancel_group(self, name: str, tenant: str) -> Call:
+        return Call(f"{self._schema}.cancel_group(input ->> 0, input ->> 1)", [name, tenant])
+
     def _group_status(self, name: str, tenant: str) -> Call:
         return self._rows("group_status(input ->> 0, input ->> 1)", [name, tenant])
 
@@ -205,6 +208,12 @@ class Recorder(BaseRecorder):
     ) -> None:
         """Has one event of this type recorded, once all jobs of the group have ended."""
         run(connection, self._close_group(name, type_name(type), tenant))
+
+    def cancel_group(
+        self, connection: Connection, name: str, *, tenant: str = ""
+    ) -> GroupCancellation:
+        """Cancels the unfinished jobs of a group, which then refuses new ones."""
+        return cast(GroupCancellation, run(connection, self._cancel_group(name, tenant)))
 
     def group_status(
         self, connection: Connection, name: str, *, tenant: str = ""
@@ -283,6 +292,14 @@ class AsyncRecorder(BaseRecorder):
     ) -> None:
         """Has one event of this type recorded, once all jobs of the group have ended."""
         await run_async(connection, self._close_group(name, type_name(type), tenant))
+
+    async def cancel_group(
+        self, connection: AsyncConnection, name: str, *, tenant: str = ""
+    ) -> GroupCancellation:
+        """Cancels the unfinished jobs of a group, which then refuses new ones."""
+        return cast(
+            GroupCancellation, await run_async(connection, self._cancel_group(name, tenant))
+        )
 
     async def group_status(
         self, connection: AsyncConnection, name: str, *, tenant: str = ""

@@ -278,6 +278,7 @@ class Session:
             database and database["name"],
             fields["token"],
             self._outbox.put,
+            fields.get("can_renew", False),
         )
         return message
 

@@ -5,6 +5,7 @@ from typing import Any, Literal
 
 JobState = Literal["pending", "running", "completed", "discarded", "cancelled"]
 Cancellation = Literal["cancelled", "asked_to_stop", "already_finished", "not_found"]
+GroupCancellation = Literal["cancelled", "already_finished", "not_found"]
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,20 +1,19 @@
-"""Runs one step or wait of a handler.
+"""Runs one step of a handler: it asks whether it must run, does its work, and stores the result.
 
-A step asks whether it must run, does its work, and stores the result.
+A step with attempts of its own reports its exception to the engine instead of raising it. The
+handler then gets `Suspended`, or `StepFailed` after the last attempt.
 """
 
 import asyncio
 import contextlib
-import inspect
-import threading
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
 from . import _requests
-from ._arrival import check_result
-from ._channel import Reply, refuse_on_event_loop
+from ._channel import Channel, raise_stored_failure
 from ._drivers import (
+    TRANSACTION,
     AsyncConnection,
     Call,
     Connection,
@@ -24,114 +23,178 @@ from ._drivers import (
     run,
     run_async,
 )
-from ._errors import InvalidError, PostriderError, TooLargeError, invalid
-from ._json import exact_float, loads
+from ._duration import Duration
+from ._errors import PostriderError, StaleError, invalid
+from ._failures import FailedAttempt, logged_failure, unwrapped
 from ._lease import Lease
-from ._models import parser
-from ._outcomes import Unstorable
+from ._outcomes import Interrupted, Snooze, StepFailed, Suspended, Unstorable
+from ._report import describe, leaves
+from ._savepoints import savepoint, savepoint_async
+from ._work import StepWork
 
-# The seconds for which a wait in a thread that the handler has started looks out for a second one.
-SECOND_WAIT_WITHIN = 0.1
+# These concern the whole run, and use none of a step's attempts.
+PASSING = (Snooze, Interrupted, Unstorable, StaleError)
 
-
-def wait(lease: Lease, name: str, request: str, check: Callable[[], None]) -> Reply:
-    """Sleeps, or waits for an event. `check` raises if the handler was interrupted meanwhile."""
-    refuse_on_event_loop()
-    channel = lease.channel
-    with channel.flow.wait(name):
-        if threading.get_ident() != lease.thread:
-            channel.flow.has_mistake.wait(SECOND_WAIT_WITHIN)
-            channel.flow.check()
-            check()
-        return channel.ask(request)
-
-
-async def wait_async(lease: Lease, name: str, request: str, check: Callable[[], None]) -> Reply:
-    channel = lease.channel
-    with channel.flow.wait(name, asyncio.current_task()):
-        await channel.flow.after_steps()
-        channel.flow.check()
-        check()
-        return await channel.ask_async(request)
+UNTIMED = contextlib.nullcontext()
 
 
 class Step:
-    """Without a lease, as in a unit test, it does its work and stores nothing."""
+    """Without a lease, as in a unit test, it does its work once and stores nothing.
 
-    __slots__ = ("_function", "_lease", "_name", "_parse", "_parse_float", "_request")
+    `obey` raises if the handler was interrupted.
+    """
+
+    __slots__ = ("_has_attempts", "_lease", "_name", "_obey", "_request", "_work")
 
     def __init__(
-        self, lease: Lease | None, name: str, function: Callable[[], object], model: Any
+        self,
+        lease: Lease | None,
+        work: StepWork,
+        obey: Callable[[], None],
+        max_attempts: int | None,
+        timeout: Duration | None,
     ) -> None:
-        if not callable(function):
-            raise invalid("function", "must be a function, such as `lambda: charge(order)`")
-        self._lease, self._name, self._function = lease, name, function
-        self._request = _requests.step(name)
-        self._parse = None if model is Any else parser(model)
-        self._parse_float = lease.parse_float if lease else exact_float
+        self._lease, self._work, self._obey = lease, work, obey
+        self._name = work.name
+        self._request = _requests.step(work.name, max_attempts, timeout)
+        self._has_attempts = max_attempts is not None or timeout is not None
 
-    def run(self, connection: "Connection | None", check: Callable[[], None]) -> Any:
-        """`check` raises if the handler was interrupted while it waited for the engine."""
+    def run(self, connection: "Connection | None") -> Any:
         if (lease := self._lease) is None:
-            return self._read(self._work())
-        with lease.channel.flow.step(self._name):
-            reply = lease.channel.ask(self._request)
-            if reply["result"] == "finished":
-                return self._parsed(reply["output"])
-            check()
-            if connection is None:
-                result = self._work()
-                lease.channel.ask(_requests.save(self._name, result))
-            else:
-                transaction, began = current_transaction(connection), time.monotonic()
-                result = self._work()
-                with self._saving(lease, transaction, result, began) as call:
-                    self._confirm(run(connection, call))
-        return self._read(result)
+            return self._work.read(self._attempt())
 
-    async def run_async(
-        self, connection: "AsyncConnection | None", check: Callable[[], None]
-    ) -> Any:
+        channel = lease.channel
+        with channel.flow.step(self._name), self._timed(channel):
+            reply = channel.ask(self._request)
+            raise_stored_failure(self._name, reply)
+            if reply["result"] == "finished":
+                return self._work.parsed(reply["output"])
+
+            self._obey()
+            if connection is None:
+                result = self._attempt()
+                channel.ask(_requests.save(self._name, result))
+            else:
+                result = self._run_in(lease, connection)
+        return self._work.read(result)
+
+    async def run_async(self, connection: "AsyncConnection | None") -> Any:
         if (lease := self._lease) is None:
-            return self._read(await self._work_async())
+            return self._work.read(await self._attempt_async())
 
-        flow = lease.channel.flow
-        with flow.step(self._name, asyncio.current_task()):
-            reply = await flow.turns().after_asking(lease.channel.ask_async(self._request))
+        channel = lease.channel
+        with channel.flow.step(self._name, asyncio.current_task()), self._timed(channel):
+            reply = await channel.flow.turns().after_asking(channel.ask_async(self._request))
+            raise_stored_failure(self._name, reply)
             if reply["result"] == "finished":
-                return self._parsed(reply["output"])
+                return self._work.parsed(reply["output"])
 
-            check()
+            self._obey()
             if connection is None:
-                result = await self._work_async()
-                await lease.channel.ask_async(_requests.save(self._name, result))
+                result = await self._attempt_async()
+                await channel.ask_async(_requests.save(self._name, result))
             else:
-                transaction, began = await current_transaction_async(connection), time.monotonic()
-                result = await self._work_async()
-                with self._saving(lease, transaction, result, began) as call:
-                    self._confirm(await run_async(connection, call))
-            await flow.turns().after_saving()
-        return self._read(result)
+                result = await self._run_in_async(lease, connection)
+            await channel.flow.turns().after_saving()
+        return self._work.read(result)
 
-    def _work(self) -> str:
-        value = self._function()
-        if inspect.iscoroutine(value):
-            value.close()
-            raise TypeError(f"step `{self._name}`: its function is async, so use `step_async`")
-        return self._written(value)
+    def _timed(self, channel: Channel) -> contextlib.AbstractContextManager[None]:
+        return self._stopping_timer(channel) if self._has_attempts else UNTIMED
 
-    async def _work_async(self) -> str:
-        value = self._function()
-        return self._written(await value if inspect.isawaitable(value) else value)
-
-    def _written(self, value: object) -> str:
+    @contextlib.contextmanager
+    def _stopping_timer(self, channel: Channel) -> Iterator[None]:
+        """The handler may go on without this step, as when it cancels the loser of a race."""
         try:
-            result = _requests.output(value, self._lease.encode if self._lease else None)
-            if self._parse:
-                check_result(self._parse, value, result, self._parse_float)
-        except (InvalidError, TooLargeError) as error:
-            raise self._unstorable(error) from error
+            yield
+        except (Exception, Suspended, asyncio.CancelledError):
+            with contextlib.suppress(Interrupted):
+                # After a timeout, the engine must still know which step was running.
+                self._obey()
+                channel.tell(_requests.saved(self._name))
+            raise
+
+    def _run_in(self, lease: Lease, connection: Connection) -> str:
+        transaction, began = current_transaction(connection), time.monotonic()
+        with lease.channel.flow.writing(self._name, transaction, has_savepoint=self._has_attempts):
+            result = self._attempt(connection, transaction)
+            with self._saving(lease, transaction, result, began) as call:
+                self._confirm(run(connection, call))
+
+        if self._has_attempts:
+            lease.channel.ask(_requests.saved(self._name))
         return result
+
+    async def _run_in_async(self, lease: Lease, connection: AsyncConnection) -> str:
+        transaction, began = await current_transaction_async(connection), time.monotonic()
+        with lease.channel.flow.writing(self._name, transaction, has_savepoint=self._has_attempts):
+            result = await self._attempt_async(connection, transaction)
+            with self._saving(lease, transaction, result, began) as call:
+                self._confirm(await run_async(connection, call))
+
+        if self._has_attempts:
+            await lease.channel.ask_async(_requests.saved(self._name))
+        return result
+
+    def _attempt(self, connection: "Connection | None" = None, transaction: str = "") -> str:
+        """Does the work, and returns its result as JSON."""
+        try:
+            if connection is None or not self._has_attempts:
+                return self._work.written(self._work.call("step_async"))
+
+            with savepoint(connection):
+                value = self._work.call("step_async")
+                self._confirm(run(connection, TRANSACTION) == transaction)
+                return self._work.written(value)
+        except Exception as error:
+            if self._uses_attempt(error):
+                with self._failing(error) as (lease, request):
+                    raise_stored_failure(self._name, lease.channel.ask(request), unwrapped(error))
+            raise
+
+    async def _attempt_async(
+        self, connection: "AsyncConnection | None" = None, transaction: str = ""
+    ) -> str:
+        try:
+            if connection is None or not self._has_attempts:
+                return self._work.written(await self._work.call_async())
+
+            async with savepoint_async(connection):
+                value = await self._work.call_async()
+                self._confirm(await run_async(connection, TRANSACTION) == transaction)
+                return self._work.written(value)
+        except Exception as error:
+            if self._uses_attempt(error):
+                with self._failing(error) as (lease, request):
+                    reply = await lease.channel.ask_async(request)
+                    await lease.channel.flow.turns().after_saving()
+                    raise_stored_failure(self._name, reply, unwrapped(error))
+            raise
+
+    def _uses_attempt(self, error: Exception) -> bool:
+        if not self._has_attempts or error is self._work.misuse:
+            return False
+        if any(isinstance(each, PASSING) for each in leaves(error)):
+            return False
+        return not (self._lease and self._lease.channel.flow.mistake)
+
+    @contextlib.contextmanager
+    def _failing(self, raised: Exception) -> Iterator[tuple[Lease, str]]:
+        """Surrounds the request that reports a failure, and keeps that for monitors and tests."""
+        # An interruption may have caused the error, and the engine counts a timeout itself.
+        self._obey()
+
+        error = unwrapped(raised)
+        if (lease := self._lease) is None:
+            raise StepFailed(self._name, describe(error)) from error
+
+        attempt = FailedAttempt(self._name, error)
+        lease.channel.failed_attempts.append(attempt)
+        failure = logged_failure(f"step `{self._name}` of job {lease.id}", error, describe(error))
+        try:
+            yield lease, _requests.fail(self._name, failure)
+        except StepFailed:
+            attempt.is_last = True
+            raise
 
     @contextlib.contextmanager
     def _saving(self, lease: Lease, transaction: str, result: str, began: float) -> Iterator[Call]:
@@ -140,20 +203,11 @@ class Step:
             yield guarded(call, transaction)
         except PostriderError as error:
             if (error.code or "").startswith(("PR003", "22", "54001")):
-                raise self._unstorable(error) from error
+                raise self._work.unstorable(error) from error
             raise
 
-    def _confirm(self, saved: list[object]) -> None:
-        if not saved:
+    def _confirm(self, is_same_transaction: object) -> None:
+        if not is_same_transaction:
             problem = f"its transaction ended inside the step `{self._name}`; commit after the step"
-            raise invalid("connection", problem)
-
-    def _unstorable(self, error: Exception) -> Unstorable:
-        """A retry would repeat the work, and fail in the same way."""
-        return Unstorable(f"step `{self._name}`: cannot store its result: {error}")
-
-    def _read(self, result: str) -> Any:
-        return self._parsed(loads(result, parse_float=self._parse_float))
-
-    def _parsed(self, value: object) -> Any:
-        return self._parse(value, f"step `{self._name}`: result") if self._parse else value
+            self._work.misuse = invalid("connection", problem)
+            raise self._work.misuse

@@ -39,7 +39,7 @@ class Turns:
             if self._held:
                 self._loop.call_soon(self._advance)
 
-        await self._take(reply.get("order", 0) if reply["result"] == "finished" else NEW_WORK)
+        await self._take(NEW_WORK if reply["result"] == "run" else reply.get("order", 0))
         return reply
 
     async def after_saving(self) -> None:

@@ -4,9 +4,10 @@ import json
 from typing import Any
 
 from ._call import Call, log
+from ._failures import FailedAttempt
 from ._json import Encode
 from ._messages import Delivery
-from ._outcomes import STOPS, Interrupted, Snooze, Suspended
+from ._outcomes import STOPS, Interrupted, Snooze, StepFailed, Suspended
 from ._report import cut
 
 # For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six.
@@ -15,10 +16,15 @@ ERRORS_BYTES_MAX = 2_500_000
 
 def answer_line(call: Call, encode: Encode | None) -> str:
     lease = call.message._held()
+    if lease.opened:
+        note_failed_steps(call, lease.opened.failed_attempts)
+
     if lease.opened and lease.opened.is_suspended:
         # Whatever the handler made of it. The engine chooses the delay.
-        call.output, call.error = None, Suspended()
-        return f'{{"type":"snoozed","id":{lease.id_json},"delay_ms":0}}'
+        retried = (each.error for each in lease.opened.failed_attempts if not each.is_last)
+        call.output, call.error = None, next(retried, Suspended())
+        renew = ',"renew":true' if lease.can_renew else ""
+        return f'{{"type":"snoozed","id":{lease.id_json},"delay_ms":0{renew}}}'
 
     if (lease.opened or lease.is_cut) and (error := hidden_error(call)) is not None:
         call.output, call.error = None, error
@@ -35,9 +41,21 @@ def answer_line(call: Call, encode: Encode | None) -> str:
                 entry["error"] = cut(entry["error"], ERRORS_BYTES_MAX // len(failures))
 
     if call.error is not None:
-        return json.dumps({**fields, **unfinished(call, call.error)})
+        fields |= unfinished(call, call.error)
+        if lease.can_renew and not call.batch:
+            fields["renew"] = True
+        return json.dumps(fields)
+
     head = json.dumps({**fields, "type": "done"})
     return head if call.batch else f'{head[:-1]},"output":{call.output_json(encode)}}}'
+
+
+def note_failed_steps(call: Call, attempts: list[FailedAttempt]) -> None:
+    """Tells the monitors of each, unless they get it as the cause of an uncaught `StepFailed`."""
+    uncaught = call.error.__cause__ if isinstance(call.error, StepFailed) else None
+    for attempt in attempts:
+        if attempt.error is not uncaught:
+            call.note_failure(attempt.error)
 
 
 def hidden_error(call: Call) -> BaseException | None:

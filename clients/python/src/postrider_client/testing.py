@@ -14,8 +14,9 @@ from ._call import Call
 from ._definitions import EventType, JobKind
 from ._drivers import AsyncConnection, Connection
 from ._duration import DAY, Duration, seconds
+from ._event import Event, to_event
 from ._json import loads
-from ._messages import Delivery, Event, Job, to_event
+from ._messages import Delivery, Job
 from ._outcomes import Snooze, Suspended
 from ._program import Program, failure
 from ._session import Session
@@ -48,7 +49,9 @@ class Run:
     message: Job | Delivery
     output: Any
     error: BaseException | None
-    """A `Suspended` if the job now sleeps or waits."""
+    """A `Suspended` if the job now sleeps or waits, or the error of a step that will be retried."""
+    failed_steps: Mapping[str, BaseException] = field(default_factory=dict, compare=False)
+    """What steps with their own attempts raised in this run, also if the handler went on."""
 
 
 @runtime_checkable
@@ -115,7 +118,10 @@ class Testing:
             message = call.message
             name = message.kind if isinstance(message, Job) else message.subscription
             if not call.batch:
-                runs.append(Run(name, message, call.output, call.error))
+                channel = message._held().opened
+                attempts = channel.failed_attempts if channel else []
+                failed_steps = {each.step: each.error for each in attempts}
+                runs.append(Run(name, message, call.output, call.error, failed_steps))
                 return
             for delivery, error in call.batch._results():
                 runs.append(Run(name, delivery, None, call.error if error is None else error))

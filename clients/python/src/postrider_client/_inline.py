@@ -1,0 +1,71 @@
+"""Runs the children of a job that a unit test has built: each once, and without an engine.
+
+Arguments and outputs pass through JSON, so the handlers get what they would get from a worker.
+"""
+
+import asyncio
+import inspect
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from ._children import Page
+from ._json import dumps, loads
+from ._report import describe
+
+if TYPE_CHECKING:
+    from ._definitions import JobKind
+    from ._messages import Job
+
+
+@dataclass(frozen=True)
+class InlineChildren:
+    kind: "JobKind[Any, Any]"
+    tenant: str
+    key: str | None
+    headers: Mapping[str, str]
+
+    def run(self, items: list[object]) -> Page:
+        page: Page = []
+        for job in self._jobs(items):
+            try:
+                output = self.kind(job)
+                if inspect.iscoroutine(output):
+                    output = asyncio.run(output)
+            except Exception as error:
+                page.append({"job_id": job.id, "error": describe(error)})
+            else:
+                page.append({"job_id": job.id, "output": self._as_json(output)})
+        return page
+
+    async def run_async(self, items: list[object]) -> Page:
+        page: Page = []
+        for job in self._jobs(items):
+            try:
+                output = await asyncio.to_thread(self.kind, job)
+                if inspect.isawaitable(output):
+                    output = await output
+            except Exception as error:
+                page.append({"job_id": job.id, "error": describe(error)})
+            else:
+                page.append({"job_id": job.id, "output": self._as_json(output)})
+        return page
+
+    def _jobs(self, items: list[object]) -> "Iterator[Job]":
+        # `Job` has the methods that lead here, so its module imports this one.
+        from ._messages import Job
+
+        for number, item in enumerate(items, 1):
+            sent = self.kind._checked(item, "arguments")
+            arguments = self.kind._parse({} if sent is None else self._as_json(sent), "arguments")
+            yield Job(
+                id=number,
+                kind=self.kind.name,
+                arguments=arguments,
+                tenant=self.tenant,
+                key=self.key,
+                headers=self.headers,
+            )
+
+    def _as_json(self, value: object) -> Any:
+        return loads(dumps(value, encode=self.kind._encode), parse_float=self.kind._parse_float)
