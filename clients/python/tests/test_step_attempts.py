@@ -154,6 +154,8 @@ def test_a_timeout_uses_an_attempt_of_its_step_and_ends_with_that_step(project: 
     testing = declared(app)
     for kind in (thread, coroutine, abandoned):
         kind.enqueue(db)
+    with pytest.raises(TimeoutError, match="in step `slow`"):
+        testing.run_due()
     while project.rows("select from job"):
         testing.run_due(raise_errors=False)
 

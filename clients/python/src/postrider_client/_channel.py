@@ -35,6 +35,8 @@ class Channel:
         self.flow = Flow()
         self.is_suspended = False
         self.failed_attempts: list[FailedAttempt] = []
+        self.cut_steps: list[str] = []
+        """The steps with attempts of their own that an interruption has stopped."""
 
     def ask(self, request: str) -> Reply:
         refuse_on_event_loop()

@@ -159,7 +159,8 @@ class Flow:
         if other is not None and not (task and task.cancelling()):
             self._refuse(
                 f"step `{name}`: cannot sleep or wait while `{other}` does, because a job has one "
-                "wait at a time; await one after the other, or use the wait's own `timeout`"
+                "wait at a time; await one after the other, or use the wait's own `timeout`, "
+                "a list of event types, or `map` for several children"
             )
 
     def _refuse(self, problem: str) -> NoReturn:

@@ -107,10 +107,12 @@ class Step:
         try:
             yield
         except (Exception, Suspended, asyncio.CancelledError):
-            with contextlib.suppress(Interrupted):
+            try:
                 # After a timeout, the engine must still know which step was running.
                 self._obey()
                 channel.tell(_requests.saved(self._name))
+            except Interrupted:
+                channel.cut_steps.append(self._name)
             raise
 
     def _run_in(self, lease: Lease, connection: Connection) -> str:

@@ -54,6 +54,19 @@ class Run:
     """What steps with their own attempts raised in this run, also if the handler went on."""
 
 
+def _run_of(name: str, call: Call) -> Run:
+    channel, error = call.message._held().opened, call.error
+    if channel is None:
+        return Run(name, call.message, call.output, error)
+
+    if call.is_timed_out and channel.cut_steps:
+        error = TimeoutError(f"the run timed out in step `{'`, `'.join(channel.cut_steps)}`")
+        error.__cause__ = call.error
+
+    failed_steps = {each.step: each.error for each in channel.failed_attempts}
+    return Run(name, call.message, call.output, error, failed_steps)
+
+
 @runtime_checkable
 class KnowsConnections(Protocol):
     """An app that knows the test's connections, as Django's does."""
@@ -118,10 +131,7 @@ class Testing:
             message = call.message
             name = message.kind if isinstance(message, Job) else message.subscription
             if not call.batch:
-                channel = message._held().opened
-                attempts = channel.failed_attempts if channel else []
-                failed_steps = {each.step: each.error for each in attempts}
-                runs.append(Run(name, message, call.output, call.error, failed_steps))
+                runs.append(_run_of(name, call))
                 return
             for delivery, error in call.batch._results():
                 runs.append(Run(name, delivery, None, call.error if error is None else error))
