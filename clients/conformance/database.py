@@ -60,8 +60,9 @@ class Database:
         parameters = {"payload": Jsonb(payload), "value": value, "options": Jsonb(options)}
         self.connection.execute(RECORD, parameters)
 
-    def signal(self, subject: str, data: str) -> None:
-        self.connection.execute("select postrider.record('test.signal', %s, %s)", [subject, data])
+    def signal(self, subject: str, data: str, type: str = "test.signal", tenant: str = "") -> None:
+        statement = "select postrider.record(%s, %s, %s, tenant => %s)"
+        self.connection.execute(statement, [type, subject, data, tenant])
 
     def cancel(self, name: str) -> None:
         self.connection.execute("select postrider.cancel_job(%(id)s, %(tenant)s)", self._jobs[name])

@@ -19,12 +19,12 @@ def matches(field: str, expected: Any, seen: Any, keys: Keys) -> bool:
         return False
 
     match field:
-        case "runs" | "results":
+        case "runs" | "results" | "failures":
             return len(expected) == len(seen) and all(
                 matches(field.removesuffix("s"), one, other, keys)
                 for one, other in zip(expected, seen, strict=True)
             )
-        case "run":
+        case "run" | "failure":
             return all(matches(name, expected[name], seen.get(name), keys) for name in expected)
         case "result":
             return normalized(expected, sort_keys=False) == normalized(seen, sort_keys=False)

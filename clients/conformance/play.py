@@ -12,7 +12,7 @@ from matching import Keys, matches
 from process import Worker
 from table import Fields, Row
 
-REPORTED = ("runs", "effects", "results")
+REPORTED = ("runs", "effects", "results", "failures", "heard")
 STORED = ("state", "attempt", "error", "output", "progress", "waits_in")
 
 
@@ -114,8 +114,8 @@ class Play:
                 yield Awaits.NEXT_DAY
             case {"release": name}:
                 worker.release(self.row.name(name))
-            case {"signal": name, "data": data}:
-                self._database.signal(self.row.name(name), data)
+            case {"signal": name, "data": data, **options}:
+                self._database.signal(self.row.name(name), data, **options)
             case {"cancel": name}:
                 self._database.cancel(self.row.name(name))
             case {"retry": name}:

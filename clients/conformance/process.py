@@ -66,7 +66,7 @@ class Worker:
         return is_closed and self._process.poll() is not None
 
     def reports(self, name: str, field: str) -> list[Any]:
-        """Returns the runs, effects or results that the handler of a job or event has reported."""
+        """Returns the values of a field that the handler of a job or event has reported."""
         assert self._process and self._process.stdout
         self._read_log()
 

@@ -32,7 +32,11 @@ class Row:
         prepared: Fields = {"action": next(iter(action))}
 
         for key, value in action.items():
-            if isinstance(value, list):
+            if key == "child":
+                prepared[key] = self._child(value)
+            elif key == "children":
+                prepared[key] = [self._child(child) for child in value]
+            elif isinstance(value, list) and key != "types":
                 prepared[key] = self.script(value)
             elif key in ("enqueue", "record"):
                 prepared[key] = self.name(value)
@@ -40,6 +44,9 @@ class Row:
                 prepared[key] = value
 
         return prepared
+
+    def _child(self, child: Fields) -> Fields:
+        return {"name": self.name(child["name"]), "does": self.script(child["does"])}
 
 
 def load() -> list[Row]:

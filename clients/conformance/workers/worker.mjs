@@ -3,7 +3,16 @@
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import pg from "pg";
-import { App, Discard, parse, Retry, Snooze, stringify } from "postrider-client";
+import {
+  App,
+  ChildFailed,
+  Discard,
+  parse,
+  Retry,
+  Snooze,
+  StepFailed,
+  stringify,
+} from "postrider-client";
 
 /**
  * @import { RunningBatch, RunningDelivery, RunningJob, StandardSchema } from "postrider-client"
@@ -36,6 +45,17 @@ const script = {
 /** @param {string} name @param {string} field @param {unknown} value */
 function report(name, field, value) {
   console.log(JSON.stringify([name, field, value]));
+}
+
+/** @param {string} name @param {StepFailed} failure */
+function reportFailure(name, failure) {
+  const { step, error, attempts } = failure;
+  report(name, "failures", { step, error, attempts, is_child: failure instanceof ChildFailed });
+}
+
+/** @param {string} name */
+function isReleased(name) {
+  return existsSync(`${process.env.CONFORMANCE_GATES}/${name}`);
 }
 
 /** @param {string} text */
@@ -82,6 +102,8 @@ async function perform(run, action) {
 
     case "effect":
       return report(name, "effects", argument);
+    case "is_last_attempt":
+      return report(name, "results", stringify(message.isLastAttempt));
     case "hold":
       return await hold(run);
     case "in_attempt":
@@ -98,10 +120,14 @@ async function perform(run, action) {
       return report(name, "effects", message.stepIdempotencyKey(argument));
     case "sleep":
       return await message.sleep(argument, delayMs);
-    case "wait": {
-      const event = await message.waitForEvent(argument, signalled, name, { timeoutMs: delayMs });
-      return report(name, "results", stringify(event?.data ?? null));
-    }
+    case "wait":
+      return await wait(run, argument, action);
+    case "wait_until":
+      return await waitUntil(run, argument, action);
+    case "call":
+      return await callChild(run, argument, action);
+    case "map":
+      return await mapChildren(run, argument, action.children);
     case "progress":
       return await message.reportProgress(toValue(argument));
 
@@ -126,7 +152,7 @@ async function perform(run, action) {
 async function hold({ name, message: { signal } }) {
   report(name, "effects", "held");
   try {
-    while (!existsSync(`${process.env.CONFORMANCE_GATES}/${name}`)) {
+    while (!isReleased(name)) {
       await setTimeout(50, undefined, { signal });
     }
   } catch (error) {
@@ -139,7 +165,8 @@ async function hold({ name, message: { signal } }) {
 async function attempt(run, actions, afterError) {
   try {
     await performAll(run, actions);
-  } catch {
+  } catch (error) {
+    if (error instanceof StepFailed) reportFailure(run.name, error);
     await performAll(run, afterError);
   }
 }
@@ -153,8 +180,51 @@ async function step(run, name, action) {
   };
 
   const { connection } = run;
-  const result = await run.message.step(name, work, connection ? { connection } : {});
+  const result = await run.message.step(name, work, {
+    ...(connection && { connection }),
+    maxAttempts: action.max_attempts,
+    timeoutMs: action.timeout_ms,
+  });
   report(run.name, "results", stringify(result));
+}
+
+/** @param {Run} run @param {string} name @param {Action} action */
+async function wait(run, name, { types, hours, filter, without_tenant }) {
+  const options = { timeoutMs: hours * HOUR, filter, withoutTenant: without_tenant };
+  const event = await run.message.waitForEvent(name, types ?? signalled, run.name, options);
+
+  report(run.name, "heard", event?.type);
+  report(run.name, "results", stringify(event?.data ?? null));
+}
+
+/** @param {Run} run @param {string} name @param {Action} action */
+async function waitUntil(run, name, { result, hours }) {
+  const check = () => {
+    const value = isReleased(run.name) && toValue(result);
+    report(run.name, "effects", name);
+    return value;
+  };
+
+  const options = { timeoutMs: hours * HOUR };
+  const found = await run.message.waitUntil(name, check, signalled, run.name, options);
+  report(run.name, "results", stringify(found));
+}
+
+/** @param {Run} run @param {string} name @param {Action} action */
+async function callChild(run, name, { child, detached }) {
+  const output = await run.message.call(name, kind, child, { detached });
+  report(run.name, "results", stringify(output));
+}
+
+/** @param {Run} run @param {string} name @param {Script[]} scripts */
+async function mapChildren(run, name, scripts) {
+  const children = await run.message.map(name, kind, scripts);
+  report(run.name, "effects", `${children.failed} of ${children.length} failed`);
+
+  for await (const entry of children) {
+    if (entry instanceof ChildFailed) reportFailure(run.name, entry);
+    report(run.name, "results", stringify(entry instanceof ChildFailed ? "failed" : entry));
+  }
 }
 
 /** @param {Run} run @param {Action[]} actions */
@@ -186,7 +256,6 @@ function begin(message, { name, value }, more = {}) {
   const { tenant, key, headers } = "event" in message ? message.event : message;
   report(name, "runs", {
     attempt: message.attempt,
-    is_last_attempt: message.isLastAttempt,
     idempotency_key: message.idempotencyKey,
     tenant,
     key,
@@ -227,6 +296,7 @@ async function handleBatch(batch) {
 
 const app = new App();
 const signalled = app.event("test.signal");
+app.event("test.card.declined");
 const single = app.event("test.single", { data: script });
 const batched = app.event("test.batched", { data: script });
 const both = app.event("test.both", { data: script });

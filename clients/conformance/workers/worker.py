@@ -19,12 +19,14 @@ import psycopg
 from postrider_client import (
     App,
     Batch,
+    ChildFailed,
     Delivery,
     Discard,
     Job,
     Policy,
     Retry,
     Snooze,
+    StepFailed,
     dumps,
     loads,
 )
@@ -94,6 +96,10 @@ class Run:
     def report(self, field: str, value: object) -> None:
         os.write(1, f"{json.dumps([self.name, field, value])}\n".encode())
 
+    def report_failure(self, failure: StepFailed) -> None:
+        fields = {"step": failure.step, "error": failure.error, "attempts": failure.attempts}
+        self.report("failures", fields | {"is_child": isinstance(failure, ChildFailed)})
+
     async def perform_all(self, actions: list[Action]) -> object:
         output = None
         for action in actions:
@@ -122,15 +128,14 @@ class Run:
 
             case "effect":
                 self.report("effects", argument)
+            case "is_last_attempt":
+                self.report("results", dumps(message.is_last_attempt))
             case "hold":
                 await self.hold()
             case "in_attempt" if message.attempt == argument:
                 return await self.perform_all(action["does"])
             case "try":
-                try:
-                    await self.perform_all(argument)
-                except Exception:
-                    await self.perform_all(action["catch"])
+                await self.attempt(argument, action["catch"])
             case "together":
                 await asyncio.gather(*map(self.perform, argument))
 
@@ -141,10 +146,13 @@ class Run:
             case "sleep":
                 await call(message, "sleep", argument, delay)
             case "wait":
-                event = await call(
-                    message, "wait_for_event", argument, signalled, self.name, timeout=delay
-                )
-                self.report("results", dumps(event and event.data))
+                await self.wait(argument, action, delay)
+            case "wait_until":
+                await self.wait_until(argument, action["result"], delay)
+            case "call":
+                await self.call_child(argument, action)
+            case "map":
+                await self.map_children(argument, action["children"])
             case "progress":
                 await call(message, "report_progress", value_of(argument))
 
@@ -177,14 +185,64 @@ class Run:
             self.report("effects", "interrupted")
             raise
 
+    async def attempt(self, actions: list[Action], after_error: list[Action]) -> None:
+        try:
+            await self.perform_all(actions)
+        except Exception as error:
+            if isinstance(error, StepFailed):
+                self.report_failure(error)
+            await self.perform_all(after_error)
+
     async def step(self, name: str, action: Action) -> None:
         async def work() -> object:
             self.report("effects", name)
             await self.perform_all(action.get("does", []))
             return value_of(action.get("result", "null"))
 
-        result = await call(self.message, "step", name, in_style(work), connection=self.connection)
+        options = {"connection": self.connection, "max_attempts": action.get("max_attempts")}
+        if "timeout_ms" in action:
+            options["timeout"] = timedelta(milliseconds=action["timeout_ms"])
+
+        result = await call(self.message, "step", name, in_style(work), **options)
         self.report("results", dumps(result))
+
+    async def wait(self, name: str, action: Action, timeout: timedelta) -> None:
+        types = action.get("types", signalled)
+        options = {key: action[key] for key in action.keys() & {"filter", "without_tenant"}}
+        event = await call(
+            self.message, "wait_for_event", name, types, self.name, timeout=timeout, **options
+        )
+
+        self.report("heard", event and event.type)
+        self.report("results", dumps(event and event.data))
+
+    async def wait_until(self, name: str, result: str, timeout: timedelta) -> None:
+        async def check() -> object:
+            is_released = (GATES / self.name).exists()
+            self.report("effects", name)
+            return is_released and value_of(result)
+
+        found = await call(
+            self.message, "wait_until", name, in_style(check), signalled, self.name, timeout=timeout
+        )
+        self.report("results", dumps(found))
+
+    async def call_child(self, name: str, action: Action) -> None:
+        script = Script(**action["child"])
+        is_detached = action.get("detached", False)
+        output = await call(self.message, "call", name, kind, script, detached=is_detached)
+        self.report("results", dumps(output))
+
+    async def map_children(self, name: str, payloads: list[dict[str, Any]]) -> None:
+        scripts = [Script(**payload) for payload in payloads]
+        children = await call(self.message, "map", name, kind, scripts)
+        self.report("effects", f"{children.failed} of {len(children)} failed")
+
+        entries = list(children) if IN_THREADS else [entry async for entry in children]
+        for entry in entries:
+            if isinstance(entry, ChildFailed):
+                self.report_failure(entry)
+            self.report("results", dumps("failed" if isinstance(entry, ChildFailed) else entry))
 
     async def send(self, name: str, action: Action) -> None:
         script = Script(name, value=value_of(action.get("value", "null")))
@@ -201,7 +259,6 @@ def begin(message: Job | Delivery, script: Script, **more: object) -> Run:
     source = message.event if isinstance(message, Delivery) else message
     fields = {
         "attempt": message.attempt,
-        "is_last_attempt": message.is_last_attempt,
         "idempotency_key": message.idempotency_key,
         "tenant": source.tenant,
         "key": source.key,
@@ -243,6 +300,7 @@ async def handle_batch(batch: Batch[Script]) -> None:
 
 app = App()
 signalled = app.event("test.signal")
+app.event("test.card.declined")
 single, batched, both = (
     app.event(f"test.{name}", Script) for name in ("single", "batched", "both")
 )

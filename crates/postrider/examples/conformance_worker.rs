@@ -13,10 +13,10 @@ use postrider::{
     Backoff, Batch, Database, Delivery, Engine, EventType, HandlerError, Headers, Job,
 };
 use postrider::{JobRequest, Kind, NewEvent, NewJob, Outcome, Policy, Recorder, Steps};
-use postrider::{Subscription, Wait};
+use postrider::{StepFailed, StepOptions, Subscription, Wait};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_postgres::Transaction;
 
@@ -51,6 +51,7 @@ enum Action {
     Panic { panic: String },
     Crash {},
     Effect { effect: String },
+    IsLastAttempt {},
     Hold {},
     InAttempt { in_attempt: i32, does: Vec<Self> },
     Try { r#try: Vec<Self>, catch: Vec<Self> },
@@ -58,7 +59,10 @@ enum Action {
     Step(Step),
     StepKey { step_key: String },
     Sleep { sleep: String, hours: u64 },
-    Wait { wait: String, hours: u64 },
+    Wait(Waiting),
+    WaitUntil { wait_until: String, hours: u64, result: String },
+    Call { call: String, child: Value, detached: Option<bool> },
+    Map { map: String, children: Vec<Value> },
     Progress { progress: String },
     Transaction { transaction: Vec<Self> },
     Write { write: String },
@@ -74,6 +78,29 @@ struct Step {
     result: Option<String>,
     #[serde(default)]
     does: Vec<Action>,
+    max_attempts: Option<i32>,
+    timeout_ms: Option<u64>,
+}
+
+impl Step {
+    fn options(&self) -> Option<StepOptions> {
+        let options = self.max_attempts.map(|attempts| StepOptions::new().max_attempts(attempts));
+        match self.timeout_ms.map(Duration::from_millis) {
+            Some(timeout) => Some(options.unwrap_or_default().timeout(timeout)),
+            None => options,
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Waiting {
+    #[serde(rename = "wait")]
+    name: String,
+    hours: u64,
+    types: Option<Vec<String>>,
+    filter: Option<String>,
+    #[serde(default)]
+    without_tenant: bool,
 }
 
 #[derive(Default, Deserialize)]
@@ -198,6 +225,7 @@ impl<'a> Run<'a> {
             Action::Crash {} => std::process::exit(70),
 
             Action::Effect { effect } => report(name, "effects", effect),
+            Action::IsLastAttempt {} => self.report_result(&self.is_last_attempt()?)?,
             Action::Hold {} => hold(name).await?,
             Action::InAttempt { in_attempt, does } if *in_attempt == self.attempt => {
                 return self.perform_all(does).await;
@@ -218,11 +246,14 @@ impl<'a> Run<'a> {
                 report(name, "effects", steps.idempotency_key(step_key).to_string());
             }
             Action::Sleep { sleep, hours } => steps.sleep(sleep, span(*hours)).await?,
-            Action::Wait { wait, hours } => {
-                let event = steps.wait(wait, Wait::new("test.signal", name, span(*hours))).await?;
-                let data = event.as_ref().and_then(|event| event.payload.as_json());
-                report(name, "results", data.unwrap_or("null"));
+            Action::Wait(waiting) => self.wait(waiting).await?,
+            Action::WaitUntil { wait_until, hours, result } => {
+                self.wait_until(wait_until, result, span(*hours)).await?;
             }
+            Action::Call { call, child, detached } => {
+                self.call(call, child, *detached == Some(true)).await?;
+            }
+            Action::Map { map, children } => self.map(map, children).await?,
             Action::Progress { progress } => {
                 steps.report_progress(&Datum::of(Some(progress))?).await?;
             }
@@ -240,6 +271,30 @@ impl<'a> Run<'a> {
         Ok(Outcome::Done(None))
     }
 
+    fn report_result(self, result: &impl Serialize) -> Result<(), HandlerError> {
+        report(self.name, "results", serde_json::to_string(result)?);
+        Ok(())
+    }
+
+    /// Reports a failure before `?` turns it into an error, in which `try` cannot see its fields.
+    fn report_failure(self, failure: &StepFailed) {
+        let fields = json!({
+            "step": failure.step,
+            "error": failure.error,
+            "attempts": failure.attempts,
+            "is_child": failure.child.is_some(),
+        });
+        report(self.name, "failures", fields);
+    }
+
+    fn is_last_attempt(self) -> Result<bool, HandlerError> {
+        match self.work {
+            Work::Job(job) => Ok(job.is_last_attempt()),
+            Work::Delivery(delivery) => Ok(delivery.is_last_attempt()),
+            Work::Batch(_) => Err("this action needs a job or a delivery".into()),
+        }
+    }
+
     async fn step(self, step: &'a Step) -> Result<(), HandlerError> {
         let work = async move {
             report(self.name, "effects", &step.name);
@@ -247,14 +302,80 @@ impl<'a> Run<'a> {
             Ok(Datum::of(step.result.as_deref())?)
         };
 
-        let result = match self.transaction {
-            Some(mut transaction) => {
-                self.steps.run_in(&step.name, &mut transaction, |_| Box::pin(work)).await?
+        let name = &step.name;
+        let result = match (self.transaction, step.options()) {
+            (None, None) => Ok(self.steps.run(name, work).await?),
+            (None, Some(options)) => self.steps.run_with(name, options, work).await?,
+            (Some(mut transaction), None) => {
+                Ok(self.steps.run_in(name, &mut transaction, |_| Box::pin(work)).await?)
             }
-            None => self.steps.run(&step.name, work).await?,
+            (Some(mut transaction), Some(options)) => {
+                self.steps.run_in_with(name, options, &mut transaction, |_| Box::pin(work)).await?
+            }
         };
 
-        report(self.name, "results", serde_json::to_string(&result)?);
+        self.report_result(&result.inspect_err(|failure| self.report_failure(failure))?)
+    }
+
+    async fn wait(self, waiting: &Waiting) -> Result<(), HandlerError> {
+        let mut wait = match &waiting.types {
+            Some(types) => Wait::any_of(types, self.name, span(waiting.hours)),
+            None => Wait::new("test.signal", self.name, span(waiting.hours)),
+        };
+        if let Some(filter) = &waiting.filter {
+            wait = wait.filter(filter);
+        }
+        if waiting.without_tenant {
+            wait = wait.or_without_tenant();
+        }
+
+        let event = self.steps.wait(&waiting.name, wait).await?;
+        let data = event.as_ref().and_then(|event| event.payload.as_json());
+        report(self.name, "heard", event.as_ref().map(|event| &event.event_type));
+        report(self.name, "results", data.unwrap_or("null"));
+        Ok(())
+    }
+
+    async fn wait_until(
+        self,
+        name: &str,
+        result: &str,
+        timeout: Duration,
+    ) -> Result<(), HandlerError> {
+        let check = async {
+            let found = is_released(self.name)?.then_some(Datum::of(Some(result))?);
+            report(self.name, "effects", name);
+            Ok(found)
+        };
+
+        let wait = Wait::new("test.signal", self.name, timeout);
+        self.report_result(&self.steps.wait_until(name, wait, check).await?)
+    }
+
+    async fn call(self, name: &str, script: &Value, is_detached: bool) -> Result<(), HandlerError> {
+        let result: Result<Datum, _> = if is_detached {
+            self.steps.call_detached(name, child(script)?).await?
+        } else {
+            self.steps.call(name, child(script)?).await?
+        };
+
+        self.report_result(&result.inspect_err(|failure| self.report_failure(failure))?)
+    }
+
+    async fn map(self, name: &str, scripts: &[Value]) -> Result<(), HandlerError> {
+        let jobs = scripts.iter().map(child).collect::<Result<Vec<_>, _>>()?;
+        let mut children = self.steps.map::<Datum>(name, jobs).await?;
+        report(self.name, "effects", format!("{} of {} failed", children.failed(), children.len()));
+
+        while let Some(result) = children.next().await? {
+            match result {
+                Ok(output) => self.report_result(&output)?,
+                Err(failure) => {
+                    self.report_failure(&failure);
+                    self.report_result(&"failed")?;
+                }
+            }
+        }
         Ok(())
     }
 
@@ -318,14 +439,21 @@ fn span(hours: u64) -> Duration {
     Duration::from_secs(hours * 3600)
 }
 
+fn child(script: &Value) -> Result<NewJob, HandlerError> {
+    Ok(NewJob::new("test.job")?.arguments(script)?)
+}
+
+fn is_released(name: &str) -> Result<bool, HandlerError> {
+    Ok(Path::new(&env::var("CONFORMANCE_GATES")?).join(name).exists())
+}
+
 async fn hold(name: &str) -> Result<(), HandlerError> {
-    let gate = Path::new(&env::var("CONFORMANCE_GATES")?).join(name);
     let mut held = Held { name, is_released: false };
     report(name, "effects", "held");
 
     while !held.is_released {
         tokio::time::sleep(Duration::from_millis(50)).await;
-        held.is_released = gate.exists();
+        held.is_released = is_released(name)?;
     }
     Ok(())
 }
@@ -334,7 +462,6 @@ async fn handle_job(job: Job<Script>) -> Performed {
     let Script { name, does, value, .. } = &job.arguments;
     let fields = json!({
         "attempt": job.attempt,
-        "is_last_attempt": job.is_last_attempt(),
         "idempotency_key": job.idempotency_key().to_string(),
         "tenant": job.tenant,
         "key": job.key,
@@ -354,7 +481,6 @@ async fn deliver(delivery: &Delivery, script: &Script, batch: Option<usize>) -> 
     let event = &delivery.event;
     let fields = json!({
         "attempt": delivery.attempt,
-        "is_last_attempt": delivery.is_last_attempt(),
         "idempotency_key": delivery.idempotency_key().to_string(),
         "tenant": event.tenant,
         "key": event.key,
@@ -417,6 +543,7 @@ pub(crate) async fn work() -> Result<(), Box<dyn Error + Send + Sync>> {
 
     let builder = Engine::builder(Database::new(&env::var("DATABASE_URL")?)?)
         .declare(EventType::new("test.signal")?)
+        .declare(EventType::new("test.card.declined")?)
         .declare(EventType::new("test.single")?)
         .declare(EventType::new("test.batched")?)
         .declare(EventType::new("test.both")?)
