@@ -5,6 +5,7 @@ import os
 import sys
 import time
 from abc import ABC, abstractmethod
+from collections.abc import Sequence
 from typing import Any, Generic, TypeVar
 
 import uvloop
@@ -43,6 +44,8 @@ class System(ABC, Generic[Connection]):
     handled = 0
     is_tracing = False
     has_steps = False
+    children = 0
+    """How many children each job starts."""
 
     @abstractmethod
     async def install(self) -> None:
@@ -54,7 +57,7 @@ class System(ABC, Generic[Connection]):
 
     async def transact(self, connection: Connection, payload: Order, *, with_job: bool) -> None:
         """Commit a business row together with a job, or with a bare insert of the payload."""
-        raise NotImplementedError("this adapter is only for the workload `steps`")
+        raise NotImplementedError("this adapter is only for the workloads `steps` and `children`")
 
     @abstractmethod
     async def send_batch(self, connection: Connection, orders: list[Order]) -> None:
@@ -68,6 +71,14 @@ class System(ABC, Generic[Connection]):
         self.handled += 1
         if self.is_tracing:
             print("handled", flush=True)
+
+    def parcels(self, payload: Order) -> list[Order]:
+        """Return the payloads of a job's children."""
+        return [order(payload["id"] * self.children + place) for place in range(self.children)]
+
+    def check_outputs(self, payload: Order, outputs: Sequence[object]) -> None:
+        if outputs != [step_result(parcel) for parcel in self.parcels(payload)]:
+            raise ValueError(f"the children of order {payload['id']} returned {outputs}")
 
     def serve(self) -> None:
         """Install the system if `install` is an argument, and otherwise answer commands."""
@@ -93,6 +104,8 @@ class System(ABC, Generic[Connection]):
                         tasks.create_task(self.work())
                     case ["steps"]:
                         self.has_steps = True
+                    case ["children", count]:
+                        self.children = int(count)
                     case ["trace"]:
                         self.is_tracing = True
                     case ["count"]:

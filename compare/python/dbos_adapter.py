@@ -1,4 +1,7 @@
-"""DBOS with a queue of async workflows, 100 at once, on eight threads and without pool pings."""
+"""DBOS with a queue of async workflows, 100 at once, on eight threads and without pool pings.
+
+A parent calls its child workflows directly, which is faster than starting or enqueueing them.
+"""
 
 import asyncio
 
@@ -17,10 +20,21 @@ async def step(order: Order) -> object:
     return step_result(order)
 
 
+@DBOS.workflow(name="pack")
+async def pack(parcel: Order) -> object:
+    return step_result(parcel)
+
+
 @DBOS.workflow(name="ship")
 async def ship(order: Order) -> None:
-    for _ in STEPS:
-        await step(order)
+    if system.has_steps:
+        for _ in STEPS:
+            await step(order)
+
+    if system.children:
+        outputs = [await pack(parcel) for parcel in system.parcels(order)]
+        system.check_outputs(order, outputs)
+
     system.handle(order)
 
 

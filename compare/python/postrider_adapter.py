@@ -26,7 +26,16 @@ async def ship(job: Job) -> None:
     if system.has_steps:
         for name in STEPS:
             await job.step_async(name, lambda: step_result(job.arguments))
+
+    if system.children:
+        children = await job.map_async("parcels", "order.pack", system.parcels(job.arguments))
+        system.check_outputs(job.arguments, await children.outputs_async())
+
     system.handle(job.arguments)
+
+
+async def pack(job: Job) -> object:
+    return step_result(job.arguments)
 
 
 class Postrider(System[Connection]):
@@ -49,6 +58,9 @@ class Postrider(System[Connection]):
         await ship.enqueue_many_async(connection, orders)
 
     async def work(self) -> None:
+        if self.children:
+            app.job("order.pack")(pack)
+
         if "http" not in sys.argv:
             return await app.serve(concurrency=FETCHES * FETCH)
         script = Path(__file__).parent.with_name("serve")

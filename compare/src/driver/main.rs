@@ -31,17 +31,18 @@ struct Options {
     systems: Vec<String>,
     /// The workloads to run
     #[arg(long, value_delimiter = ',')]
-    #[arg(default_value = "write,drain,stream,snapshot,latency,fanout,steps")]
+    #[arg(default_value = "write,drain,stream,snapshot,latency,fanout,steps,children")]
     workloads: Vec<Workload>,
     /// How often to run everything
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
-    /// The jobs or events of a run; twice as many beside a snapshot, and a tenth with steps
+    /// The jobs or events of a run; twice as many beside a snapshot, and a tenth with steps or as
+    /// children
     #[arg(long, default_value_t = 100_000)]
     #[arg(value_parser = clap::value_parser!(u32).range(1000..=10_000_000))]
     jobs: u32,
     /// The time limit for filling or draining a queue; twice as long beside a snapshot, and ten
-    /// times with steps
+    /// times with steps or children
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u64).range(1..=3600))]
     seconds: u64,
     /// Where to write the table and the drawing

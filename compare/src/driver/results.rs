@@ -13,6 +13,7 @@ pub enum Metric {
     Stream,
     Snapshot,
     Steps,
+    Children,
     LatencyP50,
     LatencyP99,
     // The fan-out, with its number of subscribers.
@@ -32,6 +33,7 @@ impl Metric {
             Self::Stream => "stream, jobs/s".to_owned(),
             Self::Snapshot => "snapshot, jobs/s".to_owned(),
             Self::Steps => "three steps, jobs/s".to_owned(),
+            Self::Children => "ten children, parents/s".to_owned(),
             Self::LatencyP50 => "p50, ms".to_owned(),
             Self::LatencyP99 => "p99, ms".to_owned(),
             Self::Deliveries(subscribers) => format!("to {subscribers}, deliveries/s"),

@@ -58,6 +58,15 @@ const POSTRIDER_UNFINISHED: &str =
 const POSTRIDER_COMPLETED: &str = "
     select coalesce(sum(coalesce(batch_size, 1)), 0)::float8
     from postrider.job_history where state = 'completed'";
+const POSTRIDER_COMPLETED_OF_KIND: &str = "
+    select count(*)::float8
+    from postrider.job_history job join postrider.subscription kind on kind.id = job.subscription_id
+    where job.state = 'completed' and kind.name = 'order.' || $1";
+const DBOS_COMPLETED_OF_KIND: &str =
+    "select count(*)::float8 from dbos.workflow_status where status = 'SUCCESS' and name = $1";
+const ABSURD_COMPLETED_OF_KIND: &str = "
+    select count(*)::float8 from (table absurd.t_default union all table absurd.t_parcels) task
+    where state = 'completed' and task_name = $1";
 const PGMQ_UNFINISHED: &str = "select 1 from unfinished";
 const PGQ_UNFINISHED: &str = "
     select 1 from pgq.subscription
@@ -259,6 +268,17 @@ impl System {
         }
     }
 
+    /// Returns the query that counts the completed jobs of the kind `$1`, if the system's adapter
+    /// has children.
+    pub fn completed_of_kind(&self) -> Option<&'static str> {
+        match self.name {
+            "postrider-python" => Some(POSTRIDER_COMPLETED_OF_KIND),
+            "dbos" => Some(DBOS_COMPLETED_OF_KIND),
+            "absurd" => Some(ABSURD_COMPLETED_OF_KIND),
+            _ => None,
+        }
+    }
+
     /// Returns the extension that the server must have, and the end of its Debian package's name.
     pub fn extension(&self) -> Option<(&'static str, &'static str)> {
         (self.name == "pgq").then_some(("pgq", "pgq3"))
@@ -313,7 +333,10 @@ impl System {
                 command.arg(root.join("python").join(file)).args(arguments)
             }
         };
-        command.env("PYTHONPATH", root.join("../clients/python/src"));
+
+        let package = std::env::var_os("POSTRIDER_PYTHON_SOURCE");
+        let package = package.unwrap_or_else(|| root.join("../clients/python/src").into());
+        command.env("PYTHONPATH", package);
         command.env("SUBSCRIBERS", database.subscribers.to_string());
         command.env("DATABASE_URL", &database.url).kill_on_drop(true);
         Ok(command)

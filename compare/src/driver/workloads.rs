@@ -22,6 +22,9 @@ const LATENCY_SAMPLES: usize = 100;
 /// Long enough for a worker to become idle, and no multiple of a common poll interval.
 const LATENCY_PAUSE: Duration = Duration::from_millis(47);
 const STEPS: f64 = 3.0;
+const CHILDREN: u32 = 10;
+const PARENT_KIND: &str = "ship";
+const CHILD_KIND: &str = "pack";
 const MANY_SUBSCRIBERS: u32 = 10;
 /// Lets a worker open its connections, which is no cost of an event.
 const WORKER_START: Duration = Duration::from_millis(500);
@@ -47,6 +50,8 @@ pub enum Workload {
     Fanout,
     /// A drain of jobs with three stored steps
     Steps,
+    /// A drain of parents that each start ten children and read their outputs
+    Children,
 }
 
 /// Filling or draining ends after this many jobs or this much time.
@@ -83,6 +88,7 @@ impl Workload {
     pub fn suits(self, system: &System) -> bool {
         match self {
             Self::Steps => system.stored_steps().is_some(),
+            Self::Children => system.completed_of_kind().is_some(),
             _ => system.stored_steps().is_none() || system.role == Role::Postrider,
         }
     }
@@ -103,6 +109,9 @@ impl Workload {
             Self::Snapshot => run.snapshot(Size { jobs: 2 * size.jobs, time: 2 * size.time }).await,
             Self::Latency => run.latency().await,
             Self::Steps => run.steps(Size { jobs: size.jobs / 10, time: 10 * size.time }).await,
+            Self::Children => {
+                run.children(Size { jobs: size.jobs / 10 / CHILDREN, time: 10 * size.time }).await
+            }
             Self::Fanout => {
                 let one = run.fan_out(size).await?;
                 let many =
@@ -160,6 +169,32 @@ impl<'a> Run<'a> {
         let stored: f64 = sqlx::query_scalar(count).fetch_one(&mut self.observer).await?;
         ensure!(stored >= STEPS * finished, "{finished} jobs stored only {stored} steps");
         Ok(vec![Metric::Steps.sample(rate).cut(finished < f64::from(size.jobs))])
+    }
+
+    /// A parent counts as handled only if it has read the right outputs, in order.
+    async fn children(mut self, size: Size) -> Result<Vec<Sample>> {
+        let (sent, _) = self.fill(size).await?;
+        let mut worker = Adapter::start(self.system, &self.database).await?;
+        worker.ask(&format!("children {CHILDREN}")).await?;
+
+        let start = Instant::now();
+        worker.ask("work").await?;
+        let elapsed = self.await_completions(&mut worker, sent, start, size.time).await?;
+
+        let parents = self.completed_of_kind(PARENT_KIND).await?;
+        let children = self.completed_of_kind(CHILD_KIND).await?;
+        let handled = worker.ask("count").await?;
+        ensure!(
+            parents > 0.0 && parents <= handled && (parents == sent || elapsed >= size.time),
+            "of {sent} parents, {handled} read the right outputs and {parents} completed"
+        );
+        ensure!(
+            (parents..=sent).contains(&(children / f64::from(CHILDREN))),
+            "{parents} parents completed, but {children} children"
+        );
+
+        let rate = parents / elapsed.as_secs_f64();
+        Ok(vec![Metric::Children.sample(rate).cut(parents < f64::from(size.jobs))])
     }
 
     async fn stream(mut self, size: Size) -> Result<Vec<Sample>> {
@@ -245,8 +280,9 @@ impl<'a> Run<'a> {
         let start = Instant::now();
         let mut jobs = 0;
         while jobs < size.jobs && start.elapsed() < size.time {
-            self.producer.ask(&format!("batch {BATCH}")).await?;
-            jobs += BATCH;
+            let batch = BATCH.min(size.jobs - jobs);
+            self.producer.ask(&format!("batch {batch}")).await?;
+            jobs += batch;
         }
         Ok(jobs.into())
     }
@@ -270,12 +306,7 @@ impl<'a> Run<'a> {
         start: Instant,
         limit: Duration,
     ) -> Result<(f64, f64)> {
-        follow(worker, jobs, start + limit).await?;
-        let mut elapsed = start.elapsed();
-        while elapsed < limit && self.has_unfinished().await? {
-            sleep(POLL).await;
-            elapsed = start.elapsed();
-        }
+        let elapsed = self.await_completions(worker, jobs, start, limit).await?;
         let finished = if let Some(completed) = self.system.completed() {
             sqlx::query_scalar(completed).fetch_one(&mut self.observer).await?
         } else if let Some(unfinished) = self.unfinished().await? {
@@ -289,6 +320,29 @@ impl<'a> Run<'a> {
             "of {jobs} jobs, {handled} were handled and {finished} completed"
         );
         Ok((finished, finished / elapsed.as_secs_f64()))
+    }
+
+    /// Waits until no job is unfinished, or until the limit. Returns the time since `start`.
+    async fn await_completions(
+        &mut self,
+        worker: &mut Adapter,
+        jobs: f64,
+        start: Instant,
+        limit: Duration,
+    ) -> Result<Duration> {
+        follow(worker, jobs, start + limit).await?;
+
+        let mut elapsed = start.elapsed();
+        while elapsed < limit && self.has_unfinished().await? {
+            sleep(POLL).await;
+            elapsed = start.elapsed();
+        }
+        Ok(elapsed)
+    }
+
+    async fn completed_of_kind(&mut self, kind: &str) -> Result<f64> {
+        let count = self.system.completed_of_kind().context("the system has no children")?;
+        Ok(sqlx::query_scalar(count).bind(kind).fetch_one(&mut self.observer).await?)
     }
 
     async fn has_unfinished(&mut self) -> Result<bool> {
