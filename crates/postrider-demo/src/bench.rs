@@ -23,6 +23,7 @@ mod sink;
 mod snapshot;
 mod steps;
 mod telemetry;
+mod wake;
 mod watch;
 mod webhook;
 
@@ -102,6 +103,8 @@ pub(crate) enum Kind {
     Adopt,
     /// Fan-out and drain beside a million waiting jobs (ten times --events), and a large group.
     Steps,
+    /// Time from an update of a watched table until `wait_until` returns, against a job's start.
+    Wake,
     /// Verified and recorded webhooks against `POST /v1/events`.
     Incoming,
     /// The snapshot of a million rows (see --events): its memory, and the delay of a writer.
@@ -306,6 +309,7 @@ async fn measure(
         Kind::Watch => watch::watch(db, settings).await,
         Kind::Adopt => Box::pin(adopt::adopt(db, settings)).await,
         Kind::Steps => Box::pin(steps::steps(db, settings)).await,
+        Kind::Wake => Box::pin(wake::wake(db, settings)).await,
     }
 }
 

@@ -18,9 +18,9 @@ use super::{BenchError, Settings};
 
 const IDLE_SAMPLES: usize = 100;
 /// A relay goes to sleep within 40 ms of its last event; the pause must be longer than that.
-const IDLE_PAUSE: Duration = Duration::from_millis(100);
+pub(super) const IDLE_PAUSE: Duration = Duration::from_millis(100);
 const WRITERS: usize = 32;
-const ARRIVAL_LIMIT: Duration = Duration::from_secs(10);
+pub(super) const ARRIVAL_LIMIT: Duration = Duration::from_secs(10);
 const HAS_WORK: &str =
     "select exists (select from {schema}.owed) or exists (select from {schema}.job)";
 
@@ -95,7 +95,7 @@ fn figures([idle, bare, busy]: &[Vec<f64>; 3]) -> serde_json::Value {
     })
 }
 
-fn millis(duration: Duration) -> f64 {
+pub(super) fn millis(duration: Duration) -> f64 {
     duration.as_secs_f64() * 1000.0
 }
 
