@@ -1,32 +1,44 @@
-// Charges for an order, waits for the warehouse, and ships or refunds. See ../README.md.
+// Charges for an order, waits for the bank, prints tickets, and ships or refunds. See ../README.md.
 
 import pg from "pg";
-import { App, Discard } from "postrider-client";
+import { App, StepFailed } from "postrider-client";
+
+const DAY = 86_400_000;
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 await pool.query("create table if not exists order_effect (order_id bigint, effect text)");
-await pool.query("create table if not exists payment_key (key uuid primary key)");
+await pool.query("create table if not exists order_effect_key (key uuid primary key)");
 
 const app = new App();
-const packed = app.event("parcel.packed");
-const failed = app.event("order.failed");
+const paid = app.event("payment.succeeded");
+const declined = app.event("payment.declined");
 
-app.job("order.fulfil", { discardEvent: failed }, async (job) => {
-  const { order } = /** @type {{ order: number }} */ (job.arguments);
-  await job.step("charge", () => pay(order, "charge", job.stepIdempotencyKey("charge")));
-
-  const parcel = await job.waitForEvent("pack", packed, `order:${order}`, { timeoutMs: 3_600_000 });
-  if (!parcel) throw new Discard("the warehouse took more than an hour");
-
-  await ship(job, order);
+const printTicket = app.job("ticket.print", async (job) => {
+  const { order, seat } = /** @type {{ order: number, seat: number }} */ (job.arguments);
+  await request(order, "ticket", job.idempotencyKey);
+  return `ticket ${order}-${seat}`;
 });
 
-// Also runs when the job is out of attempts, which can be before the charge or after shipping.
-app.subscription("refunds", failed, async (delivery) => {
-  const { order } = /** @type {{ order: number }} */ (delivery.event.data);
-  const { rows } = await pool.query("select effect from order_effect where order_id = $1", [order]);
-  if (rows.map((row) => row.effect).join() === "charge") {
-    await pay(order, "refund", delivery.idempotencyKey);
+app.job("order.fulfil", async (job) => {
+  const { id: order, seats } = /** @type {{ id: number, seats: number }} */ (job.arguments);
+  await job.step("charge", () => request(order, "charge", job.stepIdempotencyKey("charge")));
+
+  const subject = `order:${order}`;
+  const answer = await job.waitForEvent("payment", [paid, declined], subject, { timeoutMs: DAY });
+  if (!paid.matches(answer)) {
+    await job.step("cancel", () => request(order, "cancel", job.stepIdempotencyKey("cancel")));
+    return "unpaid";
+  }
+
+  try {
+    const items = Array.from({ length: seats }, (_, seat) => ({ order, seat }));
+    const tickets = await job.map("tickets", printTicket, items);
+    return await ship(job, order, await tickets.outputs());
+  } catch (error) {
+    if (!(error instanceof StepFailed)) throw error;
+
+    await job.step("refund", () => request(order, "refund", job.stepIdempotencyKey("refund")));
+    return "refunded";
   }
 });
 
@@ -34,14 +46,14 @@ await app.run();
 await pool.end();
 
 /**
- * Stands in for a payment service. A crash can repeat the call, so it ignores a key that it knows.
+ * Stands in for another service. A crash can repeat the call, so it ignores a key that it knows.
  * @param {number} order
  * @param {string} effect
  * @param {string} idempotencyKey
  */
-async function pay(order, effect, idempotencyKey) {
+async function request(order, effect, idempotencyKey) {
   const once = `
-    with new_key as (insert into payment_key values ($3) on conflict do nothing returning key)
+    with new_key as (insert into order_effect_key values ($3) on conflict do nothing returning key)
     insert into order_effect select $1, $2 from new_key`;
 
   await pool.query(once, [order, effect, idempotencyKey]);
@@ -51,17 +63,20 @@ async function pay(order, effect, idempotencyKey) {
  * Ships exactly once without a key, because the row and its step commit together.
  * @param {import("postrider-client").Steps} job
  * @param {number} order
+ * @param {unknown[]} tickets
  */
-async function ship(job, order) {
+async function ship(job, order, tickets) {
   const connection = await pool.connect();
   const insert = async () => {
     await connection.query("insert into order_effect values ($1, $2)", [order, "ship"]);
+    return `shipped ${tickets.length} tickets`;
   };
 
   try {
     await connection.query("begin");
-    await job.step("ship", insert, { connection });
+    const receipt = await job.step("ship", insert, { connection, maxAttempts: 3 });
     await connection.query("commit");
+    return receipt;
   } catch (error) {
     await connection.query("rollback");
     throw error;

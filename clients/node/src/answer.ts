@@ -17,10 +17,15 @@ export function answerLine(run: Run, ending: Ending | undefined, logger: Logger)
   }
 
   const fields = commonFields(run, logger);
-  if (isGivenBack) return JSON.stringify({ type: "snoozed", ...fields });
+  const renew = run.mayRenew || undefined;
+  if (isGivenBack) return JSON.stringify({ type: "snoozed", ...fields, renew });
 
   if ("thrown" in ending) {
-    return JSON.stringify({ ...unfinished(run, ending.thrown, `${run}`, logger), ...fields });
+    return JSON.stringify({
+      ...unfinished(run, ending.thrown, `${run}`, logger),
+      ...fields,
+      renew,
+    });
   }
 
   const head = JSON.stringify({ type: "done", ...fields });

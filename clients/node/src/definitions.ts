@@ -3,6 +3,7 @@
 import type { Transaction } from "./drivers.js";
 import { DAY, milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
+import type { Event } from "./messages.js";
 import { type StandardSchema, toStore } from "./payloads.js";
 import type {
   Cancellation,
@@ -145,6 +146,9 @@ export class JobKind<Input = unknown> {
   }
 }
 
+/** Keeps a failed `matches` from ruling out other event types with the same payload. */
+declare const matched: unique symbol;
+
 /** An event type, from `App.event`. */
 export class EventType<Input = unknown, Output = Input> {
   readonly name: string;
@@ -155,6 +159,11 @@ export class EventType<Input = unknown, Output = Input> {
     this.name = name;
     this.schema = schema;
     this.#recorder = recorder;
+  }
+
+  /** Returns whether an event has this type, as after a wait for several definitions. */
+  matches(event: Event | null): event is Event<Output> & { [matched]: true } {
+    return event?.type === this.name;
   }
 
   /** Records an event in the transaction, and returns its id. */

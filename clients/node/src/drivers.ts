@@ -1,6 +1,6 @@
 // Runs a statement in the caller's transaction.
 //
-// Every statement takes one JSON document and returns one, both as text, so a driver's type
+// Every query takes one JSON document and returns one, both as text, so a driver's type
 // parsers cannot change a value.
 
 import { invalid, translate } from "./errors.js";
@@ -46,33 +46,45 @@ async function drizzle() {
   }
 }
 
-async function send(tx: Transaction, expression: string, document: string): Promise<unknown> {
-  const before = `select to_json(${expression})::text as output from cast(`;
-  const after = "::text as jsonb) as input";
-  if (has(tx, "$queryRawUnsafe")) return tx.$queryRawUnsafe(`${before}$1${after}`, document);
-  if (has(tx, "raw")) return tx.raw(`${before}?${after}`, [document]);
-  if (has(tx, "query")) return tx.query(`${before}$1${after}`, [document]);
+/** Sends a statement, whose parts lie before and after its parameter, if it has one. */
+async function send(tx: Transaction, parts: string[], values: string[]): Promise<unknown> {
+  const text = parts.join("$1");
+
+  if (has(tx, "$queryRawUnsafe")) return tx.$queryRawUnsafe(text, ...values);
+  if (has(tx, "raw")) return tx.raw(parts.join("?"), values);
+  if (has(tx, "query")) return tx.query(text, values);
   if (has(tx, "execute")) {
     const { sql } = await drizzle();
-    return tx.execute(sql`${sql.raw(before)}${document}${sql.raw(after)}`);
+    const [before, after] = parts.map((part) => sql.raw(part));
+    return tx.execute(after ? sql`${before}${values[0]}${after}` : sql.raw(text));
   }
-  if (has(tx, "unsafe")) return tx.unsafe(`${before}$1${after}`, [document]);
+  if (has(tx, "unsafe")) return tx.unsafe(text, values);
   if (has(tx, "executeQuery")) {
-    const sql = `${before}$1${after}`;
-    const query = { kind: "RawNode", sqlFragments: [sql], parameters: [] };
-    return tx.executeQuery({ sql, parameters: [document], query, queryId: {} } as never);
+    const query = { kind: "RawNode", sqlFragments: [text], parameters: [] };
+    return tx.executeQuery({ sql: text, parameters: values, query, queryId: {} } as never);
   }
+
   throw new TypeError(
     "expected a client or transaction of pg, postgres.js, Prisma, Drizzle, Knex or Kysely, " +
       "or an object with a method query(text, values)",
   );
 }
 
+/** Runs a command that has no input and no result. */
+export async function execute(tx: Transaction, command: string): Promise<void> {
+  await send(tx, [command], []);
+}
+
 /** Evaluates a SQL expression, which reads the given document as `input`. */
 export async function run<T>(tx: Transaction, expression: string, input?: unknown): Promise<T> {
   const document = stringify(input);
+  const parts = [
+    `select to_json(${expression})::text as output from cast(`,
+    "::text as jsonb) as input",
+  ];
+
   try {
-    const result = (await send(tx, expression, document)) as Rows | { rows: Rows };
+    const result = (await send(tx, parts, [document])) as Rows | { rows: Rows };
     const [row] = "rows" in result ? result.rows : result;
 
     // A driver may rename the only column, as postgres.js does with a `transform`.

@@ -14,7 +14,11 @@ export interface Expression extends Enclosure {
   calls: string[];
 }
 
-export const STEPS = ["step", "sleep", "waitForEvent"];
+/** The steps that take a callback. They free nothing after it. */
+const WITH_WORK = ["step", "waitUntil"];
+/** Stands for a job's `call` or `map`, because functions and arrays have such methods too. */
+const CHILDREN = "call or map";
+export const STEPS = [...WITH_WORK, "sleep", "waitForEvent", "outputs", CHILDREN];
 /** Code that ends a transaction or frees something, or that compilers write for `using`. */
 export const FREES =
   /\brollback\b|\b(release|clearInterval)\(|unlock\(|\.(close|destroy|dispose|end)\(\)|hasError/i;
@@ -162,12 +166,12 @@ function textIn(source: string): TextOf {
   return (token) => source.slice(token?.start ?? 0, token?.end ?? 0);
 }
 
-/** Returns whether the statement that these tokens end with is a `for await`. */
+/** Returns whether these tokens end with a `for await` whose body has begun, or comes next. */
 function beginsAsyncLoop(tokens: Token[]): boolean {
   const texts = tokens.map(({ text }) => text);
   const statement = texts.slice(Math.max(texts.lastIndexOf(";"), texts.lastIndexOf("{")) + 1);
 
-  return statement.some((text, index) => text === "for" && statement[index + 1] === "await");
+  return statement.join(" ").includes("for await (");
 }
 
 /** Adds the clauses that follow a block of a `try` statement. */
@@ -204,6 +208,11 @@ function addCall(awaited: Expression, callee: Token, given: Token, textOf: TextO
   const hasCallback = has("=>") || has("function");
   awaited.calls.push(name);
 
+  if (!hasCallback && startsChildren(name, given.inner)) {
+    awaited.calls.push(CHILDREN);
+    return;
+  }
+
   if (["catch", "allSettled", "any"].includes(name) || (name === "then" && has(","))) {
     awaited.catches.push(textOf(given));
 
@@ -213,13 +222,20 @@ function addCall(awaited: Expression, callee: Token, given: Token, textOf: TextO
     if (isUnread) awaited.hasCleanup = true;
   } else if (name === "finally" || textOf(given).includes(".finally(")) {
     awaited.hasCleanup = true;
-  } else if (hasCallback && name !== "step" && !PASS_ON.includes(name)) {
+  } else if (hasCallback && !WITH_WORK.includes(name) && !PASS_ON.includes(name)) {
     // A function that takes a callback, such as `transaction`, may free something after it.
     awaited.hasCleanup = true;
   }
 
   if (name === "map" && !hasCallback) awaited.calls.push(given.inner.at(-1)?.text ?? name);
   if (PASS_ON.includes(name)) addMembers(awaited, given.inner, textOf);
+}
+
+/** Tells a job's `call` and `map` from those of functions and arrays, by their arguments. */
+function startsChildren(name: string, given: Token[]): boolean {
+  if (name === "call") return /^["'`]/.test(given[0]?.text ?? "");
+
+  return name === "map" && given.slice(0, -1).filter(({ text }) => text === ",").length >= 2;
 }
 
 /** Adds the calls in the arguments of `Promise.all` and the like. */

@@ -37,12 +37,21 @@ export {
   parseEvent,
   type Received,
 } from "./messages.js";
-export { Discard, Interrupted, Retry, Snooze, Suspended } from "./outcomes.js";
+export {
+  ChildFailed,
+  Discard,
+  Interrupted,
+  Retry,
+  Snooze,
+  StepFailed,
+  Suspended,
+} from "./outcomes.js";
 export type { StandardSchema } from "./payloads.js";
 export {
   type Cancellation,
   type Enqueued,
   type EventOptions,
+  type GroupCancellation,
   type GroupStatus,
   type JobOptions,
   type JobScope,
@@ -54,7 +63,16 @@ export {
 export type { Logger } from "./report.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./running.js";
 export type { SentrySdk } from "./sentry.js";
-export type { StepOptions, Steps, Stored, WaitOptions } from "./steps.js";
+export type {
+  ChildOptions,
+  Children,
+  ConditionOptions,
+  StepOptions,
+  Steps,
+  Stored,
+  WaitOptions,
+  WorkflowSteps,
+} from "./steps.js";
 export { type HandlerOptions, Worker, type WorkerOptions } from "./worker.js";
 
 // In a bundle, the code from the first import to this line is the package's.

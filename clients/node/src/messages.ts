@@ -3,6 +3,7 @@
 import type { Database } from "./fleet.js";
 import { stepKey } from "./idempotency.js";
 import { parse } from "./json.js";
+import type { Steps, WorkflowSteps } from "./steps.js";
 
 /** A recorded event. If its payload is not JSON, `data` is undefined and `body` has the bytes. */
 export interface Event<T = unknown> {
@@ -38,11 +39,12 @@ type Supplied = "headers" | "idempotencyKey" | "stepIdempotencyKey" | "subscript
 
 /**
  * A job, delivery or batch as an `App` passes it to a handler. The plain types leave the headers
- * and keys optional, because tests build such objects, and older servers send none.
+ * and keys optional, because tests build such objects, and older servers send none. They also lack
+ * the `WorkflowSteps`.
  */
 export type Received<M> = M extends { deliveries: readonly (infer Member)[] }
   ? { readonly deliveries: readonly Received<Member>[] } & M
-  : M & Required<Pick<M, Extract<keyof M, Supplied>>>;
+  : M & Required<Pick<M, Extract<keyof M, Supplied>>> & (M extends Steps ? WorkflowSteps : unknown);
 
 /** An attempt to deliver an event to a subscription. */
 export interface Delivery<T = unknown> extends Message {

@@ -34,7 +34,41 @@ export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
 
-/** Ends the run of a handler whose job sleeps or waits. It is no failure, so pass it on. */
+/**
+ * Ends the run of a handler whose job sleeps, waits, or will try a step again; that step's error is
+ * then the `cause`. The job goes on later, so pass it on.
+ */
 export class Suspended extends Error {
   override readonly name = "Suspended";
+}
+
+/**
+ * A step has used up its own attempts. Every later run gets this error too, so compensate for it in
+ * a step. If nothing catches it, the job is discarded.
+ */
+export class StepFailed extends Error {
+  override readonly name: string = "StepFailed";
+  readonly step: string;
+  /** The last error, as the job's history shows it. */
+  readonly error: string;
+  readonly attempts: number;
+
+  constructor(step: string, error: string, attempts = 1) {
+    super(`step \`${step}\` failed${attempts > 1 ? ` ${attempts} times` : ""}: ${error}`);
+    this.step = step;
+    this.error = error;
+    this.attempts = attempts;
+  }
+}
+
+/** A job from `call` or `map` was discarded or cancelled. It counts as one attempt of its step. */
+export class ChildFailed extends StepFailed {
+  override readonly name: string = "ChildFailed";
+  readonly jobId: number;
+
+  constructor(step: string, error: string, jobId: number) {
+    super(step, error);
+    this.message = `step \`${step}\` failed in job ${jobId}: ${error}`;
+    this.jobId = jobId;
+  }
 }

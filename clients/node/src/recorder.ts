@@ -80,6 +80,8 @@ export interface JobStatus {
 
 export type Cancellation = "cancelled" | "asked_to_stop" | "already_finished" | "not_found";
 
+export type GroupCancellation = "cancelled" | "already_finished" | "not_found";
+
 export interface GroupStatus {
   state: "open" | "closed" | "finished";
   total: number;
@@ -115,7 +117,7 @@ function element(item: NewEvent | NewJob): object {
 }
 
 /** Returns the input of a batch function, whose events or jobs continue the active trace. */
-function elements(items: readonly (NewEvent | NewJob)[]): object[] {
+export function elements(items: readonly (NewEvent | NewJob)[]): object[] {
   const trace = activeTrace();
   if (!trace) return items.map(element);
 
@@ -187,6 +189,16 @@ export class Recorder {
     const input = [name, typeof type === "string" ? type : type?.name, options.tenant ?? ""];
     const call = `${this.#schema}.close_group(input ->> 0, input ->> 1, input ->> 2)`;
     await run(tx, `(select true from ${call})`, input);
+  }
+
+  /** Cancels a group's unfinished jobs when the transaction commits. It then refuses new ones. */
+  async cancelGroup(
+    tx: Transaction,
+    name: string,
+    options: { tenant?: string } = {},
+  ): Promise<GroupCancellation> {
+    const call = `${this.#schema}.cancel_group(input ->> 0, input ->> 1)`;
+    return run(tx, call, [name, options.tenant ?? ""]);
   }
 
   /** Counts the jobs of a group. Returns null if there is no such group. */

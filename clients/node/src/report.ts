@@ -3,7 +3,7 @@
 import { inspect } from "node:util";
 import { stringifyResult, Written } from "./json.js";
 import { isError } from "./losses.js";
-import { Discard, Retry } from "./outcomes.js";
+import { Discard, Retry, StepFailed } from "./outcomes.js";
 import { framesOf } from "./stack.js";
 
 /** The engine stores 4,096 bytes, and may put a sentence in front. */
@@ -66,7 +66,12 @@ export interface Failure {
 
 export function failure(thrown: unknown): Failure {
   const delay_ms = thrown instanceof Retry ? thrown.delayMs : undefined;
-  return { error: describe(thrown), delay_ms, permanent: thrown instanceof Discard };
+  return { error: describe(thrown), delay_ms, permanent: isPermanent(thrown) };
+}
+
+/** Returns whether an error rules out further attempts. */
+export function isPermanent(thrown: unknown): boolean {
+  return thrown instanceof Discard || thrown instanceof StepFailed;
 }
 
 /** Returns a first line that names the error, then its stack, causes and group members. */
@@ -91,7 +96,7 @@ function lines(thrown: unknown, frames: number, depth: number): string[] {
     return [cut(inspect(thrown, options), LINE_MAX)];
   }
 
-  const isChosen = thrown instanceof Retry || thrown instanceof Discard;
+  const isChosen = thrown instanceof Retry || isPermanent(thrown);
   const own = isChosen
     ? [cut(thrown.message, BYTES_MAX)]
     : [headline(thrown), ...framesOf(thrown).slice(0, frames)].map((line) => cut(line, LINE_MAX));

@@ -14,12 +14,36 @@ const OUTPUT_BYTES_MAX = 16 * 1024 * 1024 - 4096;
 export type LineId = number | string;
 
 export interface Request {
-  type: "step" | "save" | "sleep" | "wait" | "progress";
+  type:
+    | "step"
+    | "save"
+    | "saved"
+    | "fail"
+    | "sleep"
+    | "wait"
+    | "until"
+    | "not_yet"
+    | "children"
+    | "results"
+    | "progress";
   name?: string;
-  delay_ms?: number;
-  event_type?: string;
+  delay_ms?: number | undefined;
+
+  max_attempts?: number | undefined;
+  timeout_ms?: number | undefined;
+  error?: string;
+  permanent?: boolean;
+
+  event_type?: string | undefined;
+  event_types?: string[];
   subject?: string;
   since?: string | undefined;
+  filter?: string | undefined;
+  without_tenant?: true | undefined;
+
+  from?: number;
+  more?: true;
+  detached?: true | undefined;
 }
 
 export interface Finished {
@@ -32,6 +56,7 @@ export interface Finished {
 export type Reply = { type: "reply"; call: number } & (
   | { result: "run" | "suspended" }
   | Finished
+  | { result: "step_failed"; error: string; attempts: number; order?: number }
   | { result: "failed"; error: string; permanent: boolean }
 );
 
@@ -50,11 +75,13 @@ export class Requests {
     this.#send = send;
   }
 
-  ask(id: LineId, request: Request, outputJson?: string): Promise<Reply> {
+  /** `json` is the text of the request's jobs, or of its output. */
+  ask(id: LineId, request: Request, json?: string): Promise<Reply> {
     if (this.#ended) return Promise.reject(this.#ended);
     const call = ++this.#calls;
     const head = JSON.stringify({ ...request, id, call });
-    this.#send(outputJson ? `${head.slice(0, -1)},"output":${outputJson}}` : head);
+    const field = request.type === "children" ? "jobs" : "output";
+    this.#send(json ? `${head.slice(0, -1)},"${field}":${json}}` : head);
     return new Promise((resolve, reject) => this.#open.set(call, { resolve, reject }));
   }
 
@@ -75,6 +102,17 @@ export function checkedText(field: string, text: string, bytesMax: number): stri
   const fits = typeof text === "string" && text !== "" && Buffer.byteLength(text) <= bytesMax;
   if (fits && !/\p{Surrogate}/u.test(text) && !text.includes("\0")) return text;
   throw invalid(field, `must be a valid string of 1 to ${bytesMax} bytes`);
+}
+
+/** Leaves out a flag that is not set, because an older program refuses its field. */
+export function checkedFlag(field: string, flag: boolean | undefined): true | undefined {
+  if (flag === undefined || typeof flag === "boolean") return flag || undefined;
+  throw invalid(field, "must be true or false");
+}
+
+export function checkedCount(field: string, count: number, max: number): number {
+  if (Number.isInteger(count) && count >= 1 && count <= max) return count;
+  throw invalid(field, `must be a whole number between 1 and ${max}, got ${count}`);
 }
 
 export function checkedTime(field: string, time: Date): string {

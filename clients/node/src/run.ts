@@ -58,6 +58,8 @@ export class Run {
   hasEnded = false;
   hasThrown = false;
   isInTransaction = false;
+  /** Whether a failure of this last attempt may give the job new attempts. */
+  mayRenew = false;
 
   readonly #line: WorkLine;
   readonly #shared: Shared;
@@ -94,7 +96,7 @@ export class Run {
   }
 
   get steps(): Checkpoints {
-    this.checkpoints ??= new Checkpoints(this, this.#shared.requests);
+    this.checkpoints ??= new Checkpoints(this, this.#shared.requests, this.#shared.logger);
     return this.checkpoints;
   }
 
@@ -125,7 +127,7 @@ export class Run {
 
     this.interruption = new Interrupted(reason);
     this.willContinue = willContinue;
-    this.checkpoints?.wake();
+    this.checkpoints?.takeInterruption();
     this.scope.enter(() => this.controller.abort(this.interruption));
   }
 
@@ -134,23 +136,26 @@ export class Run {
     const { fault, interruption, hasTimedOut, isSuspended } = this;
     const verdict = { ending: isSuspended ? undefined : ending, fault, interruption, hasTimedOut };
 
-    this.scope.conclude(verdict);
+    this.scope.conclude({ ...verdict, stepFailures: this.checkpoints?.stepFailures });
   }
 
   /** Ends the run while the handler still waits, unless it must get the error. Returns which. */
   leaveHandler(halt: Error, uses: Uses): boolean {
-    const { caughtAt, hasCleanup } = pathOf(
+    const { isCaught, caughtAt, hasCleanup } = pathOf(
       halt,
       uses,
       this.#handler.written,
       this.#hasHandlerSettled,
     );
-    if (caughtAt === undefined) return false;
+    if (!isCaught) return false;
 
     if (!hasCleanup) {
       this.#leave?.({ thrown: halt });
       return true;
     }
+
+    const isNoFailure = halt instanceof Suspended || halt instanceof Interrupted;
+    if (caughtAt === undefined || !isNoFailure) return false;
 
     const warning =
       `the \`catch\` around ${caughtAt} gets the error ${halt.name}, since \`${this.name}\` may ` +

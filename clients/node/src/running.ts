@@ -15,7 +15,7 @@ import {
 } from "./messages.js";
 import type { LineId } from "./requests.js";
 import type { Run } from "./run.js";
-import type { Steps } from "./steps.js";
+import type { Steps, WorkflowSteps } from "./steps.js";
 
 interface Completable {
   /**
@@ -56,6 +56,8 @@ interface Line {
   token: string;
   attempt: number;
   is_last_attempt: boolean;
+  /** Whether a failure of this last attempt may still be retried, since the job made progress. */
+  can_renew?: boolean;
   idempotency_key: string;
 }
 
@@ -122,6 +124,22 @@ export class RunningBatchOf extends BatchOf implements RunningBatch {
   };
 }
 
+/** A handler that has learnt that this attempt is the last may have compensated, so it must be. */
+function renewUnlessRead(message: { isLastAttempt: boolean }, run: Run): void {
+  let { isLastAttempt } = message;
+  run.mayRenew = true;
+
+  Object.defineProperty(message, "isLastAttempt", {
+    get() {
+      run.mayRenew = false;
+      return isLastAttempt;
+    },
+    set(value: boolean) {
+      isLastAttempt = value;
+    },
+  });
+}
+
 class MessageOf {
   readonly #run: Run;
   attempt: number;
@@ -133,6 +151,8 @@ class MessageOf {
     this.attempt = line.attempt;
     this.isLastAttempt = line.is_last_attempt;
     this.idempotencyKey = line.idempotency_key;
+
+    if (line.can_renew) renewUnlessRead(this, run);
   }
 
   get database(): Database {
@@ -159,8 +179,21 @@ class MessageOf {
     return (...given) => this.#run.steps.sleep(...given);
   }
 
-  get waitForEvent(): Steps["waitForEvent"] {
-    return (...given) => this.#run.steps.wait(...given) as Promise<never>;
+  get waitForEvent(): Received<Steps>["waitForEvent"] {
+    return (...given: Parameters<Run["steps"]["wait"]>) =>
+      this.#run.steps.wait(...given) as Promise<never>;
+  }
+
+  get waitUntil(): WorkflowSteps["waitUntil"] {
+    return (...given) => this.#run.steps.waitUntil(...given) as Promise<never>;
+  }
+
+  get call(): WorkflowSteps["call"] {
+    return (...given) => this.#run.steps.call(...given) as Promise<never>;
+  }
+
+  get map(): WorkflowSteps["map"] {
+    return (...given) => this.#run.steps.map(...given) as Promise<never>;
   }
 
   get reportProgress(): Steps["reportProgress"] {

@@ -81,11 +81,15 @@ export class SentryReporter {
       this.#report(error, attemptTags(delivery));
     }
 
+    const { stepFailures = [] } = verdict;
+    for (const { error } of stepFailures) this.#report(error, attemptTags(message));
+
     // After a call with several deliveries has failed, each runs alone in the same attempt.
     const batch = "kind" in message ? undefined : message.batch;
     const hasOwnOutcome = batch && (sizeOf(batch) > 1 || batch.failures.size > 0);
     const failure = hasOwnOutcome ? undefined : failureOf(verdict);
-    if (failure) this.#report(failure.error, attemptTags(message));
+    const isReported = stepFailures.some(({ stored }) => stored && stored === failure?.error);
+    if (failure && !isReported) this.#report(failure.error, attemptTags(message));
   }
 
   readonly #reportLateError = (error: UnhandledError): void => {

@@ -15,7 +15,7 @@ import {
 } from "./opentelemetry.js";
 import { nameOf } from "./report.js";
 import { Scope, UnhandledError } from "./scope.js";
-import { failedDeliveries, failureOf, type Verdict } from "./verdict.js";
+import { failedDeliveries, failureOf, retriedStep, type Verdict } from "./verdict.js";
 
 /** The API's `SpanKind.CONSUMER` and `SpanStatusCode.ERROR`. */
 const [CONSUMER, ERROR] = [4, 2];
@@ -79,7 +79,8 @@ function attributesOf(message: Job | Delivery): Attributes {
 }
 
 function end(span: Span, message: Job | Delivery, verdict: Verdict): void {
-  const failure = failureOf(verdict) ?? failedDeliveries(message, verdict)[0];
+  const failure =
+    failureOf(verdict) ?? retriedStep(verdict) ?? failedDeliveries(message, verdict)[0];
 
   if (failure) {
     const error = failure.error instanceof UnhandledError ? failure.error.cause : failure.error;

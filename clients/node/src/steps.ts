@@ -3,23 +3,74 @@
 import type { Transaction } from "./drivers.js";
 import type { ExactNumber } from "./json.js";
 import type { Event } from "./messages.js";
+import type { ChildFailed } from "./outcomes.js";
 import type { StandardSchema } from "./payloads.js";
+import type { JobOptions } from "./recorder.js";
 
 export interface StepOptions {
   /** Stores the result in this transaction, so that its writes happen exactly once. */
   connection?: Transaction;
+  /** Gives the step up to 1,000 attempts of its own. After the last, it throws `StepFailed`. */
+  maxAttempts?: number | undefined;
+  /**
+   * Aborts the job's `signal` when an attempt of the step takes longer. The step then has its own
+   * attempts too, by default as many as its job's kind.
+   */
+  timeoutMs?: number | undefined;
 }
 
-export interface WaitOptions {
+export interface ConditionOptions {
   /** Up to a year, from the first call with this name. */
   timeoutMs: number;
+  /** Also hears events that have no tenant. */
+  withoutTenant?: boolean | undefined;
+}
+
+export interface WaitOptions extends ConditionOptions {
+  /** A JSON path that the event must match, such as `$.data.amount > 100`. */
+  filter?: string | undefined;
   /** Ignores events from before this time. */
   since?: Date | undefined;
 }
 
-/** An event type's name, or its definition from `App.event`. */
+export interface ChildOptions<Output = unknown>
+  extends Pick<JobOptions, "key" | "priority" | "maxAttempts" | "delayMs" | "headers"> {
+  /** Lets the children go on when their parent is cancelled. */
+  detached?: boolean | undefined;
+  /** Parses each child's output, and so gives it a type. */
+  output?: StandardSchema<unknown, Output> | undefined;
+}
+
+/** The results of `map`, in the order of its items. Read them before the handler ends. */
+export interface Children<Output = unknown> extends AsyncIterable<Output | ChildFailed> {
+  readonly length: number;
+  /** How many children were discarded or cancelled. */
+  readonly failed: number;
+  /**
+   * Reads all outputs into an array.
+   * @throws {ChildFailed} for the first child that has failed.
+   */
+  outputs(): Promise<Output[]>;
+}
+
+/** A job kind's name, or its definition from `App.job`. */
+export type ChildKind<Input = unknown> =
+  string | { name: string; schema: StandardSchema<Input, unknown> | undefined };
+
+/** A glob such as `payment.*`, an event type's name, or its definition from `App.event`. */
 export type AwaitedType<Data = unknown> =
   string | { name: string; schema: StandardSchema<unknown, Data> | undefined };
+
+export type AwaitedTypes = AwaitedType | readonly AwaitedType[];
+
+/** A union with one event for each awaited type. */
+type EventOf<Type> = Type extends { schema: StandardSchema<unknown, infer Data> | undefined }
+  ? Event<Data>
+  : Type extends `${string}*${string}`
+    ? Event
+    : Event & { type: Type };
+
+type Truthy<T> = Exclude<T, false | 0 | "" | null | undefined>;
 
 type Method = (...values: never[]) => unknown;
 
@@ -57,6 +108,7 @@ export interface Steps {
    * Runs `work` and stores its result, or returns the result that an earlier run has stored. With
    * a `connection`, commit right afterwards.
    * @throws {Discard} if the result is not JSON, or is too large.
+   * @throws {StepFailed} if the step has used up attempts of its own.
    */
   readonly step: <T>(
     name: string,
@@ -81,8 +133,50 @@ export interface Steps {
   ) => Promise<Event<Data> | null>;
   /** Stores up to 1 KiB of JSON as the job's progress. Of calls that overlap, the last counts. */
   readonly reportProgress: (progress: unknown) => Promise<void>;
-  /** Whether a sleep or wait has ended this run. The handler's outcome is then ignored. */
+  /** Whether a `Suspended` has ended this run. The handler's outcome is then ignored. */
   readonly isSuspended: boolean;
+}
+
+/**
+ * The further steps that `Received` adds to `Steps`, so that a test which builds a job by hand need
+ * not supply them. Each is a wait, and ends the run until it is over.
+ */
+export interface WorkflowSteps {
+  /** Returns the oldest event of up to 20 types or globs, or null after the timeout. */
+  readonly waitForEvent: <const Types extends AwaitedTypes>(
+    name: string,
+    types: Types,
+    subject: string,
+    options: WaitOptions,
+  ) => Promise<EventOf<Types extends readonly unknown[] ? Types[number] : Types> | null>;
+  /**
+   * Calls `check` now, and after each such event, until it returns a truthy value. Stores and
+   * returns that value, or null after the timeout.
+   */
+  readonly waitUntil: <T>(
+    name: string,
+    check: () => T,
+    types: AwaitedTypes,
+    subject: string,
+    options: ConditionOptions,
+  ) => Promise<Stored<Truthy<Awaited<T>>> | null>;
+  /**
+   * Runs a job as a child, and returns its output.
+   * @throws {ChildFailed} if it is discarded or cancelled.
+   */
+  readonly call: <Output = unknown, Input = unknown>(
+    name: string,
+    kind: ChildKind<Input>,
+    args: NoInfer<Input>,
+    options?: ChildOptions<Output>,
+  ) => Promise<Output>;
+  /** Runs a child for each of up to 100,000 items, and returns when all have ended. */
+  readonly map: <Output = unknown, Input = unknown>(
+    name: string,
+    kind: ChildKind<Input>,
+    items: Iterable<NoInfer<Input>>,
+    options?: ChildOptions<Output>,
+  ) => Promise<Children<Output>>;
 }
 
 /** Returns hidden methods that tell callers without types why a message has no steps. */
@@ -90,7 +184,7 @@ export function refusedSteps(reason: string): PropertyDescriptorMap {
   const value = () => {
     throw new TypeError(reason);
   };
-  const names = ["step", "sleep", "waitForEvent", "reportProgress"] satisfies (keyof Steps)[];
+  const names = ["step", "sleep", "waitForEvent", "waitUntil", "call", "map", "reportProgress"];
   const method = { value, writable: true, configurable: true };
   return Object.fromEntries(names.map((name) => [name, method]));
 }

@@ -10,6 +10,8 @@ import { Snooze, Suspended } from "./outcomes.js";
 import { validated } from "./payloads.js";
 import { runProgram } from "./program.js";
 import type { RunningDelivery } from "./running.js";
+import { Scope } from "./scope.js";
+import { retriedStep, type Verdict } from "./verdict.js";
 
 export interface EnqueuedJob {
   id: number;
@@ -31,7 +33,10 @@ export interface Run {
   name: string;
   message: Job | Delivery;
   output?: unknown;
-  /** A `Suspended` if the job sleeps or waits, whatever its handler did then. */
+  /**
+   * A `Suspended` if the job sleeps or waits, and the error of a step that will be tried again,
+   * whatever the handler did then.
+   */
   error?: unknown;
 }
 
@@ -74,17 +79,13 @@ export class Testing {
           runs.push({ name, message: each, ...own });
         }
       } else {
-        runs.push({ name, message, ...result });
+        const run = { name, message, ...result };
+        runs.push(run);
+        Scope.current()?.onVerdict((verdict) => noteSuspension(run, verdict));
       }
     });
-    const suspended = new Set(runs.filter(({ message }) => Reflect.get(message, "isSuspended")));
-    for (const run of suspended) {
-      delete run.output;
-      if (!(run.error instanceof Suspended)) run.error = new Suspended("the job is suspended");
-    }
-    const failed = runs.find(
-      (each) => "error" in each && !(each.error instanceof Snooze) && !suspended.has(each),
-    );
+
+    const failed = runs.find(hasFailed);
     if (failed && throwErrors) throw failed.error;
     return runs;
   }
@@ -114,4 +115,23 @@ export class Testing {
   async #list<T>(tx: Transaction, name: string): Promise<T[]> {
     return runExact(tx, `${quote(inside(this.#app).database.schema)}.${name}()`);
   }
+}
+
+/** Replaces the outcome of a run that a sleep, a wait or a step's failed attempt has ended. */
+function noteSuspension(run: Run, verdict: Verdict): void {
+  if (!isSuspended(run)) return;
+  delete run.output;
+
+  const failure = retriedStep(verdict);
+  if (failure) run.error = failure.error;
+  else if (!(run.error instanceof Suspended)) run.error = new Suspended("the job is suspended");
+}
+
+function hasFailed(run: Run): boolean {
+  if (run.error instanceof Suspended) return !isSuspended(run);
+  return "error" in run && !(run.error instanceof Snooze);
+}
+
+function isSuspended({ message }: Run): boolean {
+  return "isSuspended" in message && message.isSuspended === true;
 }

@@ -21,12 +21,15 @@ import {
 import type { Uses } from "./watched.js";
 
 const FRAMES_MAX = 200;
+const LOOKS_FOR_FAILURE = /(Step|Child)Failed/;
 
 export type Ending = { output: unknown } | { thrown: unknown };
 
 /** What an error would run on its way out of a handler. */
 export interface Path {
-  /** Where the innermost `catch` is that does not expect the error. */
+  /** Whether a `catch` would run that does not expect the error. */
+  isCaught: boolean;
+  /** Where the innermost such `catch` is, leaving out those that look for a step's failure. */
   caughtAt: string | undefined;
   /** Whether something would be freed, or might be. */
   hasCleanup: boolean;
@@ -62,15 +65,21 @@ export function pathOf(error: Error, used: Uses, handler: object, hasSettled: bo
 
   // A trace also ends at a `Promise.all` that another member has rejected.
   const isComplete = end >= 0 || (hasSettled && isCombinator(sites.at(-1)));
-  const path: Path = { caughtAt: undefined, hasCleanup: !isComplete };
+  const path: Path = { isCaught: false, caughtAt: undefined, hasCleanup: !isComplete };
 
   const expected = RegExp(error.name === "Suspended" ? "Suspended" : "Interrupted|[aA]borted");
   const add = (enclosure: Enclosure | undefined, site: NodeJS.CallSite | undefined) => {
     if (!enclosure || enclosure.hasCleanup) path.hasCleanup = true;
 
     for (const clause of enclosure?.catches ?? []) {
-      if (expected.test(clause) || FREES.test(clause)) path.hasCleanup = true;
-      else path.caughtAt ??= site ? `${site.getFileName()}:${site.getLineNumber()}` : "its call";
+      if (expected.test(clause) || FREES.test(clause)) {
+        path.hasCleanup = true;
+        continue;
+      }
+
+      path.isCaught = true;
+      if (LOOKS_FOR_FAILURE.test(clause)) continue;
+      path.caughtAt ??= site ? `${site.getFileName()}:${site.getLineNumber()}` : "its call";
     }
   };
 

@@ -5,8 +5,16 @@
 
 import { isError } from "./losses.js";
 import type { Delivery, Job } from "./messages.js";
-import { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
+import { Interrupted, Retry, Snooze, type StepFailed } from "./outcomes.js";
+import { isPermanent } from "./report.js";
 import type { Ending } from "./unwinding.js";
+
+/** A failed attempt of a step that has attempts of its own. */
+export interface StepFailure {
+  error: unknown;
+  /** What the handler gets for the last attempt. Any other attempt ends the run. */
+  stored?: StepFailed;
+}
 
 /** How a call stands when its job is answered, or when the worker gives up on it. */
 export interface Verdict {
@@ -17,6 +25,12 @@ export interface Verdict {
   interruption: Interrupted | undefined;
   /** Whether the interruption is the timeout. The others are no failures. */
   hasTimedOut: boolean;
+  stepFailures?: readonly StepFailure[] | undefined;
+}
+
+/** Returns the failure of a step that has ended the run, and will be tried again. */
+export function retriedStep({ stepFailures }: Verdict): StepFailure | undefined {
+  return stepFailures?.find(({ stored }) => !stored);
 }
 
 /** Returns the error with which a call has failed as a whole, if it has. */
@@ -25,7 +39,7 @@ export function failureOf(verdict: Verdict): { error: unknown } | undefined {
   if (!ending || "output" in ending || ending.thrown instanceof Snooze) return undefined;
 
   const error = ending.thrown;
-  const isChosen = error instanceof Retry || error instanceof Discard;
+  const isChosen = error instanceof Retry || isPermanent(error);
   if (!interruption || fault || isChosen) return { error };
   if (!hasTimedOut) return undefined;
 

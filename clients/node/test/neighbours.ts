@@ -1,7 +1,7 @@
 // A job's fate does not depend on the other jobs of its process.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import type { TestContext } from "node:test";
 import { PACKAGE, workshop } from "./processes.js";
 
 const SHOP = `
@@ -51,7 +51,7 @@ const SHOP = `
   process.on("SIGHUP", () => Promise.reject(new Error("the application's own")));
   await app.run({ graceMs: 600_000 });`;
 
-test("neighbours", async (t) => {
+export async function testNeighbours(t: TestContext): Promise<void> {
   const { write, start, enqueue, fate, db, rows } = await workshop(t);
   write("shop.mjs", SHOP);
 
@@ -119,4 +119,4 @@ test("neighbours", async (t) => {
     assert.match(await fate(breaks, "discarded"), /of breaks caused an uncaught exception/);
     assert.equal(await fate(healthy, "completed"), "1");
   });
-});
+}

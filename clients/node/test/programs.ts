@@ -41,7 +41,11 @@ class Writer {
   }
 
   #statement(place: Place): string {
-    const simple = [() => `await ${this.#step(place)};`, () => this.#pause(place)];
+    const simple = [
+      () => `await ${this.#step(place)};`,
+      () => this.#pause(place),
+      () => this.#failing(place),
+    ];
     const compound = [
       () => this.#loop(place),
       () => `if (await ${this.#step(place)}) {${this.block(place)}} else {${this.block(place)}}`,
@@ -71,7 +75,23 @@ class Writer {
     return this.#pick([
       `await job.sleep(${name}, 1000);`,
       `await job.waitForEvent(${name}, "never.recorded", "x", { timeoutMs: 1000 });`,
+      `await job.waitForEvent(${name}, ["a", "b.*"], "x", { timeoutMs: 1000 });`,
+      `await job.waitUntil(${name}, () => ${this.#random(2)}, "a", "x", { timeoutMs: 1000 });`,
+      `if (await job.call(${name}, "echo", 1)) await ${this.#step(place)};`,
+      `await (await job.map(${name}, "echo", [1, 2].filter((each) => each))).outputs();`,
     ]);
+  }
+
+  /** A step or child that fails. Where a `catch` can be, it compensates in a step. */
+  #failing(place: Place): string {
+    const name = this.#name(place);
+    const failing = (times: number) =>
+      `await job.step(${name}, () => world.failing(${name}, ${times}), { maxAttempts: 2 });`;
+    if (place.clause === "finally") return failing(1);
+
+    const child = `await job.call(${name}, "fails", 1);`;
+    const body = this.#pick([failing(1), failing(2), ...(place.mayWait ? [child] : [])]);
+    return `try {${body}} catch (error) { world.caught(error); await ${this.#step(place)}; }`;
   }
 
   #loop(place: Place): string {

@@ -91,6 +91,8 @@ const SHOP = `
     throw new TypeError("no address");
   });
   app.job("constant", twice, () => Promise.reject(constant));
+  app.job("step", twice, (job) =>
+    job.step("a", () => Promise.reject(constant), { maxAttempts: 2 }));
   app.job("reports", twice, () => {
     const error = new Error("reported by the handler");
     Sentry.captureException(error);
@@ -126,7 +128,16 @@ test("each failed attempt of an app reaches Sentry once", async (t) => {
 
   // One at a time, so that equal events follow each other.
   const ids = new Map<string, number>();
-  for (const kind of ["fails", "constant", "reports", "hooked", "times-out", "rejects", "throws"]) {
+  for (const kind of [
+    "fails",
+    "constant",
+    "step",
+    "reports",
+    "hooked",
+    "times-out",
+    "rejects",
+    "throws",
+  ]) {
     ids.set(kind, await enqueue(kind, { card: "secret" }));
     await fate(ids.get(kind) ?? 0, "discarded");
   }
@@ -160,6 +171,8 @@ test("each failed attempt of an app reaches Sentry once", async (t) => {
     "rejects 1 Error: lost",
     "reports 1 Error: reported by the handler",
     "reports 2 Error: reported by the handler",
+    "step 1 RangeError: always the same",
+    "step 2 RangeError: always the same",
     "throws 1 ReferenceError: assert is not defined",
     "times-out 1 Interrupted: it timed out",
   ]);

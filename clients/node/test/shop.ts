@@ -26,6 +26,17 @@ const followUp = app.job("follow-up", async ({ sleep, waitForEvent }) => {
   const second = await waitForEvent("second", added, "cart", { timeoutMs: 3_600_000 });
   return [first?.data, second];
 });
+const double = app.job<number>("double", (job) => 2 * job.arguments);
+const ship = app.job("ship", { backoff: [3_600_000] }, async (job) => {
+  try {
+    const weight = await job.call("weigh", double, 2);
+    return await job.step("send", () => Promise.reject(new RangeError(`${weight} kg`)), {
+      maxAttempts: 2,
+    });
+  } catch {
+    return "refunded";
+  }
+});
 
 const postrider = new Testing(app);
 beforeEach(() => postrider.reset());
@@ -87,4 +98,12 @@ test("sleeps and waits end with time and with events", async () => {
   assert.equal((await followUp.status(pool, id))?.waitsIn, "second");
   await postrider.advance(3_600_000);
   assert.deepEqual((await postrider.runDue()).at(-1)?.output, [5, null]);
+});
+
+test("children run, and a step's failed attempt is an error", async () => {
+  await ship.enqueue(pool);
+  await assert.rejects(postrider.runDue(), new RangeError("4 kg"));
+
+  await postrider.advance(4_000_000);
+  assert.equal((await postrider.runDue()).at(-1)?.output, "refunded");
 });

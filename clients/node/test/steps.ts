@@ -4,11 +4,9 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { z } from "zod";
 import {
   Interrupted,
   type Job,
-  Recorder,
   type RunningJob,
   type Stored,
   Suspended,
@@ -17,17 +15,8 @@ import {
 import { DRIVERS } from "./drivers.js";
 import { project } from "./project.js";
 import { until } from "./server.js";
-
-const HOUR = 3_600_000;
-const never = () => assert.fail("this step must not run");
-
-function gate() {
-  let open = () => {};
-  const opened = new Promise<void>((resolve) => {
-    open = resolve;
-  });
-  return { open, opened };
-}
+import { gate, HOUR, never, stepWorker } from "./step-worker.js";
+import { testAttempts, testChildren, testWaits } from "./workflows.js";
 
 // Programs build jobs for their own tests, so `Job` must get no required field.
 ({}) as Pick<
@@ -39,14 +28,10 @@ type Tree = string | Tree[] | { [key: string]: Tree };
 ({}) as Stored<{ tree: Tree; at: Date[] }> satisfies { tree: Tree; at: string[] };
 
 test("steps", async (t) => {
-  const { url, schema, db, app, rows, has, logged } = await project(t);
-  const recorder = new Recorder({ schema });
-  const packed = app.event("parcel.packed", { data: z.object({ day: z.coerce.date() }) });
-  const [finished, failed] = [app.event("import.finished"), app.event("work.failed")];
-  const handlers: ((job: RunningJob) => unknown)[] = [];
-  const policy = { backoff: "1ms", maxAttempts: 2, discardEvent: failed };
-  const work = app.job<number>("work", policy, (job) => handlers[job.arguments]?.(job));
-  const other = app.job("other", () => {});
+  const worker = await stepWorker(t);
+  const { url, db, app, recorder, rows, has, logged } = worker;
+  const { packed, finished, failed, work, other, start, status, waitsIn, ends } = worker;
+
   const added = app.event("item.added");
   app.subscription("single", added, { batch: 10 }, async ({ step, sleep, isLastAttempt }) => {
     await sleep("pause", 50);
@@ -60,17 +45,6 @@ test("steps", async (t) => {
     }
   });
   await app.start();
-
-  const start = async (handler: (job: RunningJob) => unknown, maxAttempts = 1) =>
-    (await work.enqueue(db, handlers.push(handler) - 1, { maxAttempts })).id;
-  const status = async (id: number) => (await work.status(db, id)) ?? assert.fail("no such job");
-  const waitsIn = (id: number, name: string) => until(async () => (await status(id)).waitsIn, name);
-  async function ends(id: number, state = "completed") {
-    await has(`select from job where id = ${id}`, []);
-    const ended = await status(id);
-    assert.equal(ended.state, state, `${ended.error}`);
-    return ended;
-  }
 
   await t.test("run once, and give JSON to every attempt", async () => {
     const seen: unknown[] = [];
@@ -141,7 +115,7 @@ test("steps", async (t) => {
   });
 
   await t.test("refuse mistakes, and the engine goes on", async () => {
-    const id = await start(async ({ step, sleep, waitForEvent, reportProgress }) => {
+    const id = await start(async ({ step, sleep, waitForEvent, waitUntil, reportProgress }) => {
       const timeoutMs = HOUR;
       const mistakes: [string, Promise<unknown>][] = [
         ["name", step(7 as never, never)],
@@ -154,6 +128,12 @@ test("steps", async (t) => {
         ["type", waitForEvent("f", undefined as never, "x", { timeoutMs })],
         ["subject", waitForEvent("g", packed, 7 as never, { timeoutMs })],
         ["since", waitForEvent("h", packed, "x", { timeoutMs, since: new Date(8e15) })],
+        ["maxAttempts", step("j", never, { maxAttempts: 1.5 })],
+        ["timeoutMs", step("k", never, { timeoutMs: 0 })],
+        ["type", waitForEvent("l", [], "x", { timeoutMs })],
+        ["filter", waitForEvent("m", packed, "x", { timeoutMs, filter: never as never })],
+        ["withoutTenant", waitForEvent("n", packed, "x", { timeoutMs, withoutTenant: 1 as never })],
+        ["check", waitUntil("o", true as never, packed, "x", { timeoutMs })],
         ["progress", reportProgress("x".repeat(2_000))],
       ];
       await assert.rejects(waitForEvent("i", "parcel.lost", "x", { timeoutMs }), /parcel\.lost/);
@@ -289,7 +269,9 @@ test("steps", async (t) => {
 
     // The sleep does not hide the failure.
     assert.match(`${(await ends(id, "discarded")).error}`, /must not run\n +in the step `fails`/);
-    assert.deepEqual(await rows(`select name from job_step where job_id = ${id}`), [["slow"]]);
+    assert.deepEqual(await rows(`select name from job_step where job_id = ${id} and name > ''`), [
+      ["slow"],
+    ]);
     for (const job of left) await assert.rejects(job.reportProgress(1), /handler has ended/);
   });
 
@@ -332,10 +314,11 @@ test("steps", async (t) => {
       unfinished: 0,
       ...counts,
     });
-    handlers.push(
+    const id = await start(
       async (job) => (await job.waitForEvent("all", finished, group, { timeoutMs: HOUR }))?.data,
+      1,
+      tenant,
     );
-    const { id } = await work.enqueue(db, handlers.length - 1, { tenant });
     await recorder.closeGroup(db, group, finished, { tenant });
     await until(async () => (await recorder.jobStatus(db, id, { tenant }))?.output, counts);
   });
@@ -352,6 +335,10 @@ test("steps", async (t) => {
       ["completed", null, 2],
     ]);
   });
+
+  await testAttempts(t, worker);
+  await testWaits(t, worker);
+  await testChildren(t, worker);
 });
 
 test("open and later requests end with a killed engine", async (t) => {

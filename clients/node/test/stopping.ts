@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { type TestContext, test } from "node:test";
+import type { TestContext } from "node:test";
 import { PACKAGE, workshop } from "./processes.js";
 import { until } from "./server.js";
 
@@ -47,7 +47,7 @@ const SHOP = `
 
 const childOf = (pid: number) => Number.parseInt(`${execFileSync("pgrep", ["-P", `${pid}`])}`, 10);
 
-test("a stop", async (t) => {
+export async function testStops(t: TestContext): Promise<void> {
   const { write, start, enqueue, fate } = await workshop(t);
   write("shop.mjs", SHOP);
 
@@ -130,4 +130,4 @@ test("a stop", async (t) => {
     assert.match(await worker.ends(), /^0: .*exiting, because the work of interrupted jobs/s);
     assert.equal(await fate(id, "pending"), "0");
   });
-});
+}

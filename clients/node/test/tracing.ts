@@ -17,7 +17,7 @@ import {
   type ReadableSpan,
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-node";
-import { Recorder, type RunningJob, Snooze, Worker } from "../src/index.js";
+import { type Received, Recorder, Retry, type RunningJob, Snooze, Worker } from "../src/index.js";
 import { withTrace } from "../src/opentelemetry.js";
 import { Testing } from "../src/testing.js";
 import { project } from "./project.js";
@@ -58,8 +58,8 @@ test("a trace", async (t) => {
 
   const { schema, db, app, has } = await project(t);
   const [testing, recorder] = [new Testing(app), new Recorder({ schema })];
-  const handlers: ((job: RunningJob) => unknown)[] = [];
-  const call = (job: RunningJob<number>) => handlers[job.arguments]?.(job);
+  const handlers: ((job: Received<RunningJob>) => unknown)[] = [];
+  const call = (job: Received<RunningJob<number>>) => handlers[job.arguments]?.(job);
   const work = app.job("work", { maxAttempts: 1 }, call);
   const hurried = app.job("hurried", { maxAttempts: 1, timeoutMs: 50 }, call);
   const [placed, viewed, unheard] = [
@@ -118,6 +118,17 @@ test("a trace", async (t) => {
       "messaging.message.id": `${id}`,
       "postrider.attempt": 1,
     });
+  });
+
+  await t.test("continues in a child, and shows the failed attempt of a step", async () => {
+    const fail = () => Promise.reject(new Retry("later", { delayMs: HOUR }));
+    const child = handlers.push((job) => job.step("flaky", fail, { maxAttempts: 2 })) - 1;
+    const parent = handlers.push((job) => job.call("child", work, child)) - 1;
+    await produce(() => work.enqueue(db, parent));
+
+    const both = await spans(2);
+    const inner = both.find((span) => span.attributes["error.type"] === "Retry");
+    assertContinues(inner, both.find((span) => span !== inner)?.spanContext());
   });
 
   await t.test("begins anew without a valid header", async () => {

@@ -1,7 +1,7 @@
 // A value arrives as it was sent, or is refused when it is sent.
 
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import type pg from "pg";
@@ -15,21 +15,31 @@ const IS_LONG = Boolean(process.env.POSTRIDER_TEST_LONG);
 const SEED = 20_270_101;
 
 type Handler = (job: RunningJob, db: pg.Pool) => unknown;
+type Project = Awaited<ReturnType<typeof project>>;
+/** Declares the handlers of a test, and returns the test. */
+type Declare = (own: Project) => () => Promise<void>;
+
+/** They share one worker, whose start costs more than most of them. */
+const workerTests: { name: string; declare: Declare }[] = [];
+
+function withWorker(name: string, declare: Declare): void {
+  workerTests.push({ name, declare });
+}
 
 function runs(quick: number) {
   return { seed: SEED, numRuns: IS_LONG ? quick * 20 : quick };
 }
 
-/** Starts an app whose jobs each call the function at the index in their arguments. */
-async function handling(t: TestContext, handlers: Handler[]) {
-  const { app, db, has } = await project(t);
+/** Declares a kind. The returned function runs one job with each handler, and gives their states. */
+function handling({ app, db, has }: Project, name: string, handlers: Handler[]) {
   const policy = { maxAttempts: 1 };
-  const kind = app.job<number>("call", policy, (job) => handlers[job.arguments]?.(job, db));
-  await app.start();
+  const kind = app.job<number>(name, policy, (job) => handlers[job.arguments]?.(job, db));
 
-  const jobs = await kind.enqueueMany(db, [...handlers.keys()]);
-  await has("select count(*)::int from job_history", [[jobs.length]]);
-  return Promise.all(jobs.map(({ id }) => kind.status(db, id)));
+  return async () => {
+    const jobs = await kind.enqueueMany(db, [...handlers.keys()]);
+    await has("select from job", []);
+    return Promise.all(jobs.map(({ id }) => kind.status(db, id)));
+  };
 }
 
 test("JSON is read as it was written, or is not written", () => {
@@ -40,86 +50,95 @@ test("JSON is read as it was written, or is not written", () => {
   fc.assert(property, runs(500));
 });
 
-test("arguments and payloads arrive as they were sent, or are refused", async (t) => {
-  const { app, db } = await project(t);
+withWorker("arguments and payloads arrive as they were sent, or are refused", ({ app, db }) => {
   const arrived = new Map<string, unknown>();
   const expected = new Map<string, unknown>();
 
   const type = app.event("value.sent");
   const kind = app.job("value", (job) => void arrived.set(`job ${job.key}`, job.arguments));
   app.subscription("values", type, ({ event }) => void arrived.set(event.subject, event.data));
-  await app.start();
 
-  const samples = fc.sample(anySample, runs(60));
-  for (const [index, { sent, arrives, isRefused }] of samples.entries()) {
-    const calls = [
-      () => kind.enqueue(db, sent, { key: `${index}` }),
-      () => type.record(db, `event ${index}`, sent),
-    ];
+  return async () => {
+    const samples = fc.sample(anySample, runs(60));
+    for (const [index, { sent, arrives, isRefused }] of samples.entries()) {
+      const calls = [
+        () => kind.enqueue(db, sent, { key: `${index}` }),
+        () => type.record(db, `event ${index}`, sent),
+      ];
 
-    for (const call of calls) await (isRefused ? assert.rejects(call, InvalidError) : call());
-    if (!isRefused) expected.set(`job ${index}`, arrives).set(`event ${index}`, arrives);
-  }
-
-  await until(() => arrived.size, expected.size);
-  assert.deepEqual(arrived, expected);
-});
-
-test("outputs, progress and the results of steps are the same on every run", async (t) => {
-  const { app, db, has } = await project(t);
-  const isStorable = ({ isRefused }: Sample) => !isRefused;
-  const samples = fc.sample(anySample.filter(isStorable), runs(30));
-  const results = samples.map((): unknown[] => []);
-  const fitsProgress = (value: unknown) => stringify(value).length < 200;
-
-  const kind = app.job<number>("value", { backoff: [1] }, async (job) => {
-    const { sent } = samples[job.arguments] as Sample;
-    results[job.arguments]?.push(await job.step("value", () => sent));
-    if (job.attempt === 1) throw new Error("once more");
-
-    if (fitsProgress(sent)) {
-      await job.reportProgress(sent);
-      results[job.arguments]?.push((await kind.status(db, job.id))?.progress);
+      for (const call of calls) await (isRefused ? assert.rejects(call, InvalidError) : call());
+      if (!isRefused) expected.set(`job ${index}`, arrives).set(`event ${index}`, arrives);
     }
-    return sent;
-  });
-  await app.start();
 
-  const jobs = await kind.enqueueMany(db, [...samples.keys()]);
-  await has("select count(*)::int from job_history", [[jobs.length]]);
-
-  for (const [index, { sent, arrives }] of samples.entries()) {
-    const status = await kind.status(db, jobs[index]?.id ?? 0);
-    assert.deepEqual(status?.output, arrives);
-    assert.deepEqual(results[index], Array(fitsProgress(sent) ? 3 : 2).fill(arrives));
-  }
+    await until(() => arrived.size, expected.size);
+    assert.deepEqual(arrived, expected);
+  };
 });
 
-test("a handler gets what its schema makes of the sent value, or it is refused", async (t) => {
-  const { app, db } = await project(t);
-  const models = fc.sample(anyModel, runs(60));
-  const arrived = new Map<number, unknown>();
-  const expected = new Map<number, unknown>();
+withWorker(
+  "outputs, progress and the results of steps are the same on every run",
+  ({ app, db, has }) => {
+    const isStorable = ({ isRefused }: Sample) => !isRefused;
+    const samples = fc.sample(anySample.filter(isStorable), runs(30));
+    const results = samples.map((): unknown[] => []);
+    const fitsProgress = (value: unknown) => stringify(value).length < 200;
 
-  // One kind for all models: the key of the payload chooses the model.
-  const fields = models.map(({ schema }, index) => [index, z.object({ value: schema }).optional()]);
-  const all: z.ZodType<Record<string, unknown>> = z.object(Object.fromEntries(fields));
-  const kind = app.job("model", { arguments: all }, (job) => {
-    for (const [index, value] of Object.entries(job.arguments)) arrived.set(Number(index), value);
-  });
-  await app.start();
+    const kind = app.job<number>("result", { backoff: [1] }, async (job) => {
+      const { sent } = samples[job.arguments] as Sample;
+      results[job.arguments]?.push(await job.step("value", () => sent));
+      if (job.attempt === 1) throw new Error("once more");
 
-  for (const [index, { schema, sent, isRefused }] of models.entries()) {
-    const enqueued = kind.enqueue(db, { [index]: { value: sent } });
-    await (isRefused ? assert.rejects(enqueued, InvalidError, `model ${index}`) : enqueued);
-    if (!isRefused) expected.set(index, { value: schema.parse(sent) });
-  }
+      if (fitsProgress(sent)) {
+        await job.reportProgress(sent);
+        results[job.arguments]?.push((await kind.status(db, job.id))?.progress);
+      }
+      return sent;
+    });
 
-  await until(() => arrived.size, expected.size);
-  assert.deepEqual(arrived, expected);
-});
+    return async () => {
+      const jobs = await kind.enqueueMany(db, [...samples.keys()]);
+      await has("select from job", []);
 
-test("text that `jsonb` refuses does not fail a job whose work is done", async (t) => {
+      for (const [index, { sent, arrives }] of samples.entries()) {
+        const status = await kind.status(db, jobs[index]?.id ?? 0);
+        assert.deepEqual(status?.output, arrives);
+        assert.deepEqual(results[index], Array(fitsProgress(sent) ? 3 : 2).fill(arrives));
+      }
+    };
+  },
+);
+
+withWorker(
+  "a handler gets what its schema makes of the sent value, or it is refused",
+  ({ app, db }) => {
+    const models = fc.sample(anyModel, runs(60));
+    const arrived = new Map<number, unknown>();
+    const expected = new Map<number, unknown>();
+
+    // One kind for all models: the key of the payload chooses the model.
+    const fields = models.map(({ schema }, index) => [
+      index,
+      z.object({ value: schema }).optional(),
+    ]);
+    const all: z.ZodType<Record<string, unknown>> = z.object(Object.fromEntries(fields));
+    const kind = app.job("model", { arguments: all }, (job) => {
+      for (const [index, value] of Object.entries(job.arguments)) arrived.set(Number(index), value);
+    });
+
+    return async () => {
+      for (const [index, { schema, sent, isRefused }] of models.entries()) {
+        const enqueued = kind.enqueue(db, { [index]: { value: sent } });
+        await (isRefused ? assert.rejects(enqueued, InvalidError, `model ${index}`) : enqueued);
+        if (!isRefused) expected.set(index, { value: schema.parse(sent) });
+      }
+
+      await until(() => arrived.size, expected.size);
+      assert.deepEqual(arrived, expected);
+    };
+  },
+);
+
+withWorker("text that `jsonb` refuses does not fail a job whose work is done", (own) => {
   async function completing(job: RunningJob, db: pg.Pool, output: unknown): Promise<void> {
     const tx = await db.connect();
     try {
@@ -137,23 +156,38 @@ test("text that `jsonb` refuses does not fail a job whose work is done", async (
     (job, db) => completing(job, db, [text]),
   ]);
 
-  for (const status of await handling(t, handlers)) {
-    assert.equal(status?.state, "completed", `${status?.error}`);
-  }
+  const run = handling(own, "text", handlers);
+
+  return async () => {
+    for (const status of await run()) {
+      assert.equal(status?.state, "completed", `${status?.error}`);
+    }
+  };
 });
 
-test("a step may return a response or errors", async (t) => {
-  const [status] = await handling(t, [
+withWorker("a step may return a response or errors", (own) => {
+  const run = handling(own, "response", [
     async ({ step }) => [
       await step("call", () => new Response("", { status: 201, statusText: "Created" })),
       await step("all", () => Promise.allSettled([Promise.reject(new RangeError("no"))])),
     ],
   ]);
 
-  assert.deepEqual(status?.output, [
-    { ok: true, status: 201, statusText: "Created" },
-    [{ status: "rejected", reason: { name: "RangeError", message: "no" } }],
-  ]);
+  return async () => {
+    const [status] = await run();
+    assert.deepEqual(status?.output, [
+      { ok: true, status: 201, statusText: "Created" },
+      [{ status: "rejected", reason: { name: "RangeError", message: "no" } }],
+    ]);
+  };
+});
+
+test("through a worker", async (t) => {
+  const own = await project(t);
+  const checks = workerTests.map(({ name, declare }) => ({ name, check: declare(own) }));
+  await own.app.start();
+
+  for (const { name, check } of checks) await t.test(name, check);
 });
 
 test("a payload is taken at the call, and a schema may be random", async () => {
