@@ -154,10 +154,11 @@ $$;
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
   select case when dry_run and deletes
-    then '{adopted,groups,skip,cancel,neighbours,finished,waits,copies}'::text[]
-      when dry_run then '{adopted,groups,skip,cancel,clear,neighbours,finished,waits,copies}'
-      else '{adopted,groups,skip,cancel,await,clear,await,neighbours,finished,waits,copies,orphans}'
-        end
+      then '{adopted,groups,skip,cancel}'::text[]
+      when dry_run then '{adopted,groups,skip,cancel,clear}'
+      else '{adopted,groups,skip,cancel,await,clear,await}' end
+    || '{neighbours,finished,waits,children,copies}'::text[]
+    || case when not dry_run then '{orphans}'::text[] end
     || case when deletes then '{delete,names}'::text[] end
 $$;
 
@@ -177,6 +178,7 @@ begin
     when 'neighbours' then select * into last, counts from {schema}.erase_neighbours(w, after);
     when 'finished' then select * into last, counts from {schema}.erase_finished(w, after);
     when 'waits' then select * into last, counts from {schema}.erase_waits(w, after);
+    when 'children' then select * into last, counts from {schema}.erase_children(w, after);
     when 'copies' then select * into last, counts from {schema}.erase_copies(w);
     when 'orphans' then select * into last from {schema}.erase_orphans(after);
     when 'names' then select * into last, counts from {schema}.erase_names(w);

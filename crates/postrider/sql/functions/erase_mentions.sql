@@ -42,15 +42,21 @@ create or replace function {schema}.mentions_sql(
     name, coalesce('t.' || key, 'null'), source,
     string_agg(format(case when a.atttypid = 'bytea'::regtype
       then '(%L, encode(t.%1$I, ''escape''))'
+      when (name, a.attname) = ('job_step', 'selection') then '(%L, t.selection ->> ''filter'')'
       when name = 'job_step' and not deletes
-        then '(%L, case when t.event_seq is null then t.output else t.output - '
-             '''{subject,key,tenant,type}''::text[] end::text)'
-      else '(%L, t.%1$I::text collate "default")' end, a.attname), ', '),
+        then '(%L, coalesce(%s.copied_event(t) - ''{subject,key,tenant,type}''::text[], '
+             't.output)::text)'
+      else '(%L, t.%1$I::text collate "default")' end, a.attname, {schema_literal}), ', '),
     coalesce('t.' || key || ' > $3 and t.' || key || ' <= $4', 'true'),
     case when name = 'job_attempt' then format('coalesce(coalesce(
         (select j.tenant from %1$s.job j where j.id = t.job_id),
         (select h.tenant from %1$s.job_history h where h.id = t.job_id limit 1)) = $2, true)',
           {schema_literal})
+      when name = 'group_member' then format('t.job_id > 0 and t.place is not null and coalesce(
+        (select g.tenant = $2 or $5 and g.tenant = '''' from %s.job_group g
+          where g.id = t.group_id), true)', {schema_literal})
+      when name = 'job_step' then format('($2 is null or $5 and t.tenant = ''''
+        or $2 in (t.tenant, %s.copied_event(t) ->> ''tenant''))', {schema_literal})
       when name = 'audit' then 't.target not like ''subscription/%/%/%'''
       when name = 'routing_history' then 'coalesce(t.settings ->> ''tenant'' = $2, true)'
       -- A row that could not be read has no tenant.
@@ -62,7 +68,7 @@ create or replace function {schema}.mentions_sql(
   where a.attrelid = source and a.attnum > 0 and not a.attisdropped
     and (a.attname in ('data', 'body', 'headers', 'arguments', 'output', 'error',
         'last_error', 'report', 'held_reason', 'filter_error', 'problem')
-          or (name, a.attname) = ('adoption_row', 'source')
+          or (name, a.attname) in (('adoption_row', 'source'), ('job_step', 'selection'))
       or deletes and (y.typcategory = 'S' or y.typname in ('jsonb', 'jsonpath', '_text'))
         -- Skips the columns that contain Postrider's own words, which a tenant may happen to be
         -- called.
@@ -72,7 +78,8 @@ create or replace function {schema}.mentions_sql(
           'phase', 'queue', 'login_secrets', 'oauth_client_auth',
           'result', 'role', 'schema_check', 'schema_name', 'scope', 'section', 'sink', 'source',
           'type', 'via')
-        and name not in ('migration', 'queue', 'source_outcome'))
+        and (name, a.attname) <> ('job_step', 'kind')
+        and name not in ('awaited_type', 'migration', 'queue', 'source_outcome'))
   having count(*) > 0
 $$;
 
@@ -95,7 +102,7 @@ begin
       select row_number() over (order by c.relname) as number, c.oid::regclass as id, k.key,
         {schema}.mentions_sql(c.oid, c.relname, k.key, deletes) as query
       from pg_class c, lateral (select case when c.relname = 'event' then 'seq'
-        when c.relname in ('job_attempt', 'job_step') then 'job_id'
+        when c.relname in ('job_attempt', 'job_step', 'group_member') then 'job_id'
         when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint', 'job_group')
           then 'id' end) k(key)
       where c.relnamespace = {schema_literal}::regnamespace and c.relkind in ('r', 'p')

@@ -88,6 +88,9 @@ begin
   ), of_finished as (
     update {schema}.job_history h set last_error = cleared
     where h.id = any(ids) and (h.id, h.last_error) in (table quoting)
+  ), of_children as (
+    update {schema}.group_member m set error = cleared
+    where m.job_id = any(ids) and m.job_id > 0 and (m.job_id, m.error) in (table quoting)
   ), of_keys as (
     update {schema}.lane l set held_reason = cleared, version = l.version + 1
     where l.held is not null and l.held_job_id = any(ids)

@@ -282,7 +282,7 @@ end
 $$;
 
 -- Clears or deletes the selected finished jobs, their attempts and steps, and the copies of their
--- errors. The error `[erased]` keeps a job from being retried.
+-- results. The error `[erased]` keeps a job from being retried.
 create or replace function {schema}.erase_finished(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -326,6 +326,7 @@ begin
       where a.job_id = any(ids);
   end if;
 
+  perform {schema}.clear_child_results(ids);
   delete from {schema}.job_step s where s.job_id = any(ids);
   delete from {schema}.endpoint_fanout f where f.job_id = any(ids);
   update {schema}.periodic p set last_error = null where p.last_job_id = any(ids);

@@ -1,6 +1,7 @@
 -- The parts of an erasure for steps and groups; `erase_rows.sql` explains their parameters.
 
 -- Ends the selected groups without an event, which cancelling their jobs would otherwise cause.
+-- Children cause none, so their group ends here only if it loses its name.
 create or replace function {schema}.erase_groups(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -9,35 +10,59 @@ declare
 begin
   select case count(*) when 2000 then max(g.id) end, array_agg(g.id) filter (
       where {schema}.is_selected(w, g.tenant, g.name, null, null, null)
-        and (deletes or g.finished_at is null))
+        and (deletes or g.finished_at is null and starts_with(g.type, 'postrider.') is not true))
     into last, ids
     from (select * from {schema}.job_group g where g.id > after order by g.id limit 2000) g;
+
   counts := jsonb_build_object('other_rows', cardinality(ids));
-  if not (w -> 'dry_run')::boolean then
-    update {schema}.job_group g set finished_at = coalesce(g.finished_at, now()),
-      name = case when deletes then 'erased-' || gen_random_uuid() else g.name end,
-      tenant = case when deletes then '' else g.tenant end
-    where g.id = any(ids);
+  if (w -> 'dry_run')::boolean then
+    return;
   end if;
+
+  -- A parent that the erasure spares must not wait for a group that it can no longer find.
+  insert into {schema}.wait_call (subject_hash)
+    select {schema}.subject_hash(g.tenant, g.type, g.name) from {schema}.job_group g
+    where g.id = any(ids) and g.type = 'postrider.children';
+
+  update {schema}.job_group g
+    set finished_at = coalesce(g.finished_at, now()),
+      name = case when deletes then 'erased-' || gen_random_uuid() else g.name end,
+      tenant = case when deletes then '' else g.tenant end,
+      type = case g.type when 'postrider.children' then 'postrider.orphans' else g.type end
+    where g.id = any(ids);
 end
 $$;
 
--- Clears the copies of selected events in the waits of any job, and deletes the steps of expired
--- jobs.
+-- Returns the copy of the event that ended a wait, or null for any other step.
+create or replace function {schema}.copied_event(s {schema}.job_step) returns jsonb
+  language sql immutable as $$
+  select case when s.kind is null and s.type is not null then s.output end
+$$;
+
+-- Clears the copies of selected events in the waits of any job, with the filters that matched them.
+-- Deletes the steps of expired jobs.
 create or replace function {schema}.erase_waits(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
   deletes boolean := w -> 'delete';
+  cleared jsonb := '{"data": null, "headers": {"postrider-erased": "true"}}'
+    || case when deletes then '{"subject": "erased", "key": "erased"}' else '{}' end::jsonb;
   ids bigint[];
   names text[];
 begin
   select s.job_id into last from {schema}.job_step s where s.job_id > after
   order by s.job_id offset 1999 limit 1;
-  select array_agg(s.job_id), array_agg(s.name) into ids, names from {schema}.job_step s
+  select array_agg(s.job_id), array_agg(s.name) into ids, names
+    from {schema}.job_step s, {schema}.copied_event(s) e(event)
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
       and (s.subject_hash is not null or s.subject <> 'erased')
-      and {schema}.is_selected(w, s.tenant, s.subject, s.output ->> 'key', s.output -> 'data', null)
-      and (deletes or not s.output -> 'headers' ? 'postrider-erased');
+      and s.kind is distinct from 'children'
+      and (deletes or not e.event -> 'headers' ? 'postrider-erased')
+      -- A tenant's job may have waited for an event without a tenant.
+      and exists (
+        select from (values (s.tenant), (e.event ->> 'tenant')) t(tenant)
+        where {schema}.is_selected(
+          w, t.tenant, s.subject, e.event ->> 'key', e.event -> 'data', null));
 
   counts := jsonb_build_object('other_rows', cardinality(ids));
   if (w -> 'dry_run')::boolean then
@@ -45,16 +70,55 @@ begin
   end if;
 
   update {schema}.job_step s
-    set output = s.output - '{body,content_type}'::text[]
-      || '{"data": null, "headers": {"postrider-erased": "true"}}'
-        || case when deletes then '{"subject": "erased", "key": "erased"}' else '{}' end::jsonb,
+    set output = coalesce(
+        {schema}.copied_event(s) - '{body,content_type}'::text[] || cleared, s.output),
       subject = case when deletes then 'erased' else s.subject end,
-      subject_hash = case when not deletes then s.subject_hash end
+      subject_hash = case when not deletes then s.subject_hash end,
+      selection = s.selection - 'filter',
+      -- A later wait must not continue a search whose filter is no longer known.
+      listed_up_to = null
     where s.job_id = any(ids) and (s.job_id, s.name) in (select * from unnest(ids, names));
 
   delete from {schema}.job_step s
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
       and (select true from {schema}.job j where j.id = s.job_id) is null
       and (select true from {schema}.job_history h where h.id = s.job_id limit 1) is null;
+end
+$$;
+
+-- Clears the results that are kept for the parents of these jobs. An output of null says nothing,
+-- so it stays, and the parent does not get a failure.
+create or replace function {schema}.clear_child_results(ids bigint[]) returns void
+  language sql as $$
+  update {schema}.group_member m
+  set error = null, output = case when m.output = 'null' then m.output end
+  where m.job_id = any(ids) and m.job_id > 0 and (m.error is not null or m.output <> 'null')
+$$;
+
+-- Clears results that outlive their child: those of a selected tenant, and outputs that contain the
+-- selected payload. Also clears those whose parent's step is gone. They could be anybody's, so they
+-- are not counted, or every check would come to find some.
+create or replace function {schema}.erase_children(w jsonb, after bigint,
+  out last bigint, out counts jsonb) language plpgsql as $$
+declare
+  selected bigint[];
+  orphans bigint[];
+begin
+  select m.job_id into last from {schema}.group_member m where m.job_id > after and m.job_id > 0
+    order by m.job_id offset 1999 limit 1;
+  select
+      array_agg(m.job_id)
+        filter (where {schema}.is_selected(w, g.tenant, null, null, m.output, null)),
+      array_agg(m.job_id) filter (where g.type = 'postrider.orphans')
+    into selected, orphans
+    from {schema}.group_member m
+    cross join lateral (select * from {schema}.job_group g where g.id = m.group_id limit 1) g
+    where m.job_id > after and m.job_id > 0 and m.job_id <= coalesce(last, 9223372036854775807)
+      and (m.error is not null or m.output <> 'null');
+
+  counts := jsonb_build_object('other_rows', cardinality(selected));
+  if not (w -> 'dry_run')::boolean then
+    perform {schema}.clear_child_results(selected || orphans);
+  end if;
 end
 $$;

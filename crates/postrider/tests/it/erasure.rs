@@ -1,6 +1,7 @@
 //! Erasure: what goes and what stays, with interruptions, running jobs and maintenance.
 
 mod markers;
+mod workflows;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -62,7 +63,7 @@ async fn an_erasure_that_stops_after_any_batch_is_finished_by_repeating_it() {
     // A payload is the hardest selection, because erasing destroys what it matches.
     let mut erasure = Erasure::default();
     erasure.payload = Some(Erasure::parse_payload(r#"{"id": 7}"#).unwrap());
-    for (delete, steps) in [(true, 13), (false, 11)] {
+    for (delete, steps) in [(true, 14), (false, 12)] {
         erasure.delete = delete;
         for stop_after in 1..steps {
             fixture.sql(CUSTOMERS).await;
@@ -83,7 +84,7 @@ async fn an_erasure_that_stops_after_any_batch_is_finished_by_repeating_it() {
     }
     let receipts = "select count(*) from postrider.audit where action = 'data.erase'
         and target ~ 'events: 2 .1 skipped., jobs: 2 .1 cancelled.'";
-    assert_eq!(fixture.count(receipts).await, 22);
+    assert_eq!(fixture.count(receipts).await, 24);
     for state in ["cancelled", "discarded"] {
         let job = format!(
             "select id from postrider.job_history
@@ -110,7 +111,7 @@ async fn an_erasure_deletes_only_the_events_whose_jobs_it_has_deleted() {
     let late = r#"begin; select postrider.record('a', 'late', '{"id": 7}')"#;
     writer.batch_execute(late).await.unwrap();
     // The first is about to delete its events, and the second has just cleared its own.
-    first.after = batches(&admin, &first, 11).await.next;
+    first.after = batches(&admin, &first, 12).await.next;
     assert_eq!(batches(&admin, &second, 6).await.receipt, None);
     writer.batch_execute("commit").await.unwrap();
 
