@@ -119,6 +119,7 @@ async fn the_layout_that_loses_events_is_refused_until_calls_are_routed() {
     let group = "select postrider.close_group('g', 'a.b', '7');
         select state || cancelled from postrider.group_status('g', '7')";
     assert_eq!(cluster.sql(0, group).await, "closed1");
+    assert_eq!(cluster.sql(0, "select postrider.cancel_group('g', '7')").await, "cancelled");
     cluster.refuses("select postrider.record('a.b', 's')", "tenant: is missing").await;
     cluster.refuses("select postrider.record('a.c', 's', tenant => '1')", "PR001").await;
     cluster.refuses("select postrider.record_many('{}')", "must be an array").await;

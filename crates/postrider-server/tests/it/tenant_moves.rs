@@ -5,6 +5,7 @@ mod guards;
 pub(crate) mod load;
 mod releasing;
 mod twins;
+mod workflows;
 
 use std::path::PathBuf;
 use std::time::Duration;

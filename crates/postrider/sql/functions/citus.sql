@@ -151,7 +151,7 @@ begin
     from (values
       ('record', 'return %s ->> 0'), ('lock_key', 'return %s ->> 0'),
         ('cancel_job', 'return %s ->> 0'),
-      ('close_group', 'perform %s'),
+      ('close_group', 'perform %s'), ('cancel_group', 'return %s ->> 0'),
       ('enqueue',
         'select * into job_id, result from jsonb_to_recordset(%s) r(job_id bigint, result text)'),
       ('record_many', 'return array(select (r.answer ->> 0)::uuid from %s r order by r.place)'),

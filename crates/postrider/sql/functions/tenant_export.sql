@@ -165,25 +165,49 @@ create or replace function {schema}.tenant_export_sources(plan jsonb) returns js
     where {schema}.tenant_moves(s.tenant, m.tenant, m.shard)))
 $$;
 
--- Returns the members of the tenant's groups among the next ones.
+-- Returns a group's member, with the result that is kept for its parent.
+create or replace function {schema}.tenant_member_row(b {schema}.group_member) returns jsonb
+  language sql stable as $$
+  select to_jsonb(b) || jsonb_build_object(
+    'output', b.output::text, 'error', {schema}.tenant_error(b.job_id, b.error))
+$$;
+
+-- Returns the members of the tenant's groups among the next ones, up to about 4 MB.
 create or replace function {schema}.tenant_member_rows(
   m {schema}.tenant_move, out last text, out pairs jsonb[])
   language plpgsql as $$
 declare
   after bigint[] := coalesce(m.after_key, '{0,0}');
+  member {schema}.group_member;
+  judged_group bigint;
+  is_moving boolean;
+  scanned integer := 0;
+  bytes bigint := 0;
+  copy jsonb;
 begin
-  with scanned as materialized (
+  pairs := '{}';
+  for member in
     select * from {schema}.group_member b where (b.group_id, b.job_id) > (after[1], after[2])
     order by b.group_id, b.job_id limit {schema}.tenant_rows_max()
-  ), moving as materialized (
-    select g.id from {schema}.job_group g
-    where g.id = any(array(select distinct s.group_id from scanned s))
-      and {schema}.tenant_moves(g.tenant, m.tenant, m.shard))
-  select (select array[s.group_id, s.job_id] from scanned s
-    order by 1 offset {schema}.tenant_rows_max() - 1),
-    array(select jsonb_build_array(null, s) from scanned s
-      where s.group_id = any(array(table moving)))
-  into last, pairs;
+  loop
+    if member.group_id is distinct from judged_group then
+      judged_group := member.group_id;
+      is_moving := (select {schema}.tenant_moves(g.tenant, m.tenant, m.shard)
+        from {schema}.job_group g where g.id = judged_group);
+    end if;
+
+    if is_moving then
+      copy := {schema}.tenant_member_row(member);
+      pairs := array_append(pairs, jsonb_build_array(null, copy));
+      bytes := bytes + pg_column_size(copy);
+    end if;
+
+    scanned := scanned + 1;
+    if scanned = {schema}.tenant_rows_max() or bytes > 4000000 then
+      last := array[member.group_id, member.job_id];
+      return;
+    end if;
+  end loop;
 end
 $$;
 
@@ -272,7 +296,7 @@ create or replace function {schema}.tenant_export(request jsonb) returns jsonb
   select jsonb_build_object('kind', request -> 'kind', 'rows', array(
     select case when request ->> 'kind' = 'group' and pair -> 1 <> 'null'
       then jsonb_set(pair, '{1,members}',
-        to_jsonb(array(select b from {schema}.group_member b
+        to_jsonb(array(select {schema}.tenant_member_row(b) from {schema}.group_member b
           where b.group_id = (pair ->> 0)::bigint))) else pair end
     from unnest({schema}.tenant_rows(request ->> 'kind',
       array(select jsonb_array_elements_text(request -> 'ids')::bigint))) pair))

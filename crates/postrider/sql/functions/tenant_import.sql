@@ -167,6 +167,37 @@ begin
 end
 $$;
 
+-- Inserts a step of the job `j`. Its lease and the position of its search mean nothing here, so an
+-- open wait searches from the start, and a condition is checked again.
+create or replace function {schema}.tenant_import_step(j {schema}.job, w {schema}.job_step)
+  returns void language plpgsql as $$
+declare
+  heard jsonb := {schema}.copied_event(w);
+begin
+  w.job_id := j.id;
+  w.lease_token := null;
+  w.listed_up_to := null;
+  w.search_seq := null;
+
+  -- An event without a tenant does not move, but must not count again when the job returns to it.
+  w.event_seq := {schema}.tenant_new_id('event', w.event_seq);
+  if w.event_seq is null and heard ->> 'tenant' = '' then
+    w.event_seq := (select e.seq from {schema}.event e
+      where e.id = (heard ->> 'id')::uuid and e.occurred_at = w.event_occurred_at limit 1);
+  end if;
+
+  -- The copy has lost the JSON null that stands for a timeout.
+  if w.kind = 'condition' and w.finished_at is not null then
+    w.output := coalesce(w.output, 'null');
+  end if;
+
+  insert into {schema}.job_step select w.*;
+  if j.state = 'pending' and w.finished_at is null and w.subject_hash is not null then
+    perform {schema}.await_types(w, greatest(w.due_at, now()));
+  end if;
+end
+$$;
+
 -- Inserts a job's attempts and steps, and names it in its event's fan-out.
 create or replace function {schema}.tenant_import_job_parts(j {schema}.job, copy jsonb) returns void
   language plpgsql as $$
@@ -189,13 +220,7 @@ begin
   end loop;
 
   for w in select * from jsonb_populate_recordset(null::{schema}.job_step, copy -> 'steps') loop
-    w.job_id := j.id;
-    w.event_seq := {schema}.tenant_new_id('event', w.event_seq);
-    w.listed_up_to := null;
-    insert into {schema}.job_step select w.*;
-    if j.state = 'pending' and w.finished_at is null and w.subject_hash is not null then
-      perform {schema}.await_type(w.type, greatest(w.due_at, now()));
-    end if;
+    perform {schema}.tenant_import_step(j, w);
   end loop;
 end
 $$;
@@ -259,15 +284,35 @@ begin
 end
 $$;
 
+-- Imports a member of the group with this new id.
 create or replace function {schema}.tenant_import_member(copy jsonb, group_id bigint) returns void
   language plpgsql as $$
 declare
-  b {schema}.group_member := jsonb_populate_record(null::{schema}.group_member, copy);
+  b {schema}.group_member := jsonb_populate_record(null::{schema}.group_member, copy - 'output');
 begin
   b.group_id := group_id;
   b.job_id := {schema}.tenant_job_id(b.job_id);
+  b.output := (copy ->> 'output')::jsonb;
   insert into {schema}.group_member select b.* where tenant_import_member.group_id is not null
     on conflict do nothing;
+  perform {schema}.tenant_resume_cancelling(group_id);
+end
+$$;
+
+-- Has engines go through a cancelled group again. The source may not have reached all its members,
+-- and the other database's part of a merged group has not been cancelled at all.
+create or replace function {schema}.tenant_resume_cancelling(group_id bigint) returns void
+  language plpgsql as $$
+declare
+  g {schema}.job_group;
+begin
+  select * into g from {schema}.job_group o
+    where o.id = group_id and o.cancelled_at is not null and o.finished_at is null
+    for no key update;
+  if found and g.cancel_from is distinct from 0 then
+    update {schema}.job_group u set cancel_from = 0 where u.id = g.id;
+    insert into {schema}.group_call (group_id) values (g.id);
+  end if;
 end
 $$;
 
@@ -289,13 +334,16 @@ begin
   delete from {schema}.group_member b where b.group_id = (select l.id from left_behind l);
 
   insert into {schema}.job_group as u (created_at, closed_at, finished_at, tenant, name,
-    type, counts)
-    values (g.created_at, g.closed_at, g.finished_at, g.tenant, g.name, g.type, g.counts)
+    type, counts, cancelled_at, is_detached)
+    values (g.created_at, g.closed_at, g.finished_at, g.tenant, g.name, g.type, g.counts,
+      g.cancelled_at, g.is_detached)
     on conflict (tenant, name) do update
       set closed_at = coalesce(u.closed_at, g.closed_at), type = coalesce(u.type, g.type),
+      cancelled_at = coalesce(u.cancelled_at, g.cancelled_at),
       finished_at = null, counts = null, awaited_job_id = null
     returning u.id into g.id;
 
+  perform {schema}.tenant_resume_cancelling(g.id);
   perform {schema}.tenant_import_member(b, g.id) from jsonb_array_elements(copy -> 'members') b;
   return g.id;
 end

@@ -90,6 +90,10 @@ begin
       select t.type from {schema}.event_type t, {schema}.setting s
       where t.exposure = 'internal' and t.schema is null and t.version = 1
         and t.type not like 'postrider.%' and (s.undeclared_types or t.type like 'incoming.%')),
+    'job_waiting_without_tenant', (
+      select w.job_id from {schema}.job_step w
+      where w.subject_hash is not null and w.finished_at is null and w.selection ? 'without_tenant'
+        and {schema}.tenant_moves(w.tenant, moving, shard) limit 1),
     'own_sources', array(select s.name from {schema}.source s
       where {schema}.tenant_moves(s.tenant, moving, shard)),
     'other_sources', array(select s.name from {schema}.source s

@@ -16,7 +16,7 @@ use postrider::{Database, Handle, Schema};
 use postrider_testkit::{by_tier, wait_until};
 
 use self::history::{Change, History, SUBJECTS};
-use self::witness::Witness;
+use self::witness::{WAITS_MAX, Witness};
 use super::{MASTER_KEY, Pair, sql};
 use crate::program::{PATIENCE, Program, Running, end};
 
@@ -288,9 +288,11 @@ impl Twins {
         let last_group = self.history.close_group();
         self.call(&last_group).await;
         self.settle().await;
-        self.stop_engines().await;
-        self.everywhere("select postrider.advance_time('2 days')").await;
-        self.settle().await;
+        for _ in 0..WAITS_MAX {
+            self.stop_engines().await;
+            self.everywhere("select postrider.advance_time('2 days')").await;
+            self.settle().await;
+        }
 
         self.witness.is_mended.store(true, SeqCst);
         for (tenant, home) in self.homes() {
@@ -328,6 +330,7 @@ impl Twins {
         }
         assert_eq!(seen, expected, "seed {seed}");
         assert!(seen.len() > 10, "seed {seed}: the history has reached only {seen:?}");
+        assert!(seen.contains_key("label"), "seed {seed}: the history has no parent");
         assert!(!format!("{seen:?}").contains("false"), "seed {seed}: a signature is wrong");
 
         let jobs = "select count(*) from postrider.job";

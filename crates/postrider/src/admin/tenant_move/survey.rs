@@ -20,6 +20,8 @@ struct Survey {
     paused: Vec<String>,
     /// The types that a relay would declare by itself.
     plain_types: Vec<String>,
+    /// A job of the tenant that also waits for events without a tenant, which do not move.
+    job_waiting_without_tenant: Option<i64>,
     own_sources: Vec<String>,
     other_sources: Vec<String>,
 }
@@ -47,6 +49,9 @@ pub(super) async fn prepare(moving: &TenantMove<'_>) -> Result<Vec<String>, Erro
     if !moving.allows_differences {
         check_declarations(differences, &here, &target.name)?;
         check_pauses(&here, &there, &target.name)?;
+        if moving.stage == MoveStage::New {
+            check_waits(&here, &source.name)?;
+        }
     }
     source.store.check_moving_secrets(&target.store, &plan.tenant, plan.shard).await?;
 
@@ -115,6 +120,12 @@ fn check_pauses(here: &Survey, there: &Survey, target: &str) -> Result<(), Error
     let Some(names) = list(here.paused.iter().filter(would_run)) else { return Ok(()) };
     let message = format!("these are paused, but would run in {target}: {names}");
     Err(conflict(message, "pause or resume them in both databases, or add --allow-differences"))
+}
+
+fn check_waits(here: &Survey, source: &str) -> Result<(), Error> {
+    let Some(job) = here.job_waiting_without_tenant else { return Ok(()) };
+    let message = format!("job {job} waits for events without a tenant, which stay in {source}");
+    Err(conflict(message, "send such events to both databases, and add --allow-differences"))
 }
 
 /// Lists the first names, or returns `None` if there are none.

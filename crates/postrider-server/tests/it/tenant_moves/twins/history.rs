@@ -71,7 +71,7 @@ impl History {
         };
         let unique = ", unique_by => '{order}'";
 
-        match self.random.below(16) {
+        match self.random.below(18) {
             0 | 1 => format!("record('entry.made', '{subject}', {data}, tenant => $tenant)"),
             2 | 3 => format!("record('order.paid', '{subject}', {data}, tenant => $tenant)"),
             4 | 5 => job("post", ""),
@@ -92,6 +92,7 @@ impl History {
                 "record_incoming(s.name, s.revision, '{number}', 'charged', '{subject}', {data},
                    null, null, '{{}}') from postrider.source s where s.name = $tenant"
             )),
+            15 | 16 => job("ship", ""),
             _ => match self.repeatable.len() as u64 {
                 0 => job("fulfil", ""),
                 known => self.repeatable[self.random.below(known) as usize].clone(),

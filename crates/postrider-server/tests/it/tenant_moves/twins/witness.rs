@@ -9,8 +9,8 @@ use axum::http::{HeaderMap, Uri};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use postrider::{
-    Backoff, Database, Delivery, Engine, EngineBuilder, HandlerError, Job, Kind, Lanes, OnFailure,
-    Policy, Subscription, Wait,
+    Backoff, Database, Delivery, Engine, EngineBuilder, HandlerError, Job, Kind, Lanes, NewJob,
+    OnFailure, Outcome, Policy, StepOptions, Subscription, Wait,
 };
 use ring::hmac;
 use serde_json::Value;
@@ -20,6 +20,11 @@ pub(super) type Seen = BTreeMap<String, Vec<String>>;
 
 /// Marks the recipients whose order is promised.
 const IN_ORDER: &str = "in order";
+
+/// How many timeouts and delays a job may have to outlast in a row.
+pub(super) const WAITS_MAX: usize = 3;
+
+const HOUR: Duration = Duration::from_secs(3600);
 
 #[derive(Default)]
 pub(super) struct Witness {
@@ -32,6 +37,25 @@ pub(super) struct Witness {
 
 fn number(data: &Value) -> u64 {
     data["number"].as_u64().unwrap_or(1)
+}
+
+/// A child, whose number decides whether it fails, and whether it has an output.
+async fn pack(job: Job<u64>) -> Result<Outcome, HandlerError> {
+    match job.arguments % 3 {
+        0 => Err(HandlerError::permanent("broken")),
+        1 => Ok(Outcome::Done(None)),
+        _ => Ok(Outcome::done_with(&job.arguments)?),
+    }
+}
+
+/// Returns the number of the first payment of a job's order that came after the job.
+async fn later_payment(database: &Database, job: &Job<Value>) -> Result<Option<i64>, HandlerError> {
+    let query = "select min((data -> 'number')::bigint) from postrider.event
+        where type = 'order.paid' and tenant = $1 and subject = $2
+          and data -> 'number' > $3::text::jsonb";
+    let after = number(&job.arguments).to_string();
+    let client = database.connect().await?;
+    Ok(client.query_one(query, &[&job.tenant, &job.key, &after]).await?.get(0))
 }
 
 impl Witness {
@@ -101,6 +125,13 @@ impl Witness {
         }
 
         let witness = Arc::clone(self);
+        let database = Database::new(url).unwrap();
+        let ship = kind("ship").policy(Policy { backoff, ..Policy::default() });
+        engine = engine
+            .handle(ship, move |job| Arc::clone(&witness).ship(job, database.clone()))
+            .handle(Kind::named("pack").unwrap(), pack);
+
+        let witness = Arc::clone(self);
         engine.handle(kind("fulfil"), move |job| Arc::clone(&witness).fulfil(job))
     }
 
@@ -133,6 +164,45 @@ impl Witness {
         Ok(())
     }
 
+    /// Uses up the attempts of a step, and waits for children, a condition and one of two types. It
+    /// reads the results of the children last, so that a move can come in between.
+    async fn ship(
+        self: Arc<Self>,
+        job: Job<Value>,
+        database: Database,
+    ) -> Result<(), HandlerError> {
+        let steps = job.steps();
+        let own = number(&job.arguments);
+        let order = job.arguments["order"].as_str().unwrap();
+
+        let print = async {
+            self.note(&job.tenant, "label".to_owned(), own.to_string());
+            Err::<(), _>(HandlerError::retry("no paper"))
+        };
+        let label = steps.run_with("label", StepOptions::new().max_attempts(2), print).await?;
+
+        let parcels = (own..own + 3).map(|parcel| {
+            let delay = if parcel.is_multiple_of(6) { HOUR } else { Duration::ZERO };
+            NewJob::new("pack").unwrap().arguments(&parcel).unwrap().key(order).delay(delay)
+        });
+        let mut children = steps.map::<Value>("parcels", Vec::from_iter(parcels)).await?;
+
+        let payments = Wait::new("order.paid", order, HOUR);
+        let paid = steps.wait_until("paid", payments, later_payment(&database, &job)).await?;
+
+        let news = Wait::any_of(["entry.made", "incoming.**"], order, HOUR);
+        let news = steps.wait("news", news.filter(format!("$.data.number > {}", own + 20))).await?;
+        let news = news.map(|event| number(&event.data().unwrap()));
+
+        let mut packed = Vec::new();
+        while let Some(result) = children.next().await? {
+            packed.push(result.map_err(|failure| failure.error));
+        }
+        let line = format!("{own} {label:?} {packed:?} {paid:?} {news:?}");
+        self.note(&job.tenant, "ship".to_owned(), line);
+        Ok(())
+    }
+
     /// Reserves once, and then waits for two payments.
     async fn fulfil(self: Arc<Self>, job: Job<Value>) -> Result<(), HandlerError> {
         let steps = job.steps();
@@ -145,7 +215,7 @@ impl Witness {
         let order = job.arguments["order"].as_str().unwrap();
         let mut payments = Vec::new();
         for name in ["first", "second"] {
-            let wait = Wait::new("order.paid", order, Duration::from_secs(3600));
+            let wait = Wait::new("order.paid", order, HOUR);
             let paid = steps.wait(name, wait).await?;
             payments.push(paid.map(|event| event.data::<Value>().unwrap()["number"].as_u64()));
         }
