@@ -2,7 +2,8 @@
 //!
 //! Each part gets a number and returns another, so that a wrong result changes all that follows.
 //! The whole program has the name `p` and gets 1. The first part inside another has its name with
-//! `a` appended, the second with `b`, and the second round of a loop with `c`.
+//! `a` appended, the second with `b`, and the second round of a loop with `c`. A child is a job
+//! of the same kind, whose arguments also have the `name` and the `input` of its part.
 //!
 //! The workers interpret programs. Drivers of other versions use them, so parts may only be added.
 
@@ -38,6 +39,19 @@ pub enum Part {
     Catch { first: Box<Part>, second: Box<Part> },
     /// `first`, and however that ends, `second`. Both get the number, and `first` returns one.
     Finally { first: Box<Part>, second: Box<Part> },
+    /// A wait for a type and a glob, whose filter passes over an earlier event `program.decoy`.
+    Either { value: String },
+    /// A wait until the driver answers a `check` with `done`. Its result is an array with `value`.
+    Until { value: String },
+    /// A step that fails both of its own attempts, which discards its job.
+    Failure,
+    /// `first`, a [`Part::Failure`], and `second` as the handler of that failure.
+    Compensate { first: Box<Part>, second: Box<Part> },
+    /// A part in a child.
+    Call { first: Box<Part> },
+    /// The children `first`, `second` and a [`Part::Failure`]. Returns the sum of each number times
+    /// its position, in which a failure counts as 1.
+    Map { first: Box<Part>, second: Box<Part> },
 }
 
 /// Returns the number that a step computes from its input.
@@ -88,8 +102,8 @@ impl Program {
 
         match part {
             Part::Step { value } => self.step(name, number, value),
-            Part::Sleep => number,
-            Part::Wait { value } => {
+            Part::Sleep | Part::Failure => number,
+            Part::Wait { value } | Part::Either { value } | Part::Until { value } => {
                 self.waits.push(name.into());
                 self.values.insert(name.into(), format!("[{value}]"));
                 number
@@ -98,7 +112,9 @@ impl Program {
                 self.step(&format!("{name} loser"), number, value);
                 self.step(name, number, value)
             }
-            Part::Sequence { first, second } | Part::Catch { first, second } => {
+            Part::Sequence { first, second }
+            | Part::Catch { first, second }
+            | Part::Compensate { first, second } => {
                 let number = self.perform(first, &a, number);
                 self.perform(second, &b, number)
             }
@@ -110,6 +126,10 @@ impl Program {
             Part::Branch { second, .. } => self.perform(second, &b, number),
             Part::Together { first, second } => {
                 self.perform(first, &a, number) + 2 * self.perform(second, &b, number)
+            }
+            Part::Call { first } => self.perform(first, &a, number),
+            Part::Map { first, second } => {
+                self.perform(first, &a, number) + 2 * self.perform(second, &b, number) + 3
             }
             Part::Finally { first, second } => {
                 self.perform(second, &b, number);
@@ -128,10 +148,12 @@ impl Program {
 
 fn generate(random: &mut Random, depth: u32, may_wait: bool) -> Box<Part> {
     if depth == 0 || random.one_in(2 * depth) {
-        return Box::new(match random.between(1, if may_wait { 6 } else { 4 }) {
+        return Box::new(match random.between(1, if may_wait { 8 } else { 4 }) {
             1..=3 => Part::Step { value: values::generate(random, Storage::Text) },
             4 => Part::Race { value: values::generate(random, Storage::Text) },
             5 => Part::Sleep,
+            6 => Part::Either { value: values::generate(random, Storage::Jsonb) },
+            7 => Part::Until { value: values::generate(random, Storage::Jsonb) },
             _ => Part::Wait { value: values::generate(random, Storage::Jsonb) },
         });
     }
@@ -142,12 +164,15 @@ fn generate(random: &mut Random, depth: u32, may_wait: bool) -> Box<Part> {
     let first = generate(random, depth - 1, may_wait && (!is_together || first_waits));
     let second = generate(random, depth - 1, may_wait && !(is_together && first_waits));
 
-    Box::new(match random.between(1, 5) {
+    Box::new(match random.between(1, if may_wait { 8 } else { 5 }) {
         _ if is_together => Part::Together { first, second },
         1 => Part::Sequence { first, second },
         2 => Part::Loop { first },
         3 => Part::Branch { first, second },
         4 => Part::Catch { first, second },
-        _ => Part::Finally { first, second },
+        5 => Part::Finally { first, second },
+        6 => Part::Compensate { first, second },
+        7 => Part::Call { first },
+        _ => Part::Map { first, second },
     })
 }

@@ -3,7 +3,16 @@
 import { once } from "node:events";
 
 /** @typedef {{ kind: string, value: string, first: Part, second: Part }} Part */
-/** @typedef {{ number: number, program: Part, value: unknown }} Arguments */
+/** @typedef {import("postrider-client").Received<import("postrider-client").RunningJob>} Job */
+
+/**
+ * @typedef {object} Arguments
+ * @property {number} number
+ * @property {Part} program
+ * @property {unknown} value
+ * @property {string} [name] The name of a child's part.
+ * @property {number} [input] The number that a child's part gets.
+ */
 
 /**
  * @typedef {object} Tools
@@ -11,6 +20,7 @@ import { once } from "node:events";
  * @property {(line: object, signal: AbortSignal) => Promise<string>} ask Also awaits the answer.
  * @property {(text: string) => unknown} parse
  * @property {(value: unknown) => string} stringify
+ * @property {typeof import("postrider-client").StepFailed} StepFailed
  */
 
 /** Longer than any run, so that no timeout makes up for a lost wake-up. */
@@ -22,7 +32,7 @@ class Declined extends Error {}
 /** One run of a program. */
 export class Run {
   /**
-   * @param {import("postrider-client").RunningJob} job
+   * @param {Job} job
    * @param {Tools} tools
    */
   constructor(job, tools) {
@@ -32,10 +42,10 @@ export class Run {
   }
 
   async interpret() {
-    const { program, value } = this.arguments;
+    const { program, value, name = "p", input = 1 } = this.arguments;
     this.got("arguments", value);
 
-    const result = await this.perform(program, "p", 1);
+    const result = await this.perform(program, name, input);
     await this.job.reportProgress([value]);
     return [result, value];
   }
@@ -57,8 +67,16 @@ export class Run {
         await this.job.sleep(name, 200);
         return number;
       case "wait":
-        await this.wait(name);
+        await this.wait(name, "program.awaited");
         return number;
+      case "either":
+        await this.wait(name, ["program.decoy", "*.awaited"], '$.type != "program.decoy"');
+        return number;
+      case "until":
+        await this.until(name, part.value);
+        return number;
+      case "failure":
+        return await this.fail(name);
       case "race":
         return await this.race(name, number, part.value);
       case "sequence":
@@ -82,6 +100,21 @@ export class Run {
           return await second(result);
         }
       }
+      case "compensate": {
+        const result = await first();
+        try {
+          return await this.fail(name);
+        } catch (error) {
+          if (!(error instanceof this.tools.StepFailed)) throw error;
+          return await second(result);
+        }
+      }
+      case "call": {
+        const child = this.child(part.first, `${name}a`, number);
+        return this.numberOf(await this.job.call(name, this.job.kind, child));
+      }
+      case "map":
+        return await this.map(part, name, number);
       case "finally":
         try {
           return await first();
@@ -140,10 +173,80 @@ export class Run {
   }
 
   /** @param {string} name */
-  async wait(name) {
-    const subject = `program:${this.arguments.number}:${name}`;
+  async fail(name) {
+    const decline = () => Promise.reject(new Declined("declined on purpose"));
+    return Number(await this.job.step(name, decline, { maxAttempts: 2 }));
+  }
+
+  /**
+   * @param {{ kind: string }} program
+   * @param {string} name
+   * @param {number} input
+   */
+  child(program, name, input) {
+    return { ...this.arguments, program, name, input };
+  }
+
+  /**
+   * Returns the number in a child's output, and tells the driver the value beside it.
+   *
+   * @param {unknown} output
+   */
+  numberOf(output) {
+    const [number, value] = /** @type {[number, unknown]} */ (output);
+    this.got("arguments", value);
+    return number;
+  }
+
+  /**
+   * @param {Part} part
+   * @param {string} name
+   * @param {number} number
+   */
+  async map(part, name, number) {
+    const parts = Object.entries({ a: part.first, b: part.second, c: { kind: "failure" } });
+    const items = parts.map(([letter, inner]) => this.child(inner, name + letter, number));
+
+    let sum = 0;
+    let position = 1;
+    for await (const result of await this.job.map(name, this.job.kind, items)) {
+      sum += position * (result instanceof this.tools.StepFailed ? 1 : this.numberOf(result));
+      position += 1;
+    }
+    return sum;
+  }
+
+  /** @param {string} name */
+  subject(name) {
+    return `program:${this.arguments.number}:${name}`;
+  }
+
+  /**
+   * @param {string} name
+   * @param {string} value
+   */
+  async until(name, value) {
+    const subject = this.subject(name);
+    const check = async () => {
+      const line = { program: this.arguments.number, check: subject };
+      const outcome = await this.tools.ask(line, this.job.signal);
+      this.job.signal.throwIfAborted();
+      if (outcome === "retry") throw new Error("the driver could not check");
+      return outcome === "done" && [this.tools.parse(value)];
+    };
+
     const options = { timeoutMs: WAIT_MS };
-    const event = await this.job.waitForEvent(name, "program.awaited", subject, options);
+    this.got(name, await this.job.waitUntil(name, check, "program.awaited", subject, options));
+  }
+
+  /**
+   * @param {string} name
+   * @param {string | string[]} types
+   * @param {string} [filter]
+   */
+  async wait(name, types, filter) {
+    const options = { timeoutMs: WAIT_MS, ...(filter && { filter }) };
+    const event = await this.job.waitForEvent(name, types, this.subject(name), options);
     this.got(name, event?.data ?? null);
   }
 

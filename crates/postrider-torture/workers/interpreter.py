@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any
 
-from postrider_client import Job, dumps, loads
+from postrider_client import ChildFailed, Job, StepFailed, dumps, loads
 
 # Longer than any run, so that no timeout makes up for a lost wake-up.
 WAIT_SECONDS = 24 * 3600
@@ -18,7 +18,7 @@ class DeclinedError(Exception):
 
 
 def decline() -> None:
-    raise DeclinedError
+    raise DeclinedError("declined on purpose")
 
 
 @dataclass
@@ -33,7 +33,9 @@ class Run:
         value = self.job.arguments["value"]
         self.got("arguments", value)
 
-        result = await self.perform(self.job.arguments["program"], "p", 1)
+        name = self.job.arguments.get("name", "p")
+        number = self.job.arguments.get("input", 1)
+        result = await self.perform(self.job.arguments["program"], name, number)
         await self.job.report_progress_async([value])
         return [result, value]
 
@@ -51,8 +53,16 @@ class Run:
                 await self.job.sleep_async(name, 0.2)
                 return number
             case "wait":
-                await self.wait(name)
+                await self.wait(name, "program.awaited")
                 return number
+            case "either":
+                await self.wait(name, ["program.decoy", "*.awaited"], '$.type != "program.decoy"')
+                return number
+            case "until":
+                await self.until(name, part["value"])
+                return number
+            case "failure":
+                return await self.fail(name)
             case "race":
                 return await self.race(name, number, part["value"])
             case "sequence":
@@ -71,6 +81,17 @@ class Run:
                     return int(await self.job.step_async(name, decline))
                 except DeclinedError:
                     return await second(number)
+            case "compensate":
+                number = await first(number)
+                try:
+                    return await self.fail(name)
+                except StepFailed:
+                    return await second(number)
+            case "call":
+                child = self.child(part["first"], f"{name}a", number)
+                return self.number_of(await self.job.call_async(name, self.job.kind, child))
+            case "map":
+                return await self.map(part, name, number)
             case "finally":
                 try:
                     return await first(number)
@@ -107,10 +128,48 @@ class Run:
         self.got(name, result)
         return int(result[0])
 
-    async def wait(self, name: str) -> None:
-        subject = f"program:{self.job.arguments['number']}:{name}"
+    async def fail(self, name: str) -> int:
+        return int(await self.job.step_async(name, decline, max_attempts=2))
+
+    def child(self, part: object, name: str, number: int) -> dict[str, object]:
+        return {**self.job.arguments, "program": part, "name": name, "input": number}
+
+    def number_of(self, output: list[Any]) -> int:
+        """Returns the number in a child's output, and tells the driver the value beside it."""
+        self.got("arguments", output[1])
+        return int(output[0])
+
+    async def map(self, part: dict[str, Any], name: str, number: int) -> int:
+        parts = {"a": part["first"], "b": part["second"], "c": {"kind": "failure"}}
+        items = [self.child(inner, name + letter, number) for letter, inner in parts.items()]
+        children = await self.job.map_async(name, self.job.kind, items)
+
+        numbers = [
+            1 if isinstance(result, ChildFailed) else self.number_of(result)
+            async for result in children
+        ]
+        return sum(position * each for position, each in enumerate(numbers, 1))
+
+    def subject(self, name: str) -> str:
+        return f"program:{self.job.arguments['number']}:{name}"
+
+    async def until(self, name: str, value: str) -> None:
+        subject = self.subject(name)
+
+        async def check() -> object:
+            outcome = await self.ask({"program": self.job.arguments["number"], "check": subject})
+            if outcome not in {"done", "snooze"}:
+                raise ConnectionError("the driver could not check")
+            return outcome == "done" and [loads(value)]
+
+        result = await self.job.wait_until_async(
+            name, check, "program.awaited", subject, timeout=WAIT_SECONDS
+        )
+        self.got(name, result)
+
+    async def wait(self, name: str, types: str | list[str], path: str | None = None) -> None:
         event = await self.job.wait_for_event_async(
-            name, "program.awaited", subject, timeout=WAIT_SECONDS
+            name, types, self.subject(name), timeout=WAIT_SECONDS, filter=path
         )
         self.got(name, event.data if event else None)
 

@@ -12,7 +12,7 @@ import { Run } from "./interpreter.mjs";
 
 const client = new URL("../../../clients/node/", import.meta.url);
 /** @type {typeof import("postrider-client")} */
-const { App, parse, Retry, Snooze, stringify } = await import(
+const { App, parse, Retry, Snooze, StepFailed, stringify } = await import(
   new URL("dist/index.js", client).href
 );
 /** @type {typeof import("pg")} */
@@ -98,10 +98,10 @@ async function attempt(message, subscription) {
   if (outcome !== "done") throw new Retry("failed on purpose");
 }
 
-/** @param {import("postrider-client").RunningJob} job */
+/** @param {import("./interpreter.mjs").Job} job */
 async function interpret(job) {
   setMaxListeners(0, job.signal);
-  return await new Run(job, { report, ask, parse, stringify }).interpret();
+  return await new Run(job, { report, ask, parse, stringify, StepFailed }).interpret();
 }
 
 /**

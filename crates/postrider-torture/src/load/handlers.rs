@@ -113,8 +113,10 @@ pub(crate) async fn serve(
 
         // The history is that of the main database. Steps and healthy jobs are judged by their
         // effects.
-        let is_recorded =
-            line["database"].is_null() && line["step"].is_null() && delivery.recipient != HEALTHY;
+        let is_recorded = line["database"].is_null()
+            && line["step"].is_null()
+            && line["check"].is_null()
+            && delivery.recipient != HEALTHY;
         let delivery = is_recorded.then_some(delivery);
         running.insert(call, delivery.clone());
         if let Some(delivery) = delivery {
@@ -126,6 +128,11 @@ pub(crate) async fn serve(
         spawn(async move {
             world.process(target).proxy.pass(Point::InHandler).await;
             if target.is_worker() {
+                // The pause follows a check, so that changes can commit before the suspension.
+                let outcome = match line["check"].as_str() {
+                    Some(subject) => programs::check(&world, subject).await,
+                    None => outcome,
+                };
                 pause(work_ms).await;
                 let answer = format!("{call} {outcome}\n");
                 // The worker may have been killed.

@@ -27,6 +27,7 @@ pub(crate) struct Starts(RefCell<BTreeMap<(u64, String), Micros>>);
 
 pub(super) async fn set_up(world: &World) -> Result {
     world.operate("types declare program.awaited").await?;
+    world.operate("types declare program.decoy").await?;
     world.postgres.run(include_str!("../sql/programs_setup.sql")).await.map(drop)
 }
 
@@ -52,6 +53,17 @@ pub(super) async fn finish(world: &World) -> Result {
     world.postgres.run("select torture.record_awaited(1)").await.map(drop)
 }
 
+/// Checks the condition about a subject for a worker, and returns the outcome of its call.
+pub(super) async fn check(world: &World, subject: &str) -> &'static str {
+    let sql = format!("select 1 from torture.awaited where subject = $s${subject}$s$");
+    world.journal.count("checked", "condition", 1);
+    match world.postgres.run(&sql).await {
+        Ok(rows) if rows.is_empty() => "done",
+        Ok(_) => "snooze",
+        Err(_) => "retry",
+    }
+}
+
 /// Judges a worker's line about a program: a value that it got, or the start of a step.
 pub(super) fn judge_line(world: &World, by: &str, number: u64, line: &Value) {
     let program = Program::new(world.plan.seed, number);
@@ -60,7 +72,7 @@ pub(super) fn judge_line(world: &World, by: &str, number: u64, line: &Value) {
         return judge_value(world, &program, &format!("program {number} in {by}"), name, value);
     }
 
-    let name = line["step"].as_str().unwrap_or_default();
+    let Some(name) = line["step"].as_str() else { return };
     let input = &line["input"];
     let step = format!("step `{name}` of program {number}");
     let earlier = world.starts.0.borrow_mut().insert((number, name.into()), now());

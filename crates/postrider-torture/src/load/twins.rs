@@ -136,7 +136,8 @@ impl History {
     /// A job waits for two instalments, a parcel and a group, each of which may come before it.
     fn plan_order(&mut self) {
         let order = format!("order:{}", self.number());
-        let arguments = json!({ "subject": order, "waits": [PAID, PAID, PACKED, JOINED] });
+        let waits = [PAID, "*.paid", PACKED, JOINED];
+        let arguments = json!({ "subject": order, "waits": waits, "child": JOBS });
         self.plan_later(&enqueue(WAITER, &arguments, json!({})));
 
         for event_type in [PAID, PAID, PACKED] {

@@ -3,7 +3,7 @@ set role owner;
 
 create table torture.program (number bigint primary key, job_id bigint not null);
 
--- The events that programs wait for, until they are recorded.
+-- The events that programs wait for, until they are recorded. A condition holds once its row is gone.
 create table torture.awaited (subject text not null, data jsonb not null);
 
 -- Records each of those events with this chance, so that some come before their waits and some after.
@@ -16,5 +16,6 @@ $$;
 create function torture.start_program(arguments jsonb, events jsonb) returns bigint language sql as $$
   insert into torture.program select (arguments ->> 'number')::bigint, job_id from postrider.enqueue('programs', arguments);
   insert into torture.awaited select key, value::jsonb from jsonb_each_text(events);
+  select postrider.record('program.decoy', key) from jsonb_each_text(events);
   select torture.record_awaited(0.5);
 $$;

@@ -2,7 +2,7 @@
 
 use std::pin::{Pin, pin};
 
-use postrider::{HandlerError, Job, Outcome, Steps, Wait};
+use postrider::{HandlerError, Job, NewJob, Outcome, StepFailed, StepOptions, Steps, Wait};
 use postrider_torture::{Part, next_number};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -16,26 +16,34 @@ const DECLINED: &str = "declined on purpose";
 
 type Number = Result<u32, HandlerError>;
 
-/// The arguments of a job.
-#[derive(Deserialize)]
-pub(super) struct Arguments {
+/// The output of a job: its number, and the value from its arguments.
+type Output = (u32, Box<RawValue>);
+
+/// The arguments of a job. Only a child has a `name` and an `input`.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Arguments<P = Part> {
     number: u64,
-    program: Part,
+    program: P,
     value: Box<RawValue>,
+    name: Option<String>,
+    input: Option<u32>,
 }
 
 /// One run of a program.
 struct Run<'a> {
     program: u64,
+    kind: &'a str,
+    value: &'a RawValue,
     steps: &'a Steps,
 }
 
 pub(super) async fn interpret(job: Job<Arguments>) -> Result<Outcome, HandlerError> {
-    let Arguments { number, program, value } = &job.arguments;
-    let run = Run { program: *number, steps: job.steps() };
+    let Arguments { number, program, value, name, input } = &job.arguments;
+    let run = Run { program: *number, kind: &job.kind, value, steps: job.steps() };
     run.got("arguments", value)?;
 
-    let result = run.perform(program, "p".into(), 1).await?;
+    let name = name.as_deref().unwrap_or("p");
+    let result = run.perform(program, name.into(), input.unwrap_or(1)).await?;
     job.steps().report_progress(&[value]).await?;
     Ok(Outcome::done_with(&(result, value))?)
 }
@@ -52,7 +60,10 @@ impl Run<'_> {
             match part {
                 Part::Step { value } => self.step(&name, number, value, None).await,
                 Part::Sleep => self.steps.sleep(&name, PAUSE).await.map(|()| number),
-                Part::Wait { .. } => self.wait(&name).await.map(|()| number),
+                Part::Wait { .. } => self.wait(&name, self.awaited(&name)).await.map(|()| number),
+                Part::Either { .. } => self.wait(&name, self.either(&name)).await.map(|()| number),
+                Part::Until { value } => Box::pin(self.until(&name, value)).await.map(|()| number),
+                Part::Failure => Ok(self.fail(&name).await??),
                 Part::Race { value } => Box::pin(self.race(&name, number, value)).await,
                 Part::Sequence { first, second } => {
                     self.perform(second, b, self.perform(first, a, number).await?).await
@@ -76,6 +87,23 @@ impl Run<'_> {
                         other => return other,
                     }
                     self.perform(second, b, number).await
+                }
+                Part::Compensate { first, second } => {
+                    let number = self.perform(first, a, number).await?;
+                    match self.fail(&name).await? {
+                        Err(failure) if failure.attempts == 2 => {
+                            self.perform(second, b, number).await
+                        }
+                        other => Ok(other?),
+                    }
+                }
+                Part::Call { first } => {
+                    let child = self.child(first, a, number)?;
+                    self.number_of(&self.steps.call(&name, child).await??)
+                }
+                Part::Map { first, second } => {
+                    let parts = [(&**first, a), (&**second, b), (&Part::Failure, c)];
+                    Box::pin(self.map(&name, parts, number)).await
                 }
                 Part::Finally { first, second } => {
                     let result = self.perform(first, a, number).await;
@@ -113,10 +141,69 @@ impl Run<'_> {
         self.got(name, &result).map(|()| result.0)
     }
 
-    async fn wait(&self, name: &str) -> Result<(), HandlerError> {
-        let subject = format!("program:{}:{name}", self.program);
-        let event =
-            self.steps.wait(name, Wait::new("program.awaited", subject, WAIT_LIMIT)).await?;
+    async fn fail(&self, name: &str) -> Result<Result<u32, StepFailed>, HandlerError> {
+        let options = StepOptions::new().max_attempts(2);
+        Box::pin(self.steps.run_with(name, options, async { Err(DECLINED.into()) })).await
+    }
+
+    fn child(&self, part: &Part, name: String, input: u32) -> Result<NewJob, HandlerError> {
+        let arguments = Arguments {
+            number: self.program,
+            program: part,
+            value: self.value.to_owned(),
+            name: Some(name),
+            input: Some(input),
+        };
+        Ok(NewJob::new(self.kind)?.arguments(&arguments)?)
+    }
+
+    /// Returns the number in a child's output, and tells the driver the value beside it.
+    fn number_of(&self, (number, value): &Output) -> Number {
+        self.got("arguments", value).map(|()| *number)
+    }
+
+    async fn map(&self, name: &str, parts: [(&Part, String); 3], number: u32) -> Number {
+        let mut jobs = Vec::new();
+        for (part, name) in parts {
+            jobs.push(self.child(part, name, number)?);
+        }
+        let mut children = self.steps.map(name, jobs).await?;
+
+        let mut sum = 0;
+        let mut position = 1;
+        while let Some(result) = children.next().await? {
+            sum += position * result.map_or(Ok(1), |output| self.number_of(&output))?;
+            position += 1;
+        }
+        Ok(sum)
+    }
+
+    fn subject(&self, name: &str) -> String {
+        format!("program:{}:{name}", self.program)
+    }
+
+    fn awaited(&self, name: &str) -> Wait {
+        Wait::new("program.awaited", self.subject(name), WAIT_LIMIT)
+    }
+
+    fn either(&self, name: &str) -> Wait {
+        Wait::any_of(["program.decoy", "*.awaited"], self.subject(name), WAIT_LIMIT)
+            .filter(r#"$.type != "program.decoy""#)
+    }
+
+    async fn until(&self, name: &str, value: &str) -> Result<(), HandlerError> {
+        let check = async {
+            match attempt(json!({ "program": self.program, "check": self.subject(name) })).await {
+                Outcome::Done(_) => Ok(Some([RawValue::from_string(value.to_owned())?])),
+                Outcome::Snooze(_) => Ok(None),
+                _ => Err("the driver could not check".into()),
+            }
+        };
+        self.got(name, &self.steps.wait_until(name, self.awaited(name), check).await?)
+    }
+
+    async fn wait(&self, name: &str, wait: Wait) -> Result<(), HandlerError> {
+        let event = self.steps.wait(name, wait).await?;
         self.got(name, &event.map(|event| event.data::<Box<RawValue>>()).transpose()?)
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use postrider::{HandlerError, Job, Outcome, Wait};
+use postrider::{HandlerError, Job, NewJob, Outcome, Wait};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -16,16 +16,23 @@ const SLEEP: Duration = Duration::from_secs(1);
 #[derive(Deserialize)]
 struct Arguments {
     subject: String,
-    /// The type of each wait.
+    /// The type or glob of each wait.
     waits: Vec<String>,
+    /// The kind of a child to call.
+    child: Option<String>,
 }
 
-/// Runs a step, a sleep, and then each wait with a step after it.
+/// Runs a step, a sleep, a child, and then each wait with a step after it.
 pub(super) async fn wait_for_all(job: Job<Box<RawValue>>) -> Result<(), HandlerError> {
-    let Arguments { subject, waits } = serde_json::from_str(job.arguments.get())?;
+    let Arguments { subject, waits, child } = serde_json::from_str(job.arguments.get())?;
     let steps = job.steps();
     steps.run("begin", tell_driver(&job, format!("{subject} begins"))).await?;
     steps.sleep("sleep", SLEEP).await?;
+
+    if let Some(kind) = child {
+        let arguments = json!({ "label": format!("the child of {subject}") });
+        steps.call::<()>("child", NewJob::new(kind)?.arguments(&arguments)?.delay(SLEEP)).await??;
+    }
 
     for (number, event_type) in (1..).zip(&waits) {
         let wait = Wait::new(event_type, &subject, WAIT_LIMIT);
