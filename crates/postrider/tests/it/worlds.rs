@@ -102,6 +102,18 @@ async fn a_wait_loses_no_event() {
 
 #[tokio::test]
 #[ignore = "full tier: takes long"]
+async fn a_wait_for_a_condition_misses_no_change() {
+    check("condition").await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: takes long"]
+async fn a_parent_is_woken_with_the_results_of_its_children() {
+    check("children").await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn a_group_finishes_once_and_after_all_its_jobs() {
     check("group").await;
 }
