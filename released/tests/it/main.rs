@@ -5,6 +5,7 @@
 
 mod api;
 mod batches;
+mod children;
 mod contract;
 mod custom_sinks;
 mod data;
