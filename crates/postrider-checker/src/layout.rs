@@ -6,9 +6,13 @@ use crate::{Database, Error};
 
 const HAS_BATCHES: &str = include_str!("../sql/has_batches.sql");
 const HAS_STEPS: &str = include_str!("../sql/has_steps.sql");
+const HAS_STEP_KINDS: &str = include_str!("../sql/has_step_kinds.sql");
+const HEARS: &str = include_str!("../sql/hears.sql");
 const GROUP_EVENTS: &str = include_str!("../sql/group_events.sql");
 const EACH_JOB: &str = include_str!("../sql/each_job.sql");
 const EACH_ROW: &str = "(select id as row_id, * from {schema}.{table})";
+const PLAIN_STEPS: &str =
+    "(select *, null::text as kind, null::jsonb as selection from {schema}.job_step)";
 
 /// The columns of both tables that are the same for all jobs of a batch, as far as queries need
 /// them.
@@ -19,6 +23,7 @@ const SHARED: &str = "subscription_id, state, origin, key, arguments, attempt, c
 pub(crate) struct Layout {
     pub(crate) has_batches: bool,
     pub(crate) has_steps: bool,
+    has_step_kinds: bool,
 }
 
 impl Layout {
@@ -26,12 +31,14 @@ impl Layout {
         Ok(Self {
             has_batches: !database.query(HAS_BATCHES, &[]).await?.is_empty(),
             has_steps: !database.query(HAS_STEPS, &[]).await?.is_empty(),
+            has_step_kinds: !database.query(HAS_STEP_KINDS, &[]).await?.is_empty(),
         })
     }
 
     /// Replaces `{jobs}` and `{history}` with tables that have a row for each job, and
     /// `{batch_max}` and `{batch_size}` with those columns or null. `{group_events}` becomes a
-    /// table of finished groups.
+    /// table of finished groups, `{steps}` a table of steps with a `kind` and a `selection`, and
+    /// `{hears}` the condition of `hears.sql`.
     pub(crate) fn fill(self, template: &str) -> String {
         let jobs = |table, columns| {
             let query = if self.has_batches { EACH_JOB } else { EACH_ROW };
@@ -43,6 +50,8 @@ impl Layout {
             column("batch_max"),
             column("batch_size"),
             ("group_events", GROUP_EVENTS),
+            ("steps", if self.has_step_kinds { "{schema}.job_step" } else { PLAIN_STEPS }),
+            ("hears", HEARS),
             (
                 "jobs",
                 &jobs(

@@ -43,8 +43,9 @@ const BATCH_CHECKS: [(Rule, &str, &str); 3] = checks![
 ];
 
 /// The further checks of a schema with steps and groups.
-const STEP_CHECKS: [(Rule, &str, &str); 7] = checks![
+const STEP_CHECKS: [(Rule, &str, &str); 8] = checks![
     Lost "wait_is_woken" "that no wake-up was lost",
+    Lost "parent_is_woken" "that parents go on after their children",
     Lost "group_has_event" "the events and counts of finished groups",
     Phantom "wait_has_its_event" "the events that ended waits",
     Duplicate "wait_event_is_single" "that an event counts once for each waiting job",

@@ -91,6 +91,15 @@ async fn lists_alerts_and_the_doctor_report_the_same_concerns() {
     let all = concerns(&admin).await;
     assert_eq!(all[0].found, "pulled: jobs have been due for 3 h, but no client pulls them");
     assert_eq!(all.len(), expected.len());
+
+    // A step's own failures use up none of its job's attempts.
+    let step = "update job set attempts_before = 3 where attempt = 3;
+        insert into job_step (job_id, name, tenant, kind, started_at, due_at, check_at, failures)
+        select id, 's', '', 'failure', now(), now(), now(), 2 from job where attempt = 3";
+    fixture.sql(step).await;
+    assert_eq!(concerns(&admin).await.len(), expected.len() - 1);
+    fixture.sql("update job_step set failures = 3").await;
+    assert_eq!(concerns(&admin).await.len(), expected.len());
     engine.shutdown().await;
 }
 

@@ -70,3 +70,30 @@ async fn wake_ups_under_way_and_expired_or_erased_events_are_no_damage() {
         expect(&program.run(&["check", "--json"]).await.json(), &[]);
     }
 }
+
+#[tokio::test]
+async fn the_checker_and_the_doctor_find_lost_wake_ups_of_selections_conditions_and_parents() {
+    let program = Program::migrated().await;
+    program.ok(&["jobs", "declare", "k"]).await;
+    let after = async |sql: &str, findings: &[(&str, &str)], diagnosis: &str| {
+        program.client.batch_execute(sql).await.expect(sql);
+        expect(&program.run(&["check", "--json"]).await.json(), findings);
+
+        let report = program.run(&["doctor", "--json"]).await.out;
+        assert!(report.contains(diagnosis), "{report}");
+    };
+
+    let healthy = "no check for awaited events is overdue";
+    after(include_str!("wake_ups.sql"), &[], healthy).await;
+
+    let under_way = "call pg_temp.pay('acme', '2');
+        select list_fanned_events(), cancel_job(5, 'acme'), finish_groups(0)";
+    after(under_way, &[], healthy).await;
+
+    let lost = [
+        ("lost", "job 1 still waits for event 2"),
+        ("lost", "job 2 still waits for event 2"),
+        ("lost", "job 3 still waits for children"),
+    ];
+    after("delete from wait_call", &lost, "of a wait: job 1, job 2, job 3, job 4").await;
+}

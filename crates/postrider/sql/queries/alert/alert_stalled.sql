@@ -133,7 +133,7 @@ stalled as (
       from generate_series(1, 4) p(priority)
       cross join lateral (
         (
-          select j.id, j.created_at, j.due_at, j.last_error, j.unreached_since,
+          select j.id, j.created_at, j.due_at, j.last_error, j.unreached_since, j.attempt,
             j.attempt - coalesce(j.attempts_before, 0) as failures
           from {schema}.job j
           where j.subscription_id = s.id
@@ -147,7 +147,7 @@ stalled as (
         select j.*
         from unnest('{0,1 minute,10 minutes}'::interval[]) ahead
         cross join lateral (
-          select j.id, j.created_at, j.due_at, j.last_error, j.unreached_since,
+          select j.id, j.created_at, j.due_at, j.last_error, j.unreached_since, j.attempt,
             j.attempt - coalesce(j.attempts_before, 0)
           from {schema}.job j
           where j.subscription_id = s.id
@@ -156,7 +156,14 @@ stalled as (
           order by j.due_at, j.id limit 20
         ) j
       ) j
-      where j.failures >= 3
+      where j.attempt >= 3
+        -- A step with attempts of its own counts its failures itself.
+        and (j.failures >= 3 or (
+          select true
+          from {schema}.job_step x
+          where x.job_id = j.id and x.finished_at is null and x.failures >= 3
+          limit 1
+        ))
         and j.unreached_since is null
         and (
           select true

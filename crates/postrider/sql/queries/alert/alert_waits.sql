@@ -3,8 +3,8 @@
 -- of 20 each that are not known to be busy.
 --
 -- Parameters:
---   :includes_uncalled  boolean  whether to include the closed groups without a call, and the
---                                groups that have been open for a day
+--   :includes_uncalled  boolean  whether to include the waits and closed groups without a call,
+--                                and the groups that have been open for a day
 --   :members_max        bigint   the maximum number of members to read in each group
 --
 -- Indexes: job_group_closed, job_group_unfinished, and the primary keys of the other tables. Always
@@ -103,6 +103,7 @@ select
       )
     ) * 1000
   )::bigint as overdue_ms,
+  array(select id from {schema}.unwoken_jobs() id where :includes_uncalled order by id) as unwoken,
   array(select id from judged where verdict = 'idle' and is_closed order by id) as closed,
   array(select id from judged where verdict = 'idle' and not is_closed order by id) as open,
   (select count(*) > 1000 from unfinished)

@@ -10,6 +10,11 @@ use crate::model::group::Stalls;
 pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
     let run_engine = ConcernKind::StalledWaits.advice();
     let mut findings = vec![match stalls.overdue_ms {
+        None if !stalls.unwoken.is_empty() => {
+            let names = Vec::from_iter(stalls.unwoken.iter().map(|id| format!("job {id}")));
+            let found = format!("not woken at the end of a wait: {}", short_list(&names, ", "));
+            Finding::warning("waits", found, "continue each with: postrider jobs retry ID")
+        }
         None => Finding::ok("waits", "no check for awaited events is overdue"),
         Some(ms) => {
             let found = format!("a check for awaited events has been due for {}", duration(ms));
