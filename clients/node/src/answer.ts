@@ -58,7 +58,7 @@ function unfinished(
   if (thrown instanceof Snooze) return { type: "snoozed", delay_ms: thrown.delayMs };
 
   const details = failure(thrown);
-  const step = run.checkpoints?.failedSteps.get(thrown);
+  const step = run.checkpoints?.runner.failedSteps.get(thrown);
   if (step !== undefined && !details.error.startsWith("step `")) {
     // Lists show the first line, which stays the error's own.
     details.error = details.error.replace(/$/m, () => `\n    in the step \`${step}\``);

@@ -5,7 +5,7 @@
 
 import { rejectUnknown } from "./definitions.js";
 import { invalid } from "./errors.js";
-import { ChildFailed } from "./outcomes.js";
+import { ChildFailed, Discard } from "./outcomes.js";
 import { checkSchema, type StandardSchema, toStore, validated } from "./payloads.js";
 import { elements } from "./recorder.js";
 import { checkedFlag, checkedJson, checkedText, NAME_BYTES_MAX, type Request } from "./requests.js";
@@ -53,7 +53,9 @@ function checkedItems(items: Iterable<unknown>): unknown[] {
 
   const all: unknown[] = [];
   for (const item of items) {
-    if (all.push(item) > CHILDREN_MAX) throw invalid("items", `must be at most ${CHILDREN_MAX}`);
+    if (all.push(item) > CHILDREN_MAX) {
+      throw new Discard(`items: must be at most ${CHILDREN_MAX}; give each child several`);
+    }
   }
 
   return all;

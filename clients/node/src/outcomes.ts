@@ -61,13 +61,13 @@ export class StepFailed extends Error {
   }
 }
 
-/** A job from `call` or `map` was discarded or cancelled. It counts as one attempt of its step. */
+/** A job from `call` or `map` was discarded or cancelled. Its `attempts` is always 0. */
 export class ChildFailed extends StepFailed {
   override readonly name: string = "ChildFailed";
   readonly jobId: number;
 
   constructor(step: string, error: string, jobId: number) {
-    super(step, error);
+    super(step, error, 0);
     this.message = `step \`${step}\` failed in job ${jobId}: ${error}`;
     this.jobId = jobId;
   }

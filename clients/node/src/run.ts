@@ -101,7 +101,7 @@ export class Run {
   }
 
   get isSuspended(): boolean {
-    return this.checkpoints?.halt instanceof Suspended;
+    return this.checkpoints?.calls.halt instanceof Suspended;
   }
 
   /** Calls the handler within its hooks, and waits for its steps too. `end` must not throw. */
@@ -127,8 +127,13 @@ export class Run {
 
     this.interruption = new Interrupted(reason);
     this.willContinue = willContinue;
-    this.checkpoints?.takeInterruption();
+    this.checkpoints?.calls.takeInterruption();
     this.scope.enter(() => this.controller.abort(this.interruption));
+  }
+
+  /** Keeps the handler from compensating when a step has used an attempt of its own. */
+  expectAnotherRun(): void {
+    Reflect.set(this.message, "isLastAttempt", false);
   }
 
   /** Tells the hooks how the run has ended. Without an ending, its job is given back. */
@@ -136,7 +141,7 @@ export class Run {
     const { fault, interruption, hasTimedOut, isSuspended } = this;
     const verdict = { ending: isSuspended ? undefined : ending, fault, interruption, hasTimedOut };
 
-    this.scope.conclude({ ...verdict, stepFailures: this.checkpoints?.stepFailures });
+    this.scope.conclude({ ...verdict, stepFailures: this.checkpoints?.runner.stepFailures });
   }
 
   /** Ends the run while the handler still waits, unless it must get the error. Returns which. */
@@ -167,7 +172,7 @@ export class Run {
   }
 
   async complete(tx: Transaction, output: unknown): Promise<void> {
-    const stop = this.checkpoints?.halt ?? this.fault;
+    const stop = this.checkpoints?.calls.halt ?? this.fault;
     if (stop) throw stop;
 
     const call = `complete(
@@ -247,7 +252,7 @@ export class Run {
     const finish = () => {
       this.hasThrown = false;
 
-      const stop = this.checkpoints?.halt ?? this.fault;
+      const stop = this.checkpoints?.calls.halt ?? this.fault;
       end(stop ? { thrown: stop } : ending);
     };
 
@@ -263,10 +268,10 @@ export class Run {
   }
 
   async #drain(checkpoints: Checkpoints): Promise<void> {
-    const failures = await checkpoints.drain();
+    const failures = await checkpoints.calls.drain();
 
     // A job that runs again repeats these calls.
-    if (this.hasThrown || checkpoints.halt) return;
+    if (this.hasThrown || checkpoints.calls.halt) return;
 
     for (const { name, error } of failures) {
       if (name === "") {
@@ -279,12 +284,12 @@ export class Run {
 
   #fail(error: Error, event: StrayEvent): void {
     // A branch that nothing awaits any more has passed on the end of the run.
-    const isKnown = [this.checkpoints?.halt, this.interruption, this.fault].includes(
+    const isKnown = [this.checkpoints?.calls.halt, this.interruption, this.fault].includes(
       error.cause as Error,
     );
     if (error.cause !== undefined && isKnown) return;
 
-    if (this.fault || this.checkpoints?.halt) {
+    if (this.fault || this.checkpoints?.calls.halt) {
       this.#shared.logger.error(describe(error));
       return;
     }

@@ -54,6 +54,22 @@ export async function testAttempts(t: TestContext, worker: StepWorker): Promise<
     assert.deepEqual([attempt, error], [1, "step `ship` failed: no address"]);
   });
 
+  await t.test("that earn another run make an attempt not the last", async () => {
+    const seen: boolean[] = [];
+    const id = await start(async (job) => {
+      const hang = () => once(process, "never", { signal: job.signal });
+      try {
+        await job.step("flaky", () => assert.ok(job.attempt > 1), TWICE);
+        await job.step("slow", hang, { maxAttempts: 1, timeoutMs: 20 });
+      } finally {
+        seen.push(job.isLastAttempt);
+      }
+    }, 1);
+
+    await ends(id, "discarded");
+    assert.deepEqual(seen, [false, false, true]);
+  });
+
   await t.test("time out, and no `catch` gets the error of an aborted call", async () => {
     const caught: unknown[] = [];
     const id = await start(async ({ step, signal, attempt }) => {
@@ -212,7 +228,7 @@ export async function testChildren(t: TestContext, worker: StepWorker): Promise<
       const failed = await call("failed", "year", { day: 0 }).catch((error) => error.name);
       const none = await map("none", year, []);
       const all = await map<number>("all", year, days);
-      await assert.rejects(all.outputs(), { name: "ChildFailed", step: "all" });
+      await assert.rejects(all.outputs(), { name: "ChildFailed", step: "all", attempts: 0 });
 
       const results: (number | string)[] = [];
       for await (const each of all) results.push(each instanceof ChildFailed ? each.error : each);
@@ -228,7 +244,7 @@ export async function testChildren(t: TestContext, worker: StepWorker): Promise<
       const lastIsBad = [...Array(1_001).fill({ day: 1 }), { day: "never" }];
       const mistakes: [RegExp, () => Promise<unknown>][] = [
         [/arguments\.day/, () => map("a", year, lastIsBad, { key: "refused" })],
-        [/items: must be at most/, () => map("b", other, Array(100_001))],
+        [/Discard: items: must be at most/, () => map("b", other, Array(100_001))],
         [/items: must be an array/, () => map("c", other, "text")],
         // @ts-expect-error The kind types its arguments.
         [/arguments/, () => call("d", year, 7)],

@@ -59,6 +59,7 @@ def family(app: App) -> list[JobKind[Any, Any]]:
         packed, failure = parcels
         assert (len(parcels), parcels.failed, packed) == (2, 1, PARCEL)
         assert isinstance(failure, ChildFailed) and (failure.step, failure.error) == ("all", "lost")
+        assert failure.attempts == 0
         with pytest.raises(ChildFailed, match=f"child job {failure.job_id} failed: lost"):
             job.step("inside", parcels.outputs)
         return "checked"

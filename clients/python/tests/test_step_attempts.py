@@ -116,6 +116,28 @@ def test_a_stored_step_renews_the_attempts_unless_the_handler_knew_its_last(
     assert (len(errors(runs, unaware.id)), len(errors(runs, aware.id))) == (3, 2)
 
 
+def test_an_attempt_is_not_the_last_once_a_step_has_earned_another(project: Project) -> None:
+    app, seen = App(schema=project.schema), list[bool]()
+
+    @app.job("attempts.last", max_attempts=1)
+    def last(job: Job) -> None:
+        def hang() -> None:
+            job.interrupted.wait(PATIENCE)
+            raise ConnectionError("the interruption closed it")
+
+        try:
+            with contextlib.suppress(StepFailed):
+                job.step("flaky", partial(throw, Retry("busy", delay=0)), max_attempts=2)
+            job.step("slow", hang, timeout=0.01)
+        finally:
+            seen.append(job.is_last_attempt)
+
+    testing = declared(app)
+    last.enqueue(project.db)
+    testing.run_due(raise_errors=False)
+    assert seen == [False, False, True]
+
+
 def test_a_timeout_uses_an_attempt_of_its_step_and_ends_with_that_step(project: Project) -> None:
     app, db = App(schema=project.schema), project.db
 

@@ -38,6 +38,11 @@ class Channel:
         self.cut_steps: list[str] = []
         """The steps with attempts of their own that an interruption has stopped."""
 
+    def expects_another_run(self) -> bool:
+        """Returns whether a step with attempts of its own has ended this run, but not the job."""
+        is_retried = self.is_suspended and not all(each.is_last for each in self.failed_attempts)
+        return is_retried or bool(self.cut_steps)
+
     def ask(self, request: str) -> Reply:
         refuse_on_event_loop()
         waiter: SimpleQueue[Reply] = SimpleQueue()

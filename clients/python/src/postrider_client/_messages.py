@@ -139,8 +139,10 @@ class LastAttempt:
         if message is None:
             return False
 
-        if message._lease:
-            message._lease.can_renew = False
+        if lease := message._lease:
+            if lease.opened and lease.opened.expects_another_run():
+                return False
+            lease.can_renew = False
         return bool(message.__dict__["is_last_attempt"])
 
     def __set__(self, message: Message, value: bool) -> None:

@@ -59,10 +59,10 @@ class StepFailed(Discard):
 
 
 class ChildFailed(StepFailed):
-    """A child job was discarded or cancelled. `attempts` is 1, however many the child had."""
+    """A child job was discarded or cancelled. `attempts` is 0, however many the child had."""
 
     def __init__(self, step: str, error: str, job_id: int) -> None:
-        super().__init__(step, error)
+        super().__init__(step, error, 0)
         self.args = (step, error, job_id)
         self.job_id = job_id
 
