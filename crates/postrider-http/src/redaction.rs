@@ -45,6 +45,9 @@ const DEPTH_MAX: usize = 64;
 const PARSED_BYTES_MAX: usize = 32 << 20;
 /// The CloudEvents field for a payload that is not JSON.
 const BYTES: &str = "data_base64";
+/// The header in which a discard event quotes its job's error. It is always masked, because the
+/// event outlives the documents by which that error could be judged.
+const ERROR_HEADER: &str = "postrider-error";
 /// Response headers that servers generate themselves. All others are inspected like a body.
 const SERVER_HEADERS: [&str; 14] = [
     "allow",
@@ -290,7 +293,8 @@ impl Redaction {
     }
 
     fn matches(&self, path: &[String]) -> bool {
-        self.0.iter().any(|rule| rule.matches(path))
+        path.last().is_some_and(|name| name.eq_ignore_ascii_case(ERROR_HEADER))
+            || self.0.iter().any(|rule| rule.matches(path))
     }
 
     /// Masks an event, and returns whether anything was masked.

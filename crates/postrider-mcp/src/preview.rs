@@ -15,6 +15,7 @@ use crate::operation::integer;
 /// The change to preview.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Preview {
+    CancelGroup,
     CancelJob,
     ChangeJobs,
     DisableEndpoint,
@@ -85,6 +86,7 @@ impl Preview {
         let object = call.target.rsplit_once('/').map_or("", |(object, _)| object);
         let object = Call::get(object.to_owned());
         let (effect, count, changes) = match self {
+            Self::CancelGroup => cancel_group(&object.read(caller, GROUP).await?)?,
             Self::CancelJob => cancel_job(&object.read(caller, JOB).await?)?,
             Self::ChangeJobs => change_jobs(caller, arguments, call.clone()).await?,
             Self::DisableEndpoint => disable_endpoint(caller, arguments, object).await?,
@@ -108,6 +110,7 @@ impl Preview {
     }
 }
 
+const GROUP: &[&str] = &["id", "state", "unfinished", "is_partial"];
 const JOB: &[&str] = &["id", "state", "subscription", "event_seq", "event_type"];
 
 fn word(value: &Value) -> &str {
@@ -128,6 +131,20 @@ fn cancel_job(job: &Value) -> Result<Found, Failure> {
     };
     let effect = format!("Cancel job {id} of `{subscription}`. {consequence}");
     Ok((effect, None, target(&format!("job/{id}"))))
+}
+
+fn cancel_group(group: &Value) -> Result<Found, Failure> {
+    let id = &group["id"];
+    if group["state"] == "finished" {
+        return Err(Failure::conflict(&format!("group {id} has already finished")));
+    }
+
+    let count = count(&group["unfinished"], group["is_partial"] == false)?;
+    let effect = format!(
+        "Cancel group {id}. Its unfinished jobs are cancelled or asked to stop, and it refuses new \
+         ones."
+    );
+    Ok((effect, Some(count), target(&format!("group/{id}"))))
 }
 
 fn redeliver(delivery: &Value) -> Result<Found, Failure> {
@@ -234,7 +251,7 @@ async fn change_jobs(
     mut call: Call,
 ) -> Result<Found, Failure> {
     call.target.push_str("/preview");
-    let counted = call.read(caller, &["jobs", "is_all"]).await?;
+    let counted = call.read(caller, &["jobs", "is_all", "warning"]).await?;
 
     let (verb, states) = match arguments.get("action").map_or("", word) {
         "retry" => ("Run now or retry", BulkAction::Retry.states()),
@@ -256,7 +273,10 @@ async fn change_jobs(
     let states = states.join(" or ");
     let filters = filters(arguments, &["action", "states"]);
     let count = count(&counted["jobs"], counted["is_all"] == true)?;
-    let effect = format!("{verb} all {states} jobs{scope}{filters}.");
+    let mut effect = format!("{verb} all {states} jobs{scope}{filters}.");
+    if counted["warning"].is_string() {
+        effect.push_str(" Some have recorded their discard event, and may have been compensated.");
+    }
     Ok((effect, Some(count), format!("actor={}", encode(caller.actor()))))
 }
 

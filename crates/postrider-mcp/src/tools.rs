@@ -37,7 +37,7 @@ const fn tool(name: &'static str, operation: &'static str, effect: Effect) -> To
     Tool { name, operation, effect, is_idempotent: true, is_open_world: false }
 }
 
-pub(crate) static TOOLS: [Tool; 38] = [
+pub(crate) static TOOLS: [Tool; 41] = [
     tool("show_fleet", "fleet_overview", Reads),
     tool("search_fleet", "fleet_search", Reads),
     tool("show_overview", "overview_overview", Reads),
@@ -49,6 +49,8 @@ pub(crate) static TOOLS: [Tool; 38] = [
     tool("show_job", "jobs_show", Reads),
     tool("show_job_steps", "jobs_steps", Reads),
     tool("explain_waiting_job", "jobs_waiting", Reads),
+    tool("list_job_near_misses", "jobs_near_misses", Reads),
+    tool("preview_job_retry", "jobs_preview_retry", Reads),
     tool("count_jobs", "jobs_counts", Reads),
     tool("group_job_errors", "jobs_errors", Reads),
     tool("list_groups", "groups_list", Reads),
@@ -69,6 +71,7 @@ pub(crate) static TOOLS: [Tool; 38] = [
     tool("enable_endpoint", "endpoints_enable", Adds).sends(),
     tool("resume_subscription", "subscriptions_resume", Adds).sends(),
     tool("cancel_job", "jobs_cancel", Destroys(Preview::CancelJob)),
+    tool("cancel_group", "groups_cancel", Destroys(Preview::CancelGroup)).sends(),
     tool("change_jobs", "jobs_act", Destroys(Preview::ChangeJobs)).repeats().sends(),
     tool("skip_event", "events_skip", Destroys(Preview::SkipEvent)),
     tool("redeliver", "deliveries_redeliver", Destroys(Preview::Redeliver)).repeats().sends(),

@@ -33,6 +33,7 @@ fn path(name: &str, text: &str) -> String {
 const STYLE_TEXT: &str = concat!(
     include_str!("../assets/panel.css"),
     include_str!("../assets/charts.css"),
+    include_str!("../assets/job.css"),
     include_str!("../assets/lists.css"),
     include_str!("../assets/overview.css"),
     include_str!("../assets/portal.css"),

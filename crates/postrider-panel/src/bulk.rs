@@ -119,12 +119,12 @@ pub(super) fn action_links(params: &Params) -> Markup {
 
 /// Returns the URL that previews an action on a whole list, if the action is available for it.
 pub(super) fn preview_url(params: &Params, action: Action) -> Option<String> {
-    // Bulk actions cannot filter by queue, subject or arguments, so they would affect more jobs
-    // than such a list shows.
-    if !params.queue.is_empty() || params.reads_payloads() {
+    // Bulk actions cannot filter by queue, subject, arguments, time or waits, so they would affect
+    // more jobs than such a list shows.
+    if !params.queue.is_empty() || params.reads_payloads() || params.has_times() {
         return None;
     }
-    let state = params.view().ok()??;
+    let state = params.listed().ok().filter(|listed| !listed.only_waiting)?.state?;
 
     let query = [
         ("action", action.labels().0),
@@ -144,10 +144,19 @@ pub(super) async fn preview(
     let counted = caller.redacted().preview_jobs(request.action.bulk(), &selection, COUNT_TIMEOUT);
     let BulkOutcome { jobs, next } = counted.await?;
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Section::Jobs, "Bulk action", &view(&frame, &request, jobs, next.is_none())))
+    let warning = caller.redacted().bulk_warning(request.action.bulk(), &selection).await?;
+
+    let body = view(&frame, &request, jobs, next.is_none(), warning.as_deref());
+    Ok(frame.page(Section::Jobs, "Bulk action", &body))
 }
 
-fn view(frame: &Frame, request: &BulkRequest, jobs: i64, all: bool) -> Markup {
+fn view(
+    frame: &Frame,
+    request: &BulkRequest,
+    jobs: i64,
+    all: bool,
+    warning: Option<&str>,
+) -> Markup {
     let (_, name, _) = request.action.labels();
     let many = display::many(jobs, "job", "jobs");
     let many = if all { many } else { format!("at least {many}") };
@@ -159,6 +168,7 @@ fn view(frame: &Frame, request: &BulkRequest, jobs: i64, all: bool) -> Markup {
             h1 { (name) " " (many) }
         }
         div .paper .pad .ask {
+            (super::parts::warning(warning))
             (facts([
                 ("State", html! { (request.state) }),
                 ("Subscription", html! { (request.subscription) }),

@@ -28,6 +28,8 @@ pub(super) struct Params {
     key: String,
     #[serde(default)]
     error: String,
+    #[serde(default)]
+    since: String,
     #[serde(default, rename = "type")]
     type_glob: String,
     #[serde(default)]
@@ -50,6 +52,7 @@ impl Params {
             tenant: non_empty(&self.tenant),
             subject: non_empty(&self.subject),
             state: non_empty(&self.state).map(|word| word.parse()).transpose()?,
+            since: super::jobs::time_filter("since", &self.since)?,
             before: self.before,
             look_max: Some(super::SCAN_MAX),
             ..EventFilter::default()
@@ -65,6 +68,7 @@ impl Params {
             ("tenant", &self.tenant),
             ("key", &self.key),
             ("error", &self.error),
+            ("since", &self.since),
             ("before", before),
         ];
         address("/events", &query)
@@ -131,6 +135,7 @@ fn view(
             (field("key", "Key", &params.key, ""))
             (field("error", "Error contains", &params.error, "timed out"))
             (field("id", "Id or number", "", ""))
+            (field("since", "Since", &params.since, "12h"))
             button { "Filter" }
         }
         // A search by error is too expensive to repeat every few seconds.

@@ -2,10 +2,12 @@
 //!
 //! Returns 404 for an unknown group.
 
+pub(super) mod cancel;
+
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::GroupState;
-use postrider::admin::{Count, GroupDetail, GroupFilter, GroupSummary, Page};
+use postrider::admin::{Count, GroupDetail, GroupFilter, GroupSummary, JobParent, Page};
 use postrider_http::{As, Path, Problem, Viewer};
 use serde::Deserialize;
 
@@ -24,6 +26,7 @@ pub(super) struct Params {
     name: String,
     tenant: String,
     unfinished: bool,
+    children: bool,
     before: Option<i64>,
 }
 
@@ -34,6 +37,7 @@ impl Params {
             ("unfinished", unfinished),
             ("name", &self.name),
             ("tenant", &self.tenant),
+            ("children", if self.children { "true" } else { "" }),
             ("before", before),
         ];
         address("/groups", &query)
@@ -47,6 +51,7 @@ pub(super) async fn page(
     let mut filter = GroupFilter::of(non_empty(&params.tenant));
     filter.name = non_empty(&params.name);
     filter.unfinished = params.unfinished;
+    filter.children = params.children;
     filter.before = params.before;
 
     let found = caller.redacted().groups(&filter).await?;
@@ -65,6 +70,10 @@ pub(super) async fn page(
             @if params.unfinished { input type="hidden" name="unfinished" value="true"; }
             (field("name", "Name", &params.name, "import:42"))
             (field("tenant", "Tenant", &params.tenant, ""))
+            label .tick {
+                input type="checkbox" name="children" value="true" checked[params.children];
+                "Include the children of jobs"
+            }
             button { "Filter" }
         }
         div #groups data-live { (list(&frame, &params, &found)) }
@@ -80,7 +89,7 @@ fn list(frame: &Frame, params: &Params, found: &Page<GroupSummary>) -> Markup {
     for group in &found.items {
         let path = format!("/groups/{}", group.id);
         table.row([
-            html! { a href=(path) { (display::truncate(&group.name, 120)) } },
+            html! { a href=(path) { (display::truncate(&title(group), 120)) } },
             html! { (group.tenant) },
             state(group.status.state.as_str()),
             html! { div {
@@ -123,6 +132,26 @@ fn empty(params: &Params) -> Markup {
     )
 }
 
+/// Returns a group's name, or says whose children it has, since such a name is only an id.
+fn title(group: &GroupSummary) -> String {
+    match &group.parent {
+        Some(parent) => format!("{} of job {}", parent.step, parent.job_id),
+        None => group.name.clone(),
+    }
+}
+
+pub(super) fn parent_link(frame: &Frame, parent: &JobParent) -> Markup {
+    html! {
+        a href=(format!("/jobs/{}", parent.job_id)) { "job " (frame.id(parent.job_id)) }
+        ", step " (parent.step)
+    }
+}
+
+fn missing(id: i64) -> Problem {
+    Problem::not_found(format!("there is no group {id}"))
+        .hint("a finished group is deleted two days after its event")
+}
+
 fn count(group: &GroupSummary, jobs: i64) -> String {
     display::count(Count { at_least: jobs, exact: !group.is_partial })
 }
@@ -142,13 +171,10 @@ fn progress(group: &GroupSummary) -> Markup {
 pub(super) async fn one(
     caller: As<Viewer>,
     Path(id): Path<i64>,
-    _: PageQuery<FlashQuery>,
+    PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let found = caller.redacted().group(id).await?.ok_or_else(|| {
-        Problem::not_found(format!("there is no group {id}"))
-            .hint("a finished group is deleted two days after its event")
-    })?;
-    let frame = Frame::of(&caller).await?;
+    let found = caller.redacted().group(id).await?.ok_or_else(|| missing(id))?;
+    let frame = Frame::of(&caller).await?.with_flash(did.code());
 
     let group = &found.summary;
     let body = html! {
@@ -156,12 +182,15 @@ pub(super) async fn one(
             nav .crumb aria-label="Breadcrumb" {
                 a href="/jobs" { "Jobs" } " / " a href="/groups" { "Groups" }
             }
-            h1 { (group.name) }
+            h1 { (title(group)) }
             span #state data-live { (state(group.status.state.as_str())) }
+            @if frame.may_act && group.finished_at.is_none() { div .acts {
+                a .button href=(format!("/groups/{id}/cancel")) { "Cancel…" }
+            } }
         }
         div #group data-live { (detail(&frame, &found)) }
     };
-    Ok(frame.page(Section::Jobs, &format!("Group {}", group.name), &body))
+    Ok(frame.page(Section::Jobs, &format!("Group {}", title(group)), &body))
 }
 
 fn detail(frame: &Frame, found: &GroupDetail) -> Markup {
@@ -171,9 +200,11 @@ fn detail(frame: &Frame, found: &GroupDetail) -> Markup {
         html! { div .paper { dt { (name) } dd .big { (count(group, jobs)) } } }
     };
     let lead = match status.state {
+        _ if group.cancelled_at.is_some() => "It was cancelled, and refuses new jobs.",
+        _ if group.is_of_children => "These jobs are the children of one step.",
         GroupState::Open => "It cannot finish until it is closed.",
         GroupState::Closed => "Its event is recorded once all its jobs have ended.",
-        _ => "These were the counts when it finished. A later retry does not change them.",
+        _ => "A later retry changes these counts, but records no second event.",
     };
 
     html! {
@@ -192,7 +223,7 @@ fn detail(frame: &Frame, found: &GroupDetail) -> Markup {
 fn about(frame: &Frame, group: &GroupSummary) -> Markup {
     let name = group.event_type.as_deref().unwrap_or_default();
     let query = [("type", name), ("subject", &group.name), ("tenant", &group.tenant)];
-    let event = match group.finished_at.and(group.closed_at) {
+    let event = match group.finished_at.and(group.event_type.as_ref()) {
         Some(_) => html! { a href=(address("/events", &query)) { (name) } },
         None => html! { (name) },
     };
@@ -200,8 +231,10 @@ fn about(frame: &Frame, group: &GroupSummary) -> Markup {
         ("Progress", progress(group)),
         ("Tenant", html! { (group.tenant) }),
         ("Event", event),
+        ("Parent", html! { @if let Some(parent) = &group.parent { (parent_link(frame, parent)) } }),
         ("Created", time(group.created_at, frame.now)),
         ("Closed", time_or_none(group.closed_at, frame.now)),
+        ("Cancelled", time_or_none(group.cancelled_at, frame.now)),
         ("Finished", time_or_none(group.finished_at, frame.now)),
     ])
 }

@@ -27,10 +27,13 @@ pub(super) async fn page(
     let held = caller.redacted().held_keys(None).await?;
     let urls = caller.redacted().held_endpoint_urls(&held).await?;
     let shared = caller.redacted().subscriptions_with_shared_lanes().await?;
+    let failed = Vec::from_iter(held.iter().take(SHOWN).filter_map(|key| key.job_id));
+    let warning = caller.redacted().retry_warning(&failed).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
 
     let body = html! {
         div .top { h1 { "Held keys" } }
+        section #discard data-live { (super::parts::warning(warning.as_deref())) }
         div #keys data-live { (list(&frame, &held, &urls, &shared)) }
     };
     Ok(frame.page(Section::Keys, "Held keys", &body))

@@ -2,19 +2,21 @@
 //!
 //! Returns 404 for an unknown job.
 
+mod banners;
+pub(super) mod result;
+pub(super) mod retry;
 mod steps;
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::Priority;
-use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, Retried, WaitReason, Waiting};
+use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, NearMiss, Waiting};
 use postrider::webhook::DELIVERY;
 use postrider_http::{As, Operator, Path, Problem, ShownJob, Viewer};
-use serde::Deserialize;
 
 use super::event::{json, payload};
 use super::frame::{Frame, Section};
-use super::jobs::when;
+use super::jobs::{badge, preview, when};
 use super::parts::{ButtonStyle, Table, address, button, facts, state, time_or_none};
 use super::query::PageQuery;
 use super::{FlashQuery, display, flash, subscriptions};
@@ -38,15 +40,23 @@ pub(super) async fn page(
     let shown = caller.redacted().job_with_parts(id).await?.ok_or_else(|| missing(id))?;
     let job = &shown.detail;
     let waiting = caller.redacted().waiting(&[id]).await?.remove(&id);
+    let has_waits = shown.steps.steps.iter().any(|step| step.event_type.is_some());
+    let near_misses = if has_waits { caller.redacted().near_misses(id).await? } else { Vec::new() };
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let urls = caller.redacted().endpoint_urls(endpoint_id(job).as_slice()).await?;
     let url = urls.values().next().map(String::as_str);
 
-    let body = view(&frame, &shown, waiting.as_ref(), url);
+    let body = view(&frame, &shown, waiting.as_ref(), &near_misses, url);
     Ok(frame.page(Section::Jobs, &format!("{}, job {id}", job.summary.subscription), &body))
 }
 
-fn view(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>, url: Option<&str>) -> Markup {
+fn view(
+    frame: &Frame,
+    shown: &ShownJob,
+    waiting: Option<&Waiting>,
+    near_misses: &[NearMiss],
+    url: Option<&str>,
+) -> Markup {
     let ShownJob { detail: job, steps: stored, .. } = shown;
     let of = &job.summary;
     html! {
@@ -55,54 +65,35 @@ fn view(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>, url: Option<
                 a href="/jobs" { "Jobs" } " / "
                 a href=(address("/jobs", &[("subscription", &of.subscription)])) {
                     (of.subscription) }
+                @if let Some(parent) = &stored.parent {
+                    ", a child of " (crate::groups::parent_link(frame, parent))
+                }
             }
             h1 { (of.subscription) " " span .soft { "job\u{a0}" (frame.id(of.id)) } }
-            span #state data-live { (state(of.state.as_str())) " " span .soft {
-                (when(of, frame.now)) } }
-            @if frame.may_act { (actions(frame, job, waiting)) }
+            span #state data-live { (badge(of, waiting)) " " span .soft {
+                (when(of, waiting, frame.now)) } }
+            @if frame.may_act { (actions(frame, shown, waiting)) }
         }
-        section #waiting data-live { @if let Some(waiting) = waiting {
-            (wait(frame, job, waiting)) } }
-        section #error data-live { (stack(job)) }
+        // Steps push the job's input far down the page.
+        @if !stored.steps.is_empty() {
+            p .lead { (preview::view(of, job.arguments.as_ref().map(|json| json.get()))) }
+        }
+        div #why {
+            section #error data-live { (banners::error(shown)) }
+            section #waiting data-live { @if let Some(waiting) = waiting {
+                (banners::wait(frame, job, waiting)) } }
+            section #misses data-live { (banners::near_misses(frame, near_misses)) }
+            section #discard data-live { (banners::discard_event(shown)) }
+        }
         section #progress data-live { (steps::progress(frame, stored)) }
         section #steps data-live { (steps::timeline(frame, of, &stored.steps, can_retry(job))) }
-        section #attempts data-live { (attempts(frame, job)) }
+        section #attempts data-live { (attempts(frame, shown)) }
         div .two {
+            section { (work(job)) }
             section { div .head { h2 { "Job" } }
                 div .paper .pad { (about(frame, shown, url)) } }
-            section { (work(job)) }
         }
     }
-}
-
-/// Renders what the job is waiting for, with the way to end the wait.
-fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
-    let of = &job.summary;
-    let key = job.key.as_deref().unwrap_or_default();
-    let post = |path: String, text: &str| {
-        html! { @if frame.may_act { (button(&frame.csrf, &path, text, ButtonStyle::Plain, "")) } }
-    };
-
-    let remedy = match waiting.reason {
-        WaitReason::FailingEndpoint => post(format!("/endpoints/{key}/retry"), "Try now"),
-        WaitReason::Paused => {
-            post(format!("{}/resume", subscriptions::path(&of.subscription)), "Resume")
-        }
-        WaitReason::QueuePaused => post(crate::queues::action(&of.queue, "resume"), "Resume queue"),
-        WaitReason::HeldKey => html! { a .button href="/keys" { "View held keys" } },
-        _ => html! {},
-    };
-
-    let needs_help = waiting.reason.needs_operator() || !remedy.0.is_empty();
-    html! { ul .alerts { li .mild[needs_help] .neutral[!needs_help] {
-        span { strong { "Not running: " } (waiting.sentence) "." }
-        div .acts {
-            @if let Some(id) = waiting.behind_job_id {
-                a .button href=(format!("/jobs/{id}")) { "View job " (id) }
-            }
-            (remedy)
-        }
-    } } }
 }
 
 /// Returns whether a retry can succeed. A job cannot run without its subscription and its event.
@@ -113,11 +104,11 @@ fn can_retry(job: &JobDetail) -> bool {
         && (of.event_seq.is_none() || job.event.is_some())
 }
 
-fn actions(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup {
+fn actions(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>) -> Markup {
     use JobView::{Cancelled, Discarded, Pending, Retryable, Running, Scheduled};
+    let job = &shown.detail;
     let action = |word: &str| format!("/jobs/{}/{word}", job.summary.id);
-    let is_suspended =
-        waiting.is_some_and(|why| matches!(why.reason, WaitReason::Sleep | WaitReason::Event));
+    let is_suspended = waiting.is_some_and(|why| why.step.is_some());
 
     let (retry, cancel) = match job.summary.state {
         Discarded | Cancelled => (Some("Retry"), false),
@@ -131,21 +122,15 @@ fn actions(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup 
     html! {
         div .acts {
             @if let Some(text) = retry.filter(|_| can_retry(job)) {
-                (button(&frame.csrf, &action("retry"), text, ButtonStyle::Primary, ""))
+                @if shown.steps.discard_event_id.is_some() {
+                    a .button href=(action("retry")) { (text) "…" }
+                } @else {
+                    (button(&frame.csrf, &action("retry"), text, ButtonStyle::Primary, ""))
+                }
             }
             @if cancel {
                 (button(&frame.csrf, &action("cancel"), "Cancel", ButtonStyle::Danger, ""))
             }
-        }
-    }
-}
-
-/// Shows the job's error in full if it has more lines than the one in the list of attempts.
-fn stack(job: &JobDetail) -> Markup {
-    html! {
-        @if let Some(error) = job.summary.unresolved_error().filter(|error| has_stack(error)) {
-            div .head { h2 { "Error" } }
-            div .paper .pad { pre tabindex="0" { (error) } }
         }
     }
 }
@@ -165,13 +150,16 @@ fn attempt_error<'a>(error: &'a str, shown: &mut Vec<&'a str>) -> Markup {
     html! { details { summary { (line) } pre tabindex="0" { (stack) } } }
 }
 
-fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
+fn attempts(frame: &Frame, ShownJob { detail: job, steps, .. }: &ShownJob) -> Markup {
     let mut table = Table::new(&["Attempt", "Outcome", "Error", "Started", "Duration", "Worker"]);
     let mut shown = Vec::from_iter(job.summary.unresolved_error());
     for attempt in job.attempts.iter().rev().take(ATTEMPTS_SHOWN) {
+        let wait = steps.suspended_in(attempt);
+        let step = wait.or_else(|| steps.failed_in(attempt));
         table.row([
-            html! { (attempt.attempt) },
-            state(&attempt.outcome),
+            html! { (attempt.attempt) @if let Some(step) = step {
+            span .soft { " in\u{a0}" (display::truncate(&step.name, 40)) } } },
+            state(if wait.is_some() { "suspended" } else { &attempt.outcome }),
             html! { @if let Some(error) = &attempt.error {
             (attempt_error(error, &mut shown)) } },
             time_or_none(attempt.started_at, frame.now),
@@ -189,7 +177,7 @@ fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
                 @if hidden > 0 { "; " (hidden) " older ones are not shown" } }
         }
         @if table.is_empty() { div .paper .pad .soft { "No attempts yet." } }
-        @else { div .paper .rows { (table.render("Attempts, newest first")) } }
+        @else { div .paper .rows .runs { (table.render("Attempts, newest first")) } }
     }
 }
 
@@ -224,6 +212,11 @@ fn about(frame: &Frame, shown: &ShownJob, url: Option<&str>) -> Markup {
         ("Key", html! { (job.key.as_deref().filter(|_| url.is_none()).unwrap_or_default()) }),
         ("Tenant", html! { (of.tenant) }),
         ("Group", steps::groups(stored)),
+        (
+            "Discard event",
+            html! { @if let Some(id) = stored.discard_event_id {
+            a href=(format!("/events/{id}")) { code { (id) } } } },
+        ),
         ("Headers", html! { @if !context.headers.is_empty() { code { (headers) } } }),
         (
             "Idempotency key",
@@ -276,35 +269,6 @@ fn work(job: &JobDetail) -> Markup {
             (None, None) => div .paper .pad .soft { "The job's event has expired." },
         }
     }
-}
-
-/// The step to retry from, if any. It is in the address, because a form alters some characters.
-#[derive(Debug, Deserialize)]
-pub(super) struct RetryParams {
-    step: Option<String>,
-}
-
-pub(super) async fn retry(
-    caller: As<Operator>,
-    Path(id): Path<i64>,
-    PageQuery(RetryParams { step }): PageQuery<RetryParams>,
-) -> Result<Response, Problem> {
-    let retried = match &step {
-        Some(step) => caller.redacted().retry_job_from(id, step).await?,
-        None => caller.redacted().retry_job(id).await?,
-    };
-
-    let word = match retried {
-        Retried::DueNow | Retried::WasDue | Retried::Revived if step.is_some() => "from-step",
-        Retried::DueNow => "due-now",
-        Retried::WasDue => "was-due",
-        Retried::Revived => "revived",
-        Retried::Conflict(_) => "conflict",
-        Retried::EventGone => "event-gone",
-        Retried::SubscriptionDeleted => "subscription-deleted",
-        Retried::NotFound => return Err(missing(id)),
-    };
-    Ok(flash::redirect(&format!("/jobs/{id}"), word))
 }
 
 pub(super) async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {

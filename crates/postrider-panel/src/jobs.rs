@@ -1,10 +1,10 @@
-//! Jobs by state, kind or subscription, queue, tenant, subject, arguments and error.
+//! Jobs by state, kind or subscription, queue, tenant, subject, arguments, error and time.
 //!
 //! The error for an invalid filter names it. Invariant: all filters are in the URL, so pages can be
 //! shared.
 
 mod errors;
-mod preview;
+pub(super) mod preview;
 pub(super) mod selection;
 
 use std::collections::HashMap;
@@ -13,8 +13,10 @@ use axum::response::Html;
 use maud::{Markup, html};
 use postrider::Invalid;
 use postrider::admin::{
-    ErrorGroups, JobFilter, JobSearch, JobSummary, JobView, Page, StateCount, WaitReason, Waiting,
+    ErrorGroups, JobFilter, JobSearch, JobSummary, JobView, ListedState, Page, StateCount,
+    WaitReason, Waiting,
 };
+use postrider::fields::parse_time;
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 use time::OffsetDateTime;
@@ -44,6 +46,10 @@ pub(super) struct Params {
     arguments: String,
     #[serde(default)]
     pub(super) error: String,
+    #[serde(default)]
+    since: String,
+    #[serde(default)]
+    until: String,
     pub(super) before: Option<i64>,
     did: Option<String>,
 }
@@ -53,15 +59,24 @@ pub(super) fn non_empty(text: &str) -> Option<String> {
     Some(text.trim()).filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
+/// Parses a filter that is empty, a timestamp, or an age such as `12h`.
+pub(super) fn time_filter(
+    name: &'static str,
+    text: &str,
+) -> Result<Option<OffsetDateTime>, Invalid> {
+    let parsed = non_empty(text).map(|text| parse_time(&text)).transpose();
+    parsed.map_err(|problem| Invalid::new(name, problem))
+}
+
 impl Params {
     /// Parses the state filter.
-    pub(super) fn view(&self) -> Result<Option<JobView>, Invalid> {
-        non_empty(&self.state).map(|word| word.parse()).transpose()
+    pub(super) fn listed(&self) -> Result<ListedState, Invalid> {
+        non_empty(&self.state).map_or(Ok(ListedState::default()), |word| word.parse())
     }
 
     fn filter(&self) -> Result<JobFilter, Invalid> {
         Ok(JobFilter {
-            state: self.view()?,
+            state: self.listed()?.state,
             subscription: non_empty(&self.subscription),
             queue: non_empty(&self.queue),
             tenant: non_empty(&self.tenant),
@@ -71,11 +86,19 @@ impl Params {
         })
     }
 
-    fn search(&self) -> JobSearch {
-        JobSearch::default()
+    fn search(&self) -> Result<JobSearch, Invalid> {
+        Ok(JobSearch::default()
             .subject(non_empty(&self.subject))
             .arguments(non_empty(&self.arguments))
             .error(non_empty(&self.error))
+            .waiting(self.listed()?.only_waiting)
+            .since(time_filter("since", &self.since)?)
+            .until(time_filter("until", &self.until)?))
+    }
+
+    /// Returns whether the list is limited to a range of time.
+    pub(super) fn has_times(&self) -> bool {
+        non_empty(&self.since).or(non_empty(&self.until)).is_some()
     }
 
     /// Returns whether the search reads the event or the arguments of each job.
@@ -107,6 +130,8 @@ impl Params {
             ("subject", &self.subject),
             ("arguments", &self.arguments),
             ("error", &self.error),
+            ("since", &self.since),
+            ("until", &self.until),
             ("before", before),
         ];
         address(path, &query)
@@ -129,7 +154,7 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let admin = caller.redacted();
     let filter = params.filter()?;
-    let search = params.search();
+    let search = params.search()?;
 
     let list = async {
         let found = admin.search_jobs(&filter, &search).await?;
@@ -142,7 +167,7 @@ pub(super) async fn page(
     let counts = async {
         let subscription = filter.subscription.as_deref();
         let queue = filter.queue.as_deref();
-        if search.is_empty() && filter.tenant.is_none() {
+        if search.clone().waiting(false).is_empty() && filter.tenant.is_none() {
             admin.job_counts(subscription, queue).await.map_err(Problem::from)
         } else {
             Ok(Vec::new())
@@ -158,13 +183,11 @@ pub(super) async fn page(
 
 fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
     let tab = |word: &str, name: &str| {
-        let count = data.counts.iter().find(|count| count.state.as_str() == word);
-        state_tab(
-            &params.address(word, ""),
-            name,
-            params.state == word,
-            count.map(|count| count.jobs),
-        )
+        let count = data.counts.iter().find_map(|count| match word {
+            "waiting" => count.waiting,
+            _ => (count.state.as_str() == word).then_some(count.jobs),
+        });
+        state_tab(&params.address(word, ""), name, params.state == word, count)
     };
     html! {
         div .top {
@@ -176,7 +199,10 @@ fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
         }
         ul #states .tabs data-live {
             (tab("", "All"))
-            @for view in JobView::ALL { (tab(view.as_str(), view.as_str())) }
+            @for view in JobView::ALL {
+                (tab(view.as_str(), view.as_str()))
+                @if view == JobView::Scheduled { (tab("waiting", "waiting")) }
+            }
         }
         form .sift method="get" action="/jobs" {
             @if !params.state.is_empty() { input type="hidden" name="state" value=(params.state); }
@@ -186,6 +212,8 @@ fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
             (field("subject", "Subject or key", &params.subject, "order:42"))
             (field("arguments", "Arguments contain", &params.arguments, "{\"order_id\": 42}"))
             (field("error", "Error contains", &params.error, "timeout"))
+            (field("since", "Since", &params.since, "12h"))
+            (field("until", "Until", &params.until, "2026-12-31T06:00:00Z"))
             button { "Filter" }
         }
         section #errors data-live { (errors::view(frame, params, &data.groups)) }
@@ -234,7 +262,7 @@ fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
             a href=(format!("/jobs/{}", job.id)) { (job.subscription) }
             span .sub { (frame.id(job.id)) }
         },
-        state(job.state.as_str()),
+        badge(job, waiting),
         html! {
             (preview::view(job, data.arguments.get(&job.id).map(String::as_str)))
             @if let Some(error) = job.unresolved_error() {
@@ -243,15 +271,22 @@ fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
         },
         html! { span { (job.attempt) "\u{a0}of\u{a0}" (job.attempts_max) } },
         html! {
-            (when(job, frame.now))
+            (when(job, waiting, frame.now))
             @if let Some(waiting) = waiting { div .wait { (waiting.sentence) } }
         },
     ]
 }
 
+/// Renders a job's state, or `waiting` if a step has suspended it.
+pub(super) fn badge(job: &JobSummary, waiting: Option<&Waiting>) -> Markup {
+    let is_suspended = waiting.is_some_and(|why| why.step.is_some());
+    state(if is_suspended { "waiting" } else { job.state.as_str() })
+}
+
 /// Renders the most relevant time for the job's state.
-pub(super) fn when(job: &JobSummary, now: OffsetDateTime) -> Markup {
+pub(super) fn when(job: &JobSummary, waiting: Option<&Waiting>, now: OffsetDateTime) -> Markup {
     let (word, at) = match job.state {
+        _ if waiting.is_some_and(|why| why.step.is_some()) => ("created", Some(job.created_at)),
         JobView::Pending | JobView::Scheduled | JobView::Retryable => ("due", job.due_at),
         JobView::Running => ("started", job.started_at),
         JobView::Completed | JobView::Discarded | JobView::Cancelled => ("", job.finished_at),
@@ -266,6 +301,12 @@ fn empty(params: &Params) -> Markup {
             "No discarded jobs",
             "A job that runs out of attempts, or that its handler discards, appears here with its \
              error. You can retry it after fixing the cause.",
+            &[],
+        ),
+        "waiting" if is_unfiltered => empty_state(
+            "No waiting jobs",
+            "A scheduled job also appears here while one of its steps sleeps, or waits for an \
+             event, a condition or its children.",
             &[],
         ),
         "" if is_unfiltered => empty_state(

@@ -104,6 +104,13 @@ pub(super) fn prose(text: &str) -> Markup {
     } }
 }
 
+/// Renders a warning, if there is one.
+pub(super) fn warning(text: Option<&str>) -> Markup {
+    html! { @if let Some(text) = text {
+        ul .alerts { li .mild { span { (display::sentence(text)) } } }
+    } }
+}
+
 /// Renders a state badge. Its colour only reinforces the text.
 pub(super) fn state(word: &str) -> Markup {
     state_as(word, word)
@@ -111,17 +118,16 @@ pub(super) fn state(word: &str) -> Markup {
 
 /// Renders the badge of the state `word` with another text.
 pub(super) fn state_as(word: &str, text: &str) -> Markup {
-    let tone =
-        match word {
-            "completed" | "alive" | "active" | "enabled" | "healthy" | "delivered" => "state good",
-            "received" | "slept" => "state good",
-            "running" | "sleeping" | "waiting" | "open" | "closed" => "state run",
-            "retryable" | "failing" | "owed" | "late" | "paused" | "retry" | "blocked"
-            | "parked" => "state busy",
-            "unhandled" | "unreachable" | "discarded" | "poisoned" | "lost" | "dead"
-            | "disabled" => "state bad",
-            _ => "state",
-        };
+    let tone = match word {
+        "completed" | "alive" | "active" | "enabled" | "healthy" | "delivered" => "state good",
+        "received" | "slept" => "state good",
+        "running" | "sleeping" | "waiting" | "open" | "closed" => "state run",
+        "retryable" | "failing" | "owed" | "late" | "paused" | "retry" | "blocked" | "parked"
+        | "retrying" => "state busy",
+        "unhandled" | "unreachable" | "discarded" | "poisoned" | "lost" | "dead" | "disabled"
+        | "failed" => "state bad",
+        _ => "state",
+    };
     html! { span class=(tone) { (text.replace('_', " ")) } }
 }
 

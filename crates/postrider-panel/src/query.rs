@@ -95,8 +95,8 @@ mod tests {
 
     #[test]
     fn an_unknown_filter_is_refused_with_the_known_ones() {
-        let problem = check::<events::Params>("state=owed&since=today").unwrap_err();
-        assert_eq!(problem.detail(), "this page has no filter `since`");
+        let problem = check::<events::Params>("state=owed&day=today").unwrap_err();
+        assert_eq!(problem.detail(), "this page has no filter `day`");
         assert!(problem.hinted().unwrap().ends_with("type, subject, tenant, state, before"));
         assert!(check::<FlashQuery>("a=b").unwrap_err().hinted().unwrap().ends_with("no filters"));
     }

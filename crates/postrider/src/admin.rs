@@ -57,6 +57,7 @@ mod replays;
 mod requests;
 pub(crate) mod reserved;
 mod retention;
+mod retries;
 mod roles;
 mod search;
 #[cfg(feature = "webhook")]
@@ -135,15 +136,18 @@ pub use crate::model::event::{
     FanoutFailure, Requeued, Skipped,
 };
 pub use crate::model::fleet::{DatabaseState, DatabaseStatus, FleetOverview, FleetProcess};
-pub use crate::model::group::{GroupFilter, GroupName};
+pub use crate::model::group::{GroupCancelled, GroupFilter, GroupName, JobParent};
 pub use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
 pub use crate::model::job_context::JobContext;
 #[doc(hidden)]
 pub use crate::model::job_documents::JobDocuments;
-pub use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, JobTotals, StateCount};
+pub use crate::model::job_search::{
+    ErrorGroup, ErrorGroups, JobSearch, JobTotals, ListedState, StateCount,
+};
 pub use crate::model::names::{Names, TypeSummary};
+pub use crate::model::near_miss::{MissReason, NearMiss};
 pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 pub use crate::model::replay::{
@@ -153,11 +157,12 @@ pub use crate::model::request_key::RequestKey;
 #[doc(hidden)]
 pub use crate::model::retention::format_bytes;
 pub use crate::model::retention::{Retention, RetentionRule, RetentionSet};
+pub use crate::model::retry_preview::{RetriedStep, RetryPreview, StepEffect};
 pub use crate::model::session::{RunningJob, Workload};
 #[doc(hidden)]
 pub use crate::model::source::SourceUpdate;
 pub use crate::model::source::{SourceOutcome, WebhookSource};
-pub use crate::model::step::{JobStep, JobSteps, StepState};
+pub use crate::model::step::{JobStep, JobSteps, StepAttempt, StepChildren, StepKind, StepState};
 pub use crate::model::subscription::{Lag, SubscriptionInfo};
 pub use crate::model::trail::{
     EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,

@@ -48,9 +48,12 @@ mod job_bulk;
 mod job_claim;
 pub(crate) mod job_group;
 mod job_rescue;
+mod job_retry_from;
 mod job_search;
 mod job_settle;
 mod job_step;
+mod job_step_children;
+mod job_step_failure;
 mod job_timeline;
 mod job_waiting;
 mod lane;
@@ -121,7 +124,8 @@ pub(crate) use job_claim::{
     AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, JobPayload,
 };
 pub(crate) use job_settle::{JobToEnd, JobToReschedule, Whereabouts};
-pub(crate) use job_step::{NextRound, Waited};
+pub(crate) use job_step::{FinishedStep, NextRound, Waited, Woken};
+pub(crate) use job_step_failure::{Forgives, StepAttempts};
 pub(crate) use lane::{HeldLane, InLane, LaneName};
 pub(crate) use lease_batches::RecentEvents;
 pub(crate) use master_key::NeededKey;

@@ -1,14 +1,18 @@
-//! `postrider groups`: lists, shows and closes groups of jobs.
+//! `postrider groups`: lists, shows, closes and cancels groups of jobs.
 //!
-//! `show` exits with code 1 if the tenant has no such group.
+//! `show` and `cancel` exit with code 1 if the tenant has no such group.
 
 use std::process::ExitCode;
 
 use postrider::GroupState;
-use postrider::admin::{Admin, Count, GroupDetail, GroupFilter, GroupSummary, Page};
+use postrider::admin::{
+    Admin, Count, GroupCancelled, GroupDetail, GroupFilter, GroupSummary, Page,
+};
 
 use super::context::Context;
+use super::events::print_outcome;
 use super::failure::Failure;
+use super::jobs::parent;
 use super::output::{Output, Table, counted, safe, time, time_or_none};
 
 const LIST_HELP: &str = "\
@@ -20,7 +24,7 @@ Example:
 
 const SHOW_HELP: &str = "\
 Reads up to 250000 jobs, and names the oldest 50 in each state but completed.
-The counts of a finished group are those in its event.
+A job that is retried after the group has finished counts as it is now.
 
 Example:
   postrider groups show import:42 --tenant acme";
@@ -35,6 +39,14 @@ Example:
   postrider jobs enqueue import.file --group import:42
   postrider groups close import:42 --event import.finished";
 
+const CANCEL_HELP: &str = "\
+Waiting jobs are cancelled and running jobs are asked to stop: 1000 at once, and
+the rest by engines. The group then refuses new jobs. A unique job that existed
+before it joined is left alone.
+
+Example:
+  postrider groups cancel import:42 --tenant acme";
+
 /// Subcommands of `groups`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
@@ -47,6 +59,9 @@ pub(super) enum Command {
     /// Let a group finish once its jobs have ended.
     #[command(after_help = CLOSE_HELP)]
     Close(CloseArgs),
+    /// Cancel a group's unfinished jobs.
+    #[command(after_help = CANCEL_HELP)]
+    Cancel(GroupArgs),
 }
 
 /// Arguments of `groups list`.
@@ -58,6 +73,9 @@ pub(super) struct ListArgs {
     /// Only open and closed groups.
     #[arg(long)]
     unfinished: bool,
+    /// Also the groups of jobs' children.
+    #[arg(long)]
+    children: bool,
     /// Only groups below this id, for paging.
     #[arg(long, value_name = "ID")]
     before: Option<i64>,
@@ -91,9 +109,10 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     let admin = context.admin().await?;
     let output = context.output;
     match command {
-        Command::List(ListArgs { tenant, unfinished, before, limit }) => {
+        Command::List(ListArgs { tenant, unfinished, children, before, limit }) => {
             let mut filter = GroupFilter::of(tenant);
             filter.unfinished = unfinished;
+            filter.children = children;
             filter.before = before;
             filter.limit = limit;
             output.print(&admin.groups(&filter).await?, |page| table(page, output))?;
@@ -105,8 +124,22 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             admin.close_group(&group.name, &event, &group.tenant).await?;
             output.print(&find(&admin, &group).await?, |found| closed(&found.summary, &event))?;
         }
+        Command::Cancel(group) => return cancel(&admin, &group, context).await,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn cancel(admin: &Admin, args: &GroupArgs, context: &Context) -> Result<ExitCode, Failure> {
+    let group = find(admin, args).await?.summary;
+    let result = admin.cancel_group(group.id).await?;
+
+    let name = safe(&group.name);
+    let jobs = counted(count(&group, group.status.unfinished), "unfinished job");
+    let outcome = match result {
+        GroupCancelled::Cancelled => Ok(format!("cancelled {name} with {jobs}")),
+        _ => Err(Failure::operation(format!("group `{name}` has already finished"))),
+    };
+    print_outcome(context, &result, outcome)
 }
 
 async fn find(
@@ -143,6 +176,7 @@ fn table(page: &Page<GroupSummary>, output: Output) -> String {
         "DISCARDED",
         "CANCELLED",
         "CREATED",
+        "PARENT",
     ];
     let mut table = Table::new(output, &head);
     for group in &page.items {
@@ -156,6 +190,7 @@ fn table(page: &Page<GroupSummary>, output: Output) -> String {
             count(group, group.status.discarded),
             count(group, group.status.cancelled),
             time(group.created_at),
+            group.parent.as_ref().map(parent).unwrap_or_default(),
         ]);
     }
 
@@ -172,6 +207,7 @@ fn render(detail: &GroupDetail, output: Output) -> String {
         ("tenant", safe(&group.tenant)),
         ("state", output.word(status.state.as_str())),
         ("event", group.event_type.clone().unwrap_or_default()),
+        ("parent", group.parent.as_ref().map(parent).unwrap_or_default()),
         ("jobs", count(group, status.total)),
         ("unfinished", count(group, status.unfinished)),
         ("completed", count(group, status.completed)),
@@ -179,6 +215,7 @@ fn render(detail: &GroupDetail, output: Output) -> String {
         ("cancelled", count(group, status.cancelled)),
         ("created", time(group.created_at)),
         ("closed", time_or_none(group.closed_at)),
+        ("cancelled at", time_or_none(group.cancelled_at)),
         ("finished", time_or_none(group.finished_at)),
         ("unfinished ids", ids(&detail.unfinished_job_ids)),
         ("discarded ids", ids(&detail.discarded_job_ids)),

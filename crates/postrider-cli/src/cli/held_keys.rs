@@ -146,6 +146,9 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Release { key, skip } => {
             let release = if skip { Release::Skip } else { Release::Retry };
             let released = admin.release_key(key.key_ref(), release).await?;
+            if let Some(warning) = admin.retry_warning(released.retried.as_slice()).await? {
+                eprintln!("warning: {warning}");
+            }
             context.output.print(&released, |released| render_release(&key, &shared, released))?;
         }
         Command::Limit { key, running, rate } => {

@@ -6,12 +6,14 @@ mod bulk;
 mod enqueue;
 mod kinds;
 mod list;
+mod retry;
 mod steps;
 
 use std::process::ExitCode;
 
-use postrider::JobState;
-use postrider::admin::{Cancelled, JobContext, JobDetail, JobSteps, JobSummary, Retried, Waiting};
+use postrider::admin::{
+    Cancelled, JobContext, JobDetail, JobParent, JobSteps, JobSummary, NearMiss, Waiting,
+};
 use serde::Serialize;
 
 use super::context::Context;
@@ -20,18 +22,6 @@ use super::failure::Failure;
 use super::output::{Output, Table, error_line, error_lines, safe, span, time, time_or_none};
 
 const SHOW_HELP: &str = "Example:\n  postrider jobs show 4711";
-
-const RETRY_HELP: &str = "\
-A job that is waiting for its next attempt runs now. A discarded or cancelled
-job becomes pending again, with the same id and a full set of attempts.
-
-Finished steps are not repeated, and a sleep or wait keeps its deadline, unless
---from-step forgets them. `postrider jobs show` lists a job's steps.
-
-Examples:
-  postrider jobs retry 4711
-  postrider jobs retry 4711 --from-step ship
-  postrider jobs bulk retry --id 4711,4712";
 
 const CANCEL_HELP: &str = "\
 A waiting job is cancelled immediately. A running job is asked to stop, which
@@ -56,8 +46,8 @@ pub(super) enum Command {
     #[command(after_help = SHOW_HELP)]
     Show(JobArgs),
     /// Run a waiting job now, or retry a discarded or cancelled job.
-    #[command(after_help = RETRY_HELP)]
-    Retry(RetryArgs),
+    #[command(after_help = retry::HELP)]
+    Retry(retry::Args),
     /// Cancel a job.
     #[command(after_help = CANCEL_HELP)]
     Cancel(JobArgs),
@@ -81,16 +71,6 @@ pub(super) struct JobArgs {
     id: i64,
 }
 
-/// Arguments of `jobs retry`.
-#[derive(Debug, clap::Args)]
-pub(super) struct RetryArgs {
-    #[command(flatten)]
-    job: JobArgs,
-    /// Forget this step and all later ones, so that their work is done again.
-    #[arg(long, value_name = "NAME")]
-    from_step: Option<String>,
-}
-
 /// Everything that `jobs show` prints.
 #[derive(Serialize)]
 struct Shown {
@@ -99,6 +79,7 @@ struct Shown {
     #[serde(flatten)]
     job_context: JobContext,
     waiting: Option<Waiting>,
+    near_misses: Vec<NearMiss>,
     #[serde(flatten)]
     stored: JobSteps,
 }
@@ -117,7 +98,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Errors(args) => list::errors(args, context).await,
         Command::Counts(args) => list::counts(args, context).await,
         Command::Show(JobArgs { id }) => show(id, context).await,
-        Command::Retry(args) => retry(args.job.id, args.from_step.as_deref(), context).await,
+        Command::Retry(args) => retry::run(args, context).await,
         Command::Cancel(JobArgs { id }) => cancel(id, context).await,
         Command::Bulk(command) => bulk::run(command, context).await,
         Command::Enqueue(args) => enqueue::run(args, context).await,
@@ -134,20 +115,32 @@ fn tries(job: &JobSummary) -> String {
     format!("{}/{}", job.attempt, job.attempts_max)
 }
 
+/// Returns a job's state, or `waiting` if a step has suspended it.
+fn state_word(job: &JobSummary, waiting: Option<&Waiting>) -> &'static str {
+    if waiting.is_some_and(|why| why.step.is_some()) { "waiting" } else { job.state.as_str() }
+}
+
+/// Names the job and the step that started some children.
+pub(super) fn parent(parent: &JobParent) -> String {
+    format!("job {}, step {}", parent.job_id, safe(&parent.step))
+}
+
 async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     let detail = admin.job(id).await?.ok_or_else(|| not_found(id))?;
     let waiting = admin.waiting(&[id]).await?.remove(&id);
     let stored = admin.job_steps(id).await?;
+    let near_misses = admin.near_misses(id).await?;
     let job_context = admin.job_context(&detail).await?;
 
-    let shown = Shown { detail, job_context, waiting, stored };
+    let shown = Shown { detail, job_context, waiting, near_misses, stored };
     context.output.print(&shown, |shown| render(shown, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
 /// Renders the lines above the tables of steps and attempts.
-fn facts(Shown { detail, job_context, waiting, stored }: &Shown, output: Output) -> String {
+fn facts(shown: &Shown, output: Output) -> String {
+    let Shown { detail, job_context, waiting, near_misses, stored } = shown;
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {
@@ -158,13 +151,21 @@ fn facts(Shown { detail, job_context, waiting, stored }: &Shown, output: Output)
         (Some(seq), None) => format!("{seq} (expired)"),
         (None, _) => String::new(),
     };
+    let failed_in = stored.failing_step(detail);
     let is_final = job.state.stored().is_final();
     let headers = serde_json::to_string(&job_context.headers).unwrap_or_default();
 
     output.fields(&[
         ("job", job.id.to_string()),
-        ("state", output.word(job.state.as_str())),
+        ("state", output.word(state_word(job, waiting.as_ref()))),
         ("waiting", waiting.as_ref().map(|why| safe(&why.sentence)).unwrap_or_default()),
+        ("near miss", steps::near_misses(near_misses)),
+        (
+            "failed in",
+            failed_in.map(|step| format!("step {}", safe(&step.name))).unwrap_or_default(),
+        ),
+        ("discard event", stored.discard_event_id.map(|id| id.to_string()).unwrap_or_default()),
+        ("parent", stored.parent.as_ref().map(parent).unwrap_or_default()),
         ("progress", safe(stored.progress.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("subscription", format!("{}{deleted}", job.subscription)),
         ("queue", job.queue.clone()),
@@ -206,16 +207,20 @@ fn render(shown: &Shown, output: Output) -> String {
         return text;
     }
 
-    let mut table = Table::new(output, &["TRY", "STARTED", "TOOK", "OUTCOME", "WORKER", "ERROR"]);
+    let mut table =
+        Table::new(output, &["TRY", "STARTED", "TOOK", "OUTCOME", "STEP", "WORKER", "ERROR"]);
     for attempt in &detail.attempts {
         let took = attempt.started_at.zip(attempt.finished_at).map(|(start, end)| {
             span(i64::try_from((end - start).whole_milliseconds()).unwrap_or(i64::MAX))
         });
+        let wait = stored.suspended_in(attempt);
+        let step = wait.or_else(|| stored.failed_in(attempt));
         table.row([
             attempt.attempt.to_string(),
             time_or_none(attempt.started_at),
             took.unwrap_or_default(),
-            attempt.outcome.clone(),
+            if wait.is_some() { "suspended".to_owned() } else { attempt.outcome.clone() },
+            step.map(|step| step.name.clone()).unwrap_or_default(),
             attempt.worker.clone().unwrap_or_default(),
             error_line(attempt.error.as_deref().unwrap_or_default(), 200),
         ]);
@@ -224,41 +229,6 @@ fn render(shown: &Shown, output: Output) -> String {
     text.push('\n');
     text.push_str(&table.render(""));
     text
-}
-
-async fn retry(id: i64, step: Option<&str>, context: &Context) -> Result<ExitCode, Failure> {
-    let admin = context.admin().await?;
-    let result = match step {
-        Some(step) => admin.retry_job_from(id, step).await?,
-        None => admin.retry_job(id).await?,
-    };
-
-    let from = step.map(|step| format!(", and runs from step {}", safe(step))).unwrap_or_default();
-    print_outcome(
-        context,
-        &result,
-        match result {
-            Retried::DueNow => Ok(format!("job {id} is due now{from}")),
-            Retried::WasDue => {
-                Ok(format!("job {id} is already due and waiting for a worker{from}"))
-            }
-            Retried::Revived => Ok(format!("job {id} is pending again{from}")),
-            Retried::Conflict(JobState::Running) => {
-                Err(Failure::operation(format!("job {id} is running")))
-            }
-            Retried::Conflict(state) => {
-                let word = state.as_str();
-                Err(Failure::operation(format!("job {id} is {word} and cannot be retried")))
-            }
-            Retried::EventGone => Err(Failure::operation(format!(
-                "the payload of job {id} has expired or was erased"
-            ))),
-            Retried::SubscriptionDeleted => {
-                Err(Failure::operation(format!("the subscription of job {id} was deleted")))
-            }
-            Retried::NotFound => Err(not_found(id)),
-        },
-    )
 }
 
 async fn cancel(id: i64, context: &Context) -> Result<ExitCode, Failure> {

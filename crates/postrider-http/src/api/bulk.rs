@@ -107,11 +107,14 @@ struct Changed {
     /// request to change them.
     #[serde(skip_serializing_if = "Option::is_none")]
     left: Option<i64>,
+    /// For a retry, a warning if some of the jobs have recorded their discard event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
 }
 
 impl From<BulkOutcome> for Changed {
     fn from(BulkOutcome { jobs, next }: BulkOutcome) -> Self {
-        Self { jobs, is_all: next.is_none(), next, left: None }
+        Self { jobs, is_all: next.is_none(), next, left: None, warning: None }
     }
 }
 
@@ -123,7 +126,9 @@ impl From<BulkOutcome> for Changed {
 ))]
 async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     let (action, selection) = bulk.read()?;
-    Ok(Json(caller.redacted().preview_jobs(action, &selection, WITHIN).await?.into()))
+    let counted = caller.redacted().preview_jobs(action, &selection, WITHIN).await?;
+    let warning = caller.redacted().bulk_warning(action, &selection).await?;
+    Ok(Json(Changed { warning, ..counted.into() }))
 }
 
 /// Retry, cancel, move or purge many jobs
@@ -137,8 +142,9 @@ async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Chan
 ))]
 async fn act(caller: As<Operator>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     let (action, selection) = bulk.read()?;
+    let warning = caller.redacted().bulk_warning(action, &selection).await?;
     let (changed, left) = caller.redacted().change_jobs(action, &selection, WITHIN).await?;
-    Ok(Json(Changed { left: (left > 0).then_some(left), ..changed.into() }))
+    Ok(Json(Changed { left: (left > 0).then_some(left), warning, ..changed.into() }))
 }
 
 /// An action and the ids of its jobs.
@@ -167,7 +173,12 @@ async fn act_by_id(
     Body(bulk): Body<BulkById>,
 ) -> Result<Json<Changed>, Problem> {
     let action = bulk.action.read(bulk.run_at)?;
+    let warning = match action {
+        BulkAction::Retry => caller.redacted().retry_warning(&bulk.ids).await?,
+        _ => None,
+    };
+
     let done = caller.redacted().change_jobs_by_id(action, &bulk.ids).await?;
     let left = Some(done.left).filter(|left| *left > 0);
-    Ok(Json(Changed { jobs: done.jobs, is_all: true, next: None, left }))
+    Ok(Json(Changed { jobs: done.jobs, is_all: true, next: None, left, warning }))
 }

@@ -90,6 +90,14 @@ fn complete_schemas(document: &mut Value) {
         parts.push(json!({ "$ref": "#/components/schemas/JobContext" }));
     }
 
+    // Neither can the results of retries, which the routes send as `Warned`.
+    let description = "A warning, if a discard event has gone out for the retried job.";
+    let warning = json!({ "type": "string", "description": description });
+    for variant in items_mut(&mut document["components"]["schemas"]["Retried"]["oneOf"]) {
+        variant["properties"]["warning"] = warning.clone();
+    }
+    document["components"]["schemas"]["KeyReleased"]["properties"]["warning"] = warning;
+
     for name in extended(document) {
         if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
             schema.remove("additionalProperties");

@@ -1,20 +1,21 @@
-//! `/v1/groups`: list, show and close groups of jobs.
+//! `/v1/groups`: list, show, close and cancel groups of jobs.
 //!
 //! Returns 404 for an unknown id. A name may be any text, so it is never part of a path.
 
 use axum::Json;
 use axum::http::StatusCode;
-use postrider::admin::{GroupDetail, GroupFilter, GroupSummary, Page};
+use postrider::admin::{GroupCancelled, GroupDetail, GroupFilter, GroupSummary, Page};
 use serde::Deserialize;
 
 use super::resource::{Resource, resource};
-use crate::{As, Body, Path, Problem, Producer, Query, Viewer};
+use crate::{As, Body, Operator, Path, Problem, Producer, Query, Viewer};
 
 pub(super) fn resource() -> Resource {
     resource! {
         GET "/groups" => list,
         GET "/groups/{id}" => show,
         POST "/groups/close" => close,
+        POST "/groups/{id}/cancel" => cancel,
     }
 }
 
@@ -34,6 +35,8 @@ struct ListParams {
     /// The maximum number of items.
     #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
+    /// Also list the groups of jobs' children.
+    children: Option<bool>,
 }
 
 /// List groups of jobs, newest first
@@ -52,6 +55,7 @@ async fn list(
     filter.name = params.name;
     filter.before = params.before;
     filter.unfinished = params.unfinished.unwrap_or_default();
+    filter.children = params.children.unwrap_or_default();
     filter.limit = params.limit.unwrap_or(filter.limit);
     Ok(Json(caller.redacted().groups(&filter).await?))
 }
@@ -66,7 +70,7 @@ async fn list(
 ))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<GroupDetail>, Problem> {
     let group = caller.redacted().group(id).await?;
-    group.map(Json).ok_or_else(|| Problem::not_found(format!("there is no group {id}")))
+    group.map(Json).ok_or_else(|| missing(id))
 }
 
 /// A group to close.
@@ -100,4 +104,30 @@ async fn close(
 ) -> Result<StatusCode, Problem> {
     caller.redacted().close_group(&body.group, &body.event_type, &body.tenant).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Cancel a group
+///
+/// Its waiting jobs are cancelled and its running jobs are asked to stop: 1,000 at once, and the
+/// rest by engines. It then refuses new jobs. Returns 409 if it has finished.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/groups/{id}/cancel", tag = "groups",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The result.", body = GroupCancelled)),
+))]
+async fn cancel(
+    caller: As<Operator>,
+    Path(id): Path<i64>,
+) -> Result<Json<GroupCancelled>, Problem> {
+    match caller.redacted().cancel_group(id).await? {
+        GroupCancelled::NotFound => Err(missing(id)),
+        GroupCancelled::AlreadyFinished => {
+            Err(Problem::conflict(format!("group {id} has already finished")))
+        }
+        cancelled => Ok(Json(cancelled)),
+    }
+}
+
+fn missing(id: i64) -> Problem {
+    Problem::not_found(format!("there is no group {id}"))
 }

@@ -8,6 +8,7 @@ use axum::http::StatusCode;
 use postrider::admin::{HeldKey, KeyRef, KeyReleased, PageAfter, Release};
 use serde::Deserialize;
 
+use super::jobs::Warned;
 use super::resource::{Resource, resource};
 use crate::{As, Body, Operator, Problem, Query, Viewer};
 
@@ -97,7 +98,12 @@ async fn pause(caller: As<Operator>, Body(key): Body<Key>) -> Result<StatusCode,
         (status = 200, description = "What happened to the failed delivery.", body = KeyReleased),
     ),
 ))]
-async fn release(caller: As<Operator>, Body(key): Body<Key>) -> Result<Json<KeyReleased>, Problem> {
+async fn release(
+    caller: As<Operator>,
+    Body(key): Body<Key>,
+) -> Result<Json<Warned<KeyReleased>>, Problem> {
     let how = if key.skip { Release::Skip } else { Release::Retry };
-    Ok(Json(caller.redacted().release_key(key.name(), how).await?))
+    let result = caller.redacted().release_key(key.name(), how).await?;
+    let warning = caller.redacted().retry_warning(result.retried.as_slice()).await?;
+    Ok(Json(Warned { result, warning }))
 }

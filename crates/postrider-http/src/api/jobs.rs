@@ -7,17 +7,19 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
     Cancelled, ErrorGroups, JobContext, JobDetail, JobFilter, JobSearch, JobSteps, JobSummary,
-    Page, Retried, StateCount, Waiting,
+    ListedState, NearMiss, Page, Retried, RetryPreview, StateCount, Waiting,
 };
 use postrider::fields::Given;
 use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState};
 use serde::{Deserialize, Serialize};
+use time::OffsetDateTime;
 
 use super::resource::{Resource, resource};
 use super::trace::RequestTrace;
 use super::wait;
 use crate::{
     As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, ShownJob, Viewer, Web,
+    in_utc,
 };
 
 pub(super) fn resource() -> Resource {
@@ -29,6 +31,8 @@ pub(super) fn resource() -> Resource {
         GET "/jobs/errors" => errors,
         GET "/jobs/{id}" => show,
         GET "/jobs/{id}/waiting" => waiting,
+        GET "/jobs/{id}/near-misses" => near_misses,
+        GET "/jobs/{id}/retry-preview" => preview_retry,
         POST "/jobs/{id}/retry" => retry,
         POST "/jobs/{id}/retry-from-step" => retry_from_step,
         GET "/jobs/{id}/steps" => steps,
@@ -150,7 +154,7 @@ async fn enqueue_many(
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Filter by state: `pending`, `scheduled`, `retryable`, `running`, `completed`, `discarded` or
-    /// `cancelled`.
+    /// `cancelled`. `waiting` selects the scheduled jobs that are suspended in a sleep or wait.
     state: Option<String>,
     /// Filter by subscription or job kind.
     subscription: Option<String>,
@@ -169,12 +173,19 @@ struct ListParams {
     /// The maximum number of items.
     #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
+    /// Only jobs that ended at or after this time. An unfinished job counts by its creation.
+    #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
+    since: Option<OffsetDateTime>,
+    /// Only jobs that ended before this time. An unfinished job counts by its creation.
+    #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
+    until: Option<OffsetDateTime>,
 }
 
 impl ListParams {
     fn read(self) -> Result<(JobFilter, JobSearch), Problem> {
+        let listed = self.state.map_or(Ok(ListedState::default()), |word| word.parse())?;
         let filter = JobFilter {
-            state: self.state.map(|word| word.parse()).transpose()?,
+            state: listed.state,
             subscription: self.subscription,
             queue: self.queue,
             tenant: self.tenant,
@@ -182,8 +193,14 @@ impl ListParams {
             limit: self.limit.unwrap_or(50),
             look_max: Some(super::SCAN_MAX),
         };
-        let search = JobSearch::default().subject(self.subject).arguments(self.arguments);
-        Ok((filter, search.error(self.error)))
+        let search = JobSearch::default()
+            .subject(self.subject)
+            .arguments(self.arguments)
+            .error(self.error)
+            .waiting(listed.only_waiting)
+            .since(self.since.map(|at| in_utc("since", at)).transpose()?)
+            .until(self.until.map(|at| in_utc("until", at)).transpose()?);
+        Ok((filter, search))
     }
 }
 
@@ -253,8 +270,34 @@ async fn waiting(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Waiting
     if let Some(found) = caller.redacted().waiting(&[id]).await?.remove(&id) {
         return Ok(Json(found));
     }
-    let job = caller.redacted().job(id).await?.ok_or_else(|| missing(id))?;
-    Err(Problem::conflict(format!("job {id} is {}", job.summary.state)))
+    Err(refusal(&caller, id).await)
+}
+
+/// List the events that nearly ended a job's wait
+///
+/// Concerns its latest wait that is open or has timed out, and gives the newest event for each
+/// reason. Events of other tenants and types are searched among the newest 10,000. The answer names
+/// other tenants, so do not pass it on to one.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/{id}/near-misses", tag = "jobs",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The near misses.", body = Vec<NearMiss>)),
+))]
+async fn near_misses(
+    caller: As<Viewer>,
+    Path(id): Path<i64>,
+) -> Result<Json<Vec<NearMiss>>, Problem> {
+    caller.redacted().job(id).await?.ok_or_else(|| missing(id))?;
+    Ok(Json(caller.redacted().near_misses(id).await?))
+}
+
+/// Explains why a job has no answer: it does not exist, or is in the wrong state.
+async fn refusal(caller: &As<Viewer>, id: i64) -> Problem {
+    match caller.redacted().job(id).await {
+        Ok(Some(job)) => Problem::conflict(format!("job {id} is {}", job.summary.state)),
+        Ok(None) => missing(id),
+        Err(error) => error.into(),
+    }
 }
 
 /// A job with its context. The OpenAPI document calls it `JobDetail`, the name that clients know.
@@ -277,7 +320,7 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobRespons
     Ok(Json(JobResponse { detail, context }))
 }
 
-/// Show a job's steps, sleeps and waits, with its progress and its groups
+/// Show a job's steps, including failed ones, with its progress, parent, children and groups
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = "/jobs/{id}/steps", tag = "jobs",
     params(("id" = i64, Path)),
@@ -291,16 +334,57 @@ async fn load(caller: &As<Viewer>, id: i64) -> Result<ShownJob, Problem> {
     caller.redacted().job_with_parts(id).await?.ok_or_else(|| missing(id))
 }
 
+/// Which retry to preview.
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
+#[serde(deny_unknown_fields)]
+struct PreviewParams {
+    /// The first step to run again. Omit it for a plain retry.
+    step: Option<String>,
+}
+
+/// Say which steps a retry would run again, and whether a discard event has gone out
+///
+/// Returns 409 for a job that is running or completed, and 404 if it has no such step.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/{id}/retry-preview", tag = "jobs",
+    params(("id" = i64, Path), PreviewParams),
+    responses((status = 200, description = "What a retry would do.", body = RetryPreview)),
+))]
+async fn preview_retry(
+    caller: As<Viewer>,
+    Path(id): Path<i64>,
+    Query(PreviewParams { step }): Query<PreviewParams>,
+) -> Result<Json<RetryPreview>, Problem> {
+    match caller.redacted().preview_retry(id, step.as_deref()).await? {
+        Some(preview) => Ok(Json(preview)),
+        None => Err(refusal(&caller, id).await),
+    }
+}
+
+/// The result of a retry, and any warning. The OpenAPI document adds that to the result's schema.
+#[derive(Serialize)]
+pub(super) struct Warned<T> {
+    #[serde(flatten)]
+    pub(super) result: T,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) warning: Option<String>,
+}
+
 /// Run a waiting job now, or retry a discarded or cancelled job
 ///
-/// Finished steps are not repeated, and a sleep or wait keeps its deadline.
+/// Finished steps are not repeated, and a sleep or wait keeps its deadline. Preview the retry of a
+/// discarded job first: if its discard event has gone out, its work may have been compensated.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/jobs/{id}/retry", tag = "jobs",
     params(("id" = i64, Path)),
     responses((status = 200, description = "The job is due now.", body = Retried)),
 ))]
-async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Retried>, Problem> {
-    retry_response(id, caller.redacted().retry_job(id).await?)
+async fn retry(
+    caller: As<Operator>,
+    Path(id): Path<i64>,
+) -> Result<Json<Warned<Retried>>, Problem> {
+    retry_job(&caller, id, None).await
 }
 
 /// Where a job starts again.
@@ -326,17 +410,30 @@ async fn retry_from_step(
     caller: As<Operator>,
     Path(id): Path<i64>,
     Body(from): Body<FromStep>,
-) -> Result<Json<Retried>, Problem> {
-    retry_response(id, caller.redacted().retry_job_from(id, &from.step).await?)
+) -> Result<Json<Warned<Retried>>, Problem> {
+    retry_job(&caller, id, Some(&from.step)).await
 }
 
-fn retry_response(id: i64, retried: Retried) -> Result<Json<Retried>, Problem> {
-    let why = match retried {
+async fn retry_job(
+    caller: &As<Operator>,
+    id: i64,
+    step: Option<&str>,
+) -> Result<Json<Warned<Retried>>, Problem> {
+    let admin = caller.redacted();
+    let warning = admin.preview_retry(id, step).await?.and_then(|preview| preview.warning);
+    let result = match step {
+        Some(step) => admin.retry_job_from(id, step).await?,
+        None => admin.retry_job(id).await?,
+    };
+
+    let why = match result {
         Retried::NotFound => return Err(missing(id)),
         Retried::Conflict(state) => format!("job {id} is {}", state.as_str()),
         Retried::EventGone => format!("the payload of job {id} has expired or was erased"),
         Retried::SubscriptionDeleted => format!("the subscription of job {id} was deleted"),
-        Retried::DueNow | Retried::WasDue | Retried::Revived => return Ok(Json(retried)),
+        Retried::DueNow | Retried::WasDue | Retried::Revived => {
+            return Ok(Json(Warned { result, warning }));
+        }
     };
     Err(Problem::conflict(why))
 }

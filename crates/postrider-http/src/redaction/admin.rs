@@ -12,14 +12,14 @@ use std::time::Duration;
 use postrider::admin::{
     Admin, Alert, AlertLimits, Attention, BacklogLimit, BacklogScope, BulkAction, BulkDone,
     Cancelled, Count, DeclaredType, Erased, Erasure, ErrorGroups, EventDetail, EventRef,
-    EventState, EventTrail, FleetOverview, GroupDetail, GroupFilter, GroupSummary, HeldKey, Holder,
-    JobDetail, JobSummary, JobTotals, JobView, KeyRef, KeyReleased, KindDeclared, Left,
-    ListedToken, Names, NewPullWorker, NewReplay, NewToken, Overview, Page, PageAfter,
-    PeriodicDeclared, PeriodicInfo, PeriodicRun, QueueInfo, QueueStatus, Rate, Receipt,
+    EventState, EventTrail, FleetOverview, GroupCancelled, GroupDetail, GroupFilter, GroupSummary,
+    HeldKey, Holder, JobDetail, JobSummary, JobTotals, JobView, KeyRef, KeyReleased, KindDeclared,
+    Left, ListedToken, Names, NearMiss, NewPullWorker, NewReplay, NewToken, Overview, Page,
+    PageAfter, PeriodicDeclared, PeriodicInfo, PeriodicRun, QueueInfo, QueueStatus, Rate, Receipt,
     ReceiptStatus, Refusal, Release, Replay, ReplayAction, ReplayChanged, ReplayFilter,
-    ReplayPreview, RequestKey, Requeued, Retention, RetentionSet, Retried, Since, Skipped, Sources,
-    StateCount, SubscriptionInfo, SubscriptionRate, Throughput, TokenInfo, TypeInfo, Via, Waiting,
-    WorkerInfo,
+    ReplayPreview, RequestKey, Requeued, Retention, RetentionSet, Retried, RetryPreview, Since,
+    Skipped, Sources, StateCount, SubscriptionInfo, SubscriptionRate, Throughput, TokenInfo,
+    TypeInfo, Via, Waiting, WorkerInfo,
 };
 use postrider::fields::Values;
 use postrider::webhook::Webhooks;
@@ -159,6 +159,8 @@ impl RedactedAdmin {
         fn job_totals(subscription: Option<&str>) -> JobTotals;
         fn subscription_errors(name: &str, state: JobView) -> ErrorGroups;
         fn waiting(jobs: &[i64]) -> HashMap<i64, Waiting>;
+        fn near_misses(job: i64) -> Vec<NearMiss>;
+        fn preview_retry(id: i64, from_step: Option<&str>) -> Option<RetryPreview>;
         fn retry_job(id: i64) -> Retried;
         fn retry_job_from(id: i64, step: &str) -> Retried;
         fn cancel_job(id: i64) -> Cancelled;
@@ -166,6 +168,7 @@ impl RedactedAdmin {
 
         fn groups(filter: &GroupFilter) -> Page<GroupSummary>;
         fn group(id: i64) -> Option<GroupDetail>;
+        fn cancel_group(id: i64) -> GroupCancelled;
         fn close_group(name: &str, event_type: &str, tenant: &str) -> ();
 
         fn held_keys(subscription: Option<&str>) -> Vec<HeldKey>;
@@ -181,6 +184,11 @@ impl RedactedAdmin {
 
         fn preview_erasure(erasure: &Erasure, time_limit: Duration) -> Erased;
         fn erase(erasure: &Erasure, time_limit: Duration) -> Erased;
+    }
+
+    forward_plain_text! {
+        /// A sentence of Postrider's own, with a count.
+        fn retry_warning(ids: &[i64]) -> Option<String>;
     }
 }
 

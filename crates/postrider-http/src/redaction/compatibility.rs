@@ -15,7 +15,7 @@ use std::{mem, slice};
 
 use postrider::admin::{
     Admin, Attention, Concern, ErrorGroup, EventDetail, EventSummary, EventTrail, HeldKey,
-    JobContext, JobDetail, JobDocuments, JobSteps, JobSummary, PeriodicInfo, StepState,
+    JobContext, JobDetail, JobDocuments, JobSteps, JobSummary, PeriodicInfo, StepKind, StepState,
     SubscriptionInfo,
 };
 use postrider::webhook::{Delivered, Endpoints};
@@ -280,6 +280,7 @@ fn documents_of(job: &JobDetail, steps: &JobSteps) -> JobDocuments {
     for step in &steps.steps {
         let has_lost_event = step.state == StepState::Received && step.event.is_none();
         documents.is_complete &= !has_lost_event && step.omitted_bytes.is_none();
+        documents.is_complete &= step.kind != StepKind::Children;
         documents.step_results.extend(step.result.clone());
         events.extend(&step.event);
     }

@@ -4,8 +4,8 @@ use std::slice;
 
 use postrider::Error;
 use postrider::admin::{
-    ErrorGroup, EventDetail, EventSummary, EventTrail, JobContext, JobDetail, JobSteps, JobSummary,
-    Recipient,
+    ErrorGroup, EventDetail, EventSummary, EventTrail, JobContext, JobDetail, JobStep, JobSteps,
+    JobSummary, Recipient,
 };
 use postrider::webhook::{DELIVERY, Delivered, EndpointTrail, TestSent};
 use serde_json::value::RawValue;
@@ -80,6 +80,24 @@ fn mask_detail(rules: &Redaction, job: &mut JobDetail, masked: Masked) {
     }
 }
 
+fn mask_step(rules: &Redaction, step: &mut JobStep, masked: Masked) {
+    if let Some(event) = &mut step.event {
+        rules.mask_event(event);
+    }
+    if let Some(result) = &mut step.result {
+        mask_result(rules, result, masked.any());
+    }
+    // A filter may spell out the value of a masked field of the awaited event.
+    if let Some(filter) = &mut step.filter {
+        withhold(filter);
+    }
+
+    if masked.any() {
+        let errors = step.failed_attempts.iter_mut().map(|attempt| &mut attempt.error);
+        errors.chain([&mut step.error]).flatten().for_each(withhold);
+    }
+}
+
 impl Redact for JobDetail {
     async fn redact(jobs: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
         for job in jobs {
@@ -99,12 +117,7 @@ impl Redact for ShownJob {
             rules.mask_headers(&mut context.headers);
 
             for step in &mut steps.steps {
-                if let Some(event) = &mut step.event {
-                    rules.mask_event(event);
-                }
-                if let Some(result) = &mut step.result {
-                    mask_result(rules, result, masked.any());
-                }
+                mask_step(rules, step, masked);
             }
             if let Some(progress) = &mut steps.progress {
                 mask_result(rules, progress, masked.input || masked.output);

@@ -6,11 +6,11 @@ use std::slice;
 
 use postrider::admin::{
     AlertLimits, Attention, BacklogLimit, BulkDone, Cancelled, Count, DeclaredType, Erased,
-    ErrorGroups, EventPage, EventState, FleetOverview, GroupDetail, GroupSummary, Holder,
-    JobTotals, KeyReleased, KindDeclared, Left, ListedToken, Names, Overview, Page, PageAfter,
-    PeriodicDeclared, PeriodicRun, QueueInfo, QueueStatus, Rate, ReceiptStatus, ReplayPreview,
-    Requeued, Retention, RetentionSet, Retried, Skipped, StateCount, SubscriptionRate, Throughput,
-    TokenInfo, TypeInfo, TypeSummary, Waiting, WorkerInfo,
+    ErrorGroups, EventPage, EventState, FleetOverview, GroupCancelled, GroupDetail, GroupSummary,
+    Holder, JobTotals, KeyReleased, KindDeclared, Left, ListedToken, Names, NearMiss, Overview,
+    Page, PageAfter, PeriodicDeclared, PeriodicRun, QueueInfo, QueueStatus, Rate, ReceiptStatus,
+    ReplayPreview, Requeued, Retention, RetentionSet, Retried, RetryPreview, Skipped, StateCount,
+    SubscriptionRate, Throughput, TokenInfo, TypeInfo, TypeSummary, Waiting, WorkerInfo,
 };
 use postrider::webhook::{
     Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EventReceiver, Recalled, Resent,
@@ -122,11 +122,11 @@ has_no_job_text! {
 has_no_job_text! {
     BulkDone, Cancelled, DeclaredType, Enqueued, Erased, KeyReleased, KindDeclared,
     PeriodicDeclared, PeriodicRun, Recalled, ReceiptStatus, Requeued, Resent, RetentionSet, Retried,
-    Skipped,
+    Skipped, GroupCancelled,
 }
 // Postrider writes these sentences itself. An endpoint's last error has a receiver's status, but
 // nothing else of its response.
 has_no_job_text! {
     Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EventReceiver, HashMap<i64, Waiting>,
-    WhyNot,
+    NearMiss, RetryPreview, WhyNot,
 }

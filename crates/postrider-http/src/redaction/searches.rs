@@ -92,6 +92,19 @@ impl RedactedAdmin {
         counted.await
     }
 
+    /// Returns a warning if the action retries jobs that have recorded their discard event.
+    pub async fn bulk_warning(
+        &self,
+        action: BulkAction,
+        selection: &JobSelection,
+    ) -> Result<Option<String>, Problem> {
+        if action != BulkAction::Retry {
+            return Ok(None);
+        }
+        self.check_error_search(selection.error.as_deref())?;
+        Ok(self.unredacted.bulk_retry_warning(selection).await?)
+    }
+
     /// Changes jobs for up to `time_limit`. Also returns the number of those that were left out.
     pub async fn change_jobs(
         &self,

@@ -1,7 +1,8 @@
 //! What one caller may read, and the decision on the text that a job has produced.
 //!
 //! Invariant: a job's errors and results are withheld unless it is known that nothing is masked in
-//! any document that its handler had, including those of the other jobs of the same call.
+//! any document that its handler had, including those of the other jobs of the same call, and
+//! those of its descendants.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use super::{MASK, Redaction, Rule};
 const LISTED_BYTES_MAX: i32 = 16 << 10;
 /// The largest document that is loaded for a single job, in bytes.
 const SINGLE_BYTES_MAX: i32 = 8 << 20;
-/// The most neighbours that are loaded for one list or job.
+/// The most neighbours and descendants that are loaded for one list or job.
 const NEIGHBOURS_MAX: usize = 1_000;
 /// What an erasure or a move leaves of an error.
 const ERASED: [&str; 3] = ["[erased]", "[erased with its batch]", "[left behind with its batch]"];
@@ -77,7 +78,8 @@ enum DocumentSource<'a> {
 /// Which documents of a job have a masked value.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Masked {
-    /// Its payload, its headers, an awaited event, a step's result, or any document of a neighbour.
+    /// Its payload, its headers, an awaited event, a step's result, or any document of a neighbour
+    /// or a descendant.
     pub(super) input: bool,
     pub(super) progress: bool,
     pub(super) output: bool,
@@ -90,6 +92,13 @@ impl Masked {
     pub(super) fn any(self) -> bool {
         self.input || self.progress || self.output
     }
+}
+
+/// What is masked in a job's own documents, and the jobs whose documents it could quote too.
+struct Inspected {
+    masked: Masked,
+    neighbours: Vec<i64>,
+    descendants: Vec<i64>,
 }
 
 /// Decides which texts of jobs a caller may read. Ask it after reading them, so that it finds every
@@ -123,32 +132,34 @@ impl Judge<'_> {
         Ok(())
     }
 
-    /// Inspects jobs and their neighbours. Omits the jobs of which too little is known.
+    /// Inspects jobs, their neighbours and their descendants. Omits those of which too little is
+    /// known.
     async fn jobs(&self, ids: &[i64], bytes_max: i32) -> Result<HashMap<i64, Masked>, Error> {
         let inspected = self.inspect(ids, bytes_max).await?;
 
-        let listed = inspected.values().filter(|(masked, _)| !masked.input);
-        let mut others = BTreeSet::from_iter(listed.flat_map(|(_, jobs)| jobs.iter().copied()));
+        let listed = inspected.values().filter(|job| !job.masked.input);
+        let related = listed.flat_map(|job| job.neighbours.iter().chain(&job.descendants));
+        let mut others = BTreeSet::from_iter(related.copied());
         others.retain(|id| !ids.contains(id));
         let others = Vec::from_iter(others.into_iter().take(NEIGHBOURS_MAX));
         let others = self.inspect(&others, LISTED_BYTES_MAX).await?;
 
-        let could_be_quoted = |id: &i64| {
-            inspected.get(id).or_else(|| others.get(id)).is_none_or(|(masked, _)| masked.any())
-        };
-        let judged = inspected.iter().map(|(id, (masked, neighbours))| {
-            let input = masked.input || neighbours.iter().any(could_be_quoted);
-            (*id, Masked { input, ..*masked })
+        let harmless =
+            |id: &i64| inspected.get(id).or_else(|| others.get(id)).filter(|job| !job.masked.any());
+        // A descendant's error may quote its own neighbours, which are not inspected.
+        let is_harmless_alone =
+            |id: &i64| harmless(id).is_some_and(|job| job.neighbours.is_empty());
+        let judged = inspected.iter().map(|(id, job)| {
+            let input = job.masked.input
+                || job.neighbours.iter().any(|id| harmless(id).is_none())
+                || !job.descendants.iter().all(is_harmless_alone);
+            (*id, Masked { input, ..job.masked })
         });
         Ok(judged.collect())
     }
 
-    /// Returns what is masked in each job's own documents, and the job's neighbours.
-    async fn inspect(
-        &self,
-        ids: &[i64],
-        bytes_max: i32,
-    ) -> Result<HashMap<i64, (Masked, Vec<i64>)>, Error> {
+    /// Returns what is masked in each job's own documents.
+    async fn inspect(&self, ids: &[i64], bytes_max: i32) -> Result<HashMap<i64, Inspected>, Error> {
         let mut inspected = HashMap::new();
         if ids.is_empty() || self.rules.masks_everything() {
             return Ok(inspected);
@@ -158,7 +169,8 @@ impl Judge<'_> {
             DocumentSource::Database(admin) => {
                 for (id, documents) in Box::pin(admin.job_documents(ids, bytes_max)).await? {
                     if let Some(masked) = self.masked_in(&documents) {
-                        inspected.insert(id, (masked, documents.neighbours));
+                        let JobDocuments { neighbours, descendants, .. } = documents;
+                        inspected.insert(id, Inspected { masked, neighbours, descendants });
                     }
                     // Other requests, such as health checks, get their turn between jobs.
                     tokio::task::yield_now().await;
@@ -166,7 +178,8 @@ impl Judge<'_> {
             }
             DocumentSource::Given(documents) => {
                 if let Some(masked) = self.masked_in(documents) {
-                    inspected.extend(ids.iter().map(|id| (*id, (masked, Vec::new()))));
+                    let alone = || Inspected { masked, neighbours: vec![], descendants: vec![] };
+                    inspected.extend(ids.iter().map(|id| (*id, alone())));
                 }
             }
         }

@@ -10,7 +10,7 @@ const CHARS_MAX: usize = 80;
 const STRING_CHARS_MAX: usize = 32;
 
 /// Renders a delivery's event, or the redacted arguments of an enqueued job.
-pub(super) fn view(job: &JobSummary, arguments: Option<&str>) -> Markup {
+pub(crate) fn view(job: &JobSummary, arguments: Option<&str>) -> Markup {
     html! { @match (&job.event_type, &job.subject, arguments) {
         (Some(event_type), Some(subject), _) => span {
             (event_type) " " span .sub { (display::truncate(subject, CHARS_MAX)) }

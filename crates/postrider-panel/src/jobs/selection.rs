@@ -8,9 +8,9 @@ use postrider_http::{As, Operator, Problem};
 
 use super::Params;
 use crate::bulk::Action;
-use crate::flash;
 use crate::frame::{Frame, Section};
 use crate::query::PageQuery;
+use crate::{display, flash};
 
 pub(super) fn checkbox(id: i64) -> Markup {
     html! { input type="checkbox" name="id" value=(id) aria-label=(format!("Select job {id}")); }
@@ -45,9 +45,15 @@ pub(crate) async fn act(
 ) -> Result<Response, Problem> {
     let (action, ids) = parse(&fields)?;
     let is_confirmed = fields.iter().any(|(name, _)| name == "confirmed");
-    if action == Action::Purge && !ids.is_empty() && !is_confirmed {
+    let warning = match action {
+        _ if ids.is_empty() || is_confirmed => None,
+        Action::Purge => Some("deleted jobs cannot be retried or restored".to_owned()),
+        Action::Retry => caller.redacted().retry_warning(&ids).await?,
+        Action::Cancel => None,
+    };
+    if let Some(warning) = warning {
         let frame = Frame::of(&caller).await?;
-        return Ok(confirm_delete(&frame, &params, &ids).into_response());
+        return Ok(confirm(&frame, &params, action, &ids, &warning).into_response());
     }
 
     let done = caller.redacted().change_jobs_by_id(action.bulk(), &ids).await?;
@@ -62,23 +68,30 @@ pub(crate) async fn act(
     Ok(flash::redirect(&params.same_page_at("/jobs"), code))
 }
 
-fn confirm_delete(frame: &Frame, params: &Params, ids: &[i64]) -> Html<String> {
-    let title = "Delete the selected jobs?";
+fn confirm(
+    frame: &Frame,
+    params: &Params,
+    action: Action,
+    ids: &[i64],
+    warning: &str,
+) -> Html<String> {
+    let (word, verb, _) = action.labels();
+    let title = format!("{verb} the selected jobs?");
     let body = html! {
         div .top { h1 { (title) } }
         form .paper .pad .ask method="post" action=(params.same_page_at("/jobs/selected")) {
             input type="hidden" name="csrf" value=(frame.csrf);
-            input type="hidden" name="action" value="purge";
+            input type="hidden" name="action" value=(word);
             input type="hidden" name="confirmed" value="true";
             @for id in ids { input type="hidden" name="id" value=(id); }
-            p { (ids.len()) " selected. Deleted jobs cannot be retried or restored." }
+            p { (ids.len()) " selected. " (display::sentence(warning)) }
             div {
-                button .grave { "Delete permanently" } " "
+                button .grave { (verb) @if action == Action::Purge { " permanently" } } " "
                 a .button href=(params.same_page_at("/jobs")) { "Back" }
             }
         }
     };
-    frame.page(Section::Jobs, title, &body)
+    frame.page(Section::Jobs, &title, &body)
 }
 
 fn parse(fields: &[(String, String)]) -> Result<(Action, Vec<i64>), Problem> {

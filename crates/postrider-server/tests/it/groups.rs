@@ -6,6 +6,7 @@ use crate::doctor::{examine, expect};
 use crate::http::{Served, read_json};
 use crate::program::{Ended, Program};
 use crate::steps::text;
+use crate::timeline::submit;
 
 const FINISHED: &str = "select count(finished_at) from postrider.job_group";
 
@@ -56,8 +57,35 @@ async fn a_group_is_filled_closed_and_followed_to_its_end() {
     run(program, "groups list --unfinished").await.says("no groups");
     run(program, "jobs retry 1").await.code(0);
     let group = read_json(served.get("/v1/groups/1", &viewer).await).await.1;
-    assert_eq!((&group["cancelled"], &group["cancelled_job_ids"]), (&json!(3), &json!([2, 3])));
+    assert_eq!((&group["cancelled"], &group["cancelled_job_ids"]), (&json!(2), &json!([2, 3])));
     assert_eq!(served.get("/v1/groups/9", &viewer).await.status(), 404);
+    let listed = &run(program, "groups list --json").await.json()["items"][0];
+    assert_eq!((&listed["state"], &listed["unfinished"]), (&json!("finished"), &json!(1)));
+
+    cancel_in_each_way(&served).await;
+}
+
+/// Expects that the finished group 1 cannot be cancelled, and that three new ones can.
+async fn cancel_in_each_way(served: &Served) {
+    let program = &served.program;
+    let operator = served.token("bob", "operator").await;
+    let fill = "select postrider.enqueue_many(jsonb_agg(jsonb_build_object(
+          'kind', 'import.file', 'group', 'g' || n))) from generate_series(2, 4) n";
+    program.client.batch_execute(fill).await.unwrap();
+
+    run(program, "groups cancel a/b --tenant acme").await.code(1).complains("already finished");
+    run(program, "groups cancel g2").await.code(0).says("with 1 unfinished job");
+
+    let id = program.count("select id from postrider.job_group where name = 'g3'").await;
+    for (id, status) in [(1, 409), (99, 404), (id, 200)] {
+        let response = served.post(&format!("/v1/groups/{id}/cancel"), &operator, &json!({})).await;
+        assert_eq!(response.status(), status);
+    }
+
+    let page = format!("/groups/{}/cancel", id + 1);
+    assert!(text(served, &page, &operator).await.contains("Unfinished jobs: 1."));
+    assert!(submit(served, &page, &operator).await.ends_with("group-cancelled"));
+    assert_eq!(program.count("select count(*) from postrider.job where id > 3").await, 0);
 }
 
 #[tokio::test]
@@ -103,7 +131,7 @@ async fn stalled_waits_and_groups_are_reported_until_an_engine_takes_them_up() {
     .await;
     run(&program, "alerts list").await.says("waits and groups have been stalled");
     sql("delete from postrider.job_group where id < 0;
-         select postrider.await_type('import.finished', now());
+         insert into postrider.awaited_type values ('import.finished', now() + interval '8 days');
          insert into postrider.wait_call (subject_hash, due_at)
            values (1, now() - interval '1 hour')")
     .await;

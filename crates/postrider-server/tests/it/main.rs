@@ -76,6 +76,7 @@ mod steps;
 mod tail;
 mod telemetry;
 mod tenant_moves;
+mod timeline;
 #[cfg(feature = "torture")]
 mod torture;
 #[cfg(feature = "torture")]

@@ -60,7 +60,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-pub(crate) const PAGES: [&str; 25] = [
+pub(crate) const PAGES: [&str; 26] = [
     "/",
     "/?span=week",
     "/events",
@@ -70,6 +70,7 @@ pub(crate) const PAGES: [&str; 25] = [
     "/jobs",
     "/jobs?state=discarded&subscription=mail",
     "/jobs/1",
+    "/jobs/1/retry?step=report",
     "/jobs/all?action=retry&state=discarded",
     "/groups",
     "/groups/1",
@@ -98,8 +99,8 @@ const BUTTONS: &[(&str, &str, &str, &str)] = &[
         "select count(*) from postrider.job where id = 1 and state = 'pending'",
     ),
     (
-        "/jobs/1",
-        "Retry from here mail",
+        "/jobs/1/retry?step=mail",
+        "Retry",
         "will run again",
         "select count(*) from postrider.job_step",
     ),

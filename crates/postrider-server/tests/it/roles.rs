@@ -104,6 +104,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/erase", Method::POST, "/v1/erasures"),
         ("/events/1/requeue", Method::POST, "/v1/events/1/requeue"),
         ("/events/1/skip", Method::POST, "/v1/events/1/skip"),
+        ("/groups/1/cancel", Method::POST, "/v1/groups/1/cancel"),
         ("/jobs/all", Method::POST, "/v1/jobs/bulk"),
         ("/jobs/selected", Method::POST, "/v1/jobs/bulk/ids"),
         ("/jobs/1/cancel", Method::POST, "/v1/jobs/1/cancel"),

@@ -102,7 +102,7 @@ async fn a_suspended_job_shows_its_steps_and_no_longer_reads_as_failed() {
         program.ok(&["jobs", "show", "1", "--json"]).await.out,
         text(&served, "/jobs/1", "").await,
     ] {
-        for words in ["scheduled", "payment-9", "half-way", "order:7", "orders", sentence] {
+        for words in ["waiting", "payment-9", "half-way", "order:7", "orders", sentence] {
             assert!(shown.contains(words), "no {words} in {shown}");
         }
     }
@@ -112,9 +112,13 @@ async fn a_suspended_job_shows_its_steps_and_no_longer_reads_as_failed() {
     program.ok(&["jobs", "bulk", "cancel", "--state", "retryable"]).await.says("0 jobs");
     assert!(!text(&served, "/v1/attention", "").await.contains("failing_jobs"));
 
-    // A failure on the way back to the wait is a failure again.
+    // Failures on the way back to the wait count again.
     program.ok(&["jobs", "retry", "1"]).await;
     worker.line("job", 5).await;
+    for run in 6..=7 {
+        worker.send(json!({ "type": "failed", "id": 1, "error": "down", "delay_ms": 0 })).await;
+        worker.line("job", run).await;
+    }
     let failed = json!({ "type": "failed", "id": 1, "error": "down", "delay_ms": 1_200_000 });
     worker.end(program, failed).await;
     let around = "select count(*) from unnest('{5 min,1 day}'::interval[]) delay,

@@ -10,5 +10,6 @@
   from {schema}.job_step x
   where x.job_id = {job}.id
     and x.finished_at is null
+    and x.kind is distinct from 'failure'
     and x.due_at between {at} and {job}.due_at + interval '1 second'
   limit 1) is not null)

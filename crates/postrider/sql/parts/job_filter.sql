@@ -5,19 +5,22 @@
 --   {job}  a row with `id`, `event_seq`, `event_occurred_at`, `tenant` and `shown_columns`
 --
 -- Parameters:
---   :before_id       bigint   only jobs below this id
---   :states          text[]   stored states
---   :due             text     'now' or 'later'
---   :was_tried       boolean  whether the job has failed before and no step has suspended it
+--   :before_id       bigint       only jobs below this id
+--   :states          text[]       stored states
+--   :due             text         'now' or 'later'
+--   :was_tried       boolean      whether the job has failed before and no step has suspended it
 --   :subscription    text
 --   :queue           text
 --   :tenant          text
---   :rows_max        bigint   the size of the page; never null
---   :down_to_id      bigint   only jobs from this id on; see `job_scan_bound`
---   :subject         text     the subject of a delivery's event, or the key of an enqueued job
---   :arguments_text  text     text in the arguments, ignoring case
---   :arguments_json  text     JSON that the arguments contain
---   :error           text     text in the error, ignoring case
+--   :rows_max        bigint       the size of the page; never null
+--   :down_to_id      bigint       only jobs from this id on; see `job_scan_bound`
+--   :subject         text         the subject of a delivery's event, or the key of an enqueued job
+--   :arguments_text  text         text in the arguments, ignoring case
+--   :arguments_json  text         JSON that the arguments contain
+--   :error           text         text in the error, ignoring case
+--   :only_waiting    boolean      only jobs that a step has suspended; never null
+--   :since           timestamptz  the earliest end, or creation of an unfinished job
+--   :until           timestamptz  the end of that range, exclusive
 --
 -- Gives conditions joined by `and`.
 (:before_id is null or {job}.id < :before_id)
@@ -37,6 +40,10 @@ and (:was_tried is null
   or {job}.finished_at is null
     and :was_tried = (({job}.attempt > 0 or {job}.last_error is not null)
       and not {is_suspended(job => {job})}))
+and (not :only_waiting
+  or {job}.state = 'pending' and {job}.due_at > (select {now}) and {is_suspended(job => {job})})
+and (:since is null or coalesce({job}.finished_at, {job}.created_at) >= :since)
+and (:until is null or coalesce({job}.finished_at, {job}.created_at) < :until)
 and (:tenant is null or {job}.tenant = :tenant)
 and (:subscription is null and :queue is null
   or {job}.subscription_id = any(array(

@@ -1,16 +1,16 @@
-//! Groups of jobs: list, inspect, close.
+//! Groups of jobs: list, inspect, close, cancel.
 //!
-//! Counting an unfinished group reads its members, so every count stops at a limit.
+//! Counting a group reads its members unless all completed, so every count stops at a limit.
 
 use super::Admin;
 use crate::Error;
-use crate::model::group::GroupFilter;
+use crate::model::group::{GroupCancelled, GroupFilter};
 use crate::model::page::{Page, check_limit};
 use crate::store::job_group::rows::{GroupDetail, GroupSummary};
 
 impl Admin {
-    /// Returns a page of groups, newest first. On a page of 50, up to 1,000 jobs of each unfinished
-    /// group are counted; a larger page counts fewer.
+    /// Returns a page of groups, newest first. On a page of 50, up to 1,000 jobs of each group
+    /// are counted; a larger page counts fewer.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.
@@ -38,6 +38,16 @@ impl Admin {
     ) -> Result<Option<GroupDetail>, Error> {
         let Some(id) = self.store.group_id(name, tenant).await? else { return Ok(None) };
         self.group(id).await
+    }
+
+    /// Cancels a group's unfinished jobs, and makes it refuse new ones. Unique jobs that existed
+    /// before they joined are left alone.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn cancel_group(&self, id: i64) -> Result<GroupCancelled, Error> {
+        let store = self.store.acting("group.cancel", format_args!("group/{id}"));
+        store.cancel_group(id).await
     }
 
     /// Closes a group in a separate transaction. An unknown name is a group without jobs.

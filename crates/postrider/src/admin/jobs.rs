@@ -228,16 +228,6 @@ impl Admin {
         store.retry_job(id).await
     }
 
-    /// Like [`Admin::retry_job`], but first forgets `step` and every step that did not finish
-    /// before it, so that they run again. If the job cannot be retried, it keeps its steps.
-    ///
-    /// # Errors
-    /// [`crate::ErrorKind::NotFound`] when the job has no such step; nothing is changed then.
-    pub async fn retry_job_from(&self, id: i64, step: &str) -> Result<Retried, Error> {
-        let store = self.store.acting("job.retry_from_step", format_args!("job/{id}"));
-        store.retry_job_from(id, step).await
-    }
-
     /// Cancels a waiting job immediately, or asks the worker of a running job to stop it.
     ///
     /// # Errors

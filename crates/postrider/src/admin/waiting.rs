@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use super::Admin;
 use crate::Error;
+use crate::model::near_miss::NearMiss;
 use crate::model::waiting::Waiting;
 
 /// The maximum number of jobs per statement.
@@ -21,5 +22,16 @@ impl Admin {
             waiting.extend(self.store.waiting(chunk).await?);
         }
         Ok(waiting)
+    }
+
+    /// Returns the events that nearly ended a job's latest wait that is open or has timed out, one
+    /// for each reason. Events of other tenants and types are searched among the newest 10,000.
+    ///
+    /// The result names other tenants and their events, so show it only to operators.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn near_misses(&self, job: i64) -> Result<Vec<NearMiss>, Error> {
+        self.store.near_misses(job).await
     }
 }

@@ -12,6 +12,8 @@ pub struct GroupFilter {
     pub name: Option<String>,
     /// Whether to list only open and closed groups.
     pub unfinished: bool,
+    /// Whether to list the groups of jobs' children too. A name finds such a group in any case.
+    pub children: bool,
     /// Only groups below this id: `Page::next` of the previous page.
     pub before: Option<i64>,
     /// The page size, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
@@ -22,7 +24,7 @@ impl GroupFilter {
     /// Selects the groups of one tenant, or of all.
     #[must_use]
     pub fn of(tenant: Option<String>) -> Self {
-        Self { tenant, name: None, unfinished: false, before: None, limit: 50 }
+        Self { tenant, name: None, unfinished: false, children: false, before: None, limit: 50 }
     }
 }
 
@@ -37,11 +39,40 @@ pub struct GroupName {
     pub name: String,
 }
 
+/// The job and the step that started some children.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct JobParent {
+    /// The parent's id.
+    pub job_id: i64,
+    /// The name of the parent's step.
+    pub step: String,
+    /// The group of all children of that step.
+    pub group_id: i64,
+}
+
+/// The result of cancelling a group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case", tag = "result")]
+#[non_exhaustive]
+pub enum GroupCancelled {
+    /// Its unfinished jobs are cancelled or asked to stop: 1,000 at once, and the rest by engines.
+    Cancelled,
+    /// The group has already finished.
+    AlreadyFinished,
+    /// There is no such group.
+    NotFound,
+}
+
 /// The signs that waits are not woken, or that groups do not finish.
 #[derive(Debug)]
 pub(crate) struct Stalls {
     /// The age of the oldest due wake-up, if that is over a minute.
     pub(crate) overdue_ms: Option<i64>,
+    /// The suspended jobs whose wait is over, but that nothing will wake.
+    pub(crate) unwoken: Vec<i64>,
     /// The closed groups whose jobs all ended over a minute ago.
     pub(crate) closed: Vec<i64>,
     /// The groups that have been open for a day, and have no unfinished job.

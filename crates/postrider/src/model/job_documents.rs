@@ -18,7 +18,9 @@ pub struct JobDocuments {
     pub output: Option<Box<RawValue>>,
     /// The other jobs of the calls in which it failed.
     pub neighbours: Vec<i64>,
+    /// Its children, their children, and so on.
+    pub descendants: Vec<i64>,
     /// Whether that is all. It is not after an erasure or a retry from an earlier step, if the
-    /// output is too large, or if the neighbours are unknown or too many.
+    /// output is too large, or if the neighbours or descendants are unknown or too many.
     pub is_complete: bool,
 }

@@ -1,9 +1,13 @@
 //! Searches in jobs, and summaries of many jobs: counts by state and groups of errors.
 
+use std::str::FromStr;
+
 use serde::Serialize;
+use time::OffsetDateTime;
 
 use super::count::Count;
 use super::job::JobView;
+use crate::Invalid;
 
 /// What to look for in the jobs that a [`crate::admin::JobFilter`] selects. No index serves these
 /// searches, so set the filter's `look_max` to bound them.
@@ -12,6 +16,9 @@ pub struct JobSearch {
     pub(crate) subject: Option<String>,
     pub(crate) arguments: Option<String>,
     pub(crate) error: Option<String>,
+    pub(crate) only_waiting: bool,
+    pub(crate) since: Option<OffsetDateTime>,
+    pub(crate) until: Option<OffsetDateTime>,
 }
 
 impl JobSearch {
@@ -33,6 +40,24 @@ impl JobSearch {
         Self { error, ..self }
     }
 
+    /// Matches only the jobs that are suspended in a sleep or wait, whose state is scheduled.
+    #[must_use]
+    pub fn waiting(self, only_waiting: bool) -> Self {
+        Self { only_waiting, ..self }
+    }
+
+    /// Matches jobs that ended at or after this time. An unfinished job counts by its creation.
+    #[must_use]
+    pub fn since(self, since: Option<OffsetDateTime>) -> Self {
+        Self { since, ..self }
+    }
+
+    /// Matches jobs that ended before this time. An unfinished job counts by its creation.
+    #[must_use]
+    pub fn until(self, until: Option<OffsetDateTime>) -> Self {
+        Self { until, ..self }
+    }
+
     /// Returns whether the search matches every job.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -47,6 +72,26 @@ impl JobSearch {
     }
 }
 
+/// A state as a list's filter takes it: one of [`JobView`], or `waiting`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ListedState {
+    /// The state for the [`crate::admin::JobFilter`].
+    pub state: Option<JobView>,
+    /// The argument for [`JobSearch::waiting`].
+    pub only_waiting: bool,
+}
+
+impl FromStr for ListedState {
+    type Err = Invalid;
+
+    fn from_str(word: &str) -> Result<Self, Invalid> {
+        let only_waiting = word == "waiting";
+        let state = if only_waiting { JobView::Scheduled } else { word.parse()? };
+        Ok(Self { state: Some(state), only_waiting })
+    }
+}
+
 /// The number of jobs in one state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -56,6 +101,9 @@ pub struct StateCount {
     pub state: JobView,
     /// The count, or a lower bound if counting stopped early.
     pub jobs: Count,
+    /// How many of the scheduled jobs are suspended in a sleep or wait. Absent for other states.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<Count>,
 }
 
 /// The running and the failed jobs of the whole instance.

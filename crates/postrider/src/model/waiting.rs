@@ -53,6 +53,10 @@ pub enum WaitReason {
     Sleep,
     /// One of its steps waits for an event.
     Event,
+    /// One of its steps waits until a condition holds.
+    Condition,
+    /// One of its steps waits for its children.
+    Children,
 }
 
 impl WaitReason {
@@ -75,6 +79,8 @@ pub struct Waiting {
     pub until: Option<OffsetDateTime>,
     /// The job that this job is waiting behind.
     pub behind_job_id: Option<i64>,
+    /// The step in which the job is suspended, even if the reason is another, such as a pause.
+    pub step: Option<String>,
     /// The reason and the remaining time in words, such as `next retry in 5 min`.
     pub sentence: String,
 }
@@ -87,7 +93,7 @@ impl fmt::Display for Waiting {
 
 impl Waiting {
     fn new(reason: WaitReason, sentence: String) -> Self {
-        Self { reason, until: None, behind_job_id: None, sentence }
+        Self { reason, until: None, behind_job_id: None, step: None, sentence }
     }
 
     fn behind(self, job: i64) -> Self {
@@ -126,6 +132,7 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) head: Option<i64>,
     /// The unfinished sleep or wait whose deadline is no later than the job's due time.
     pub(crate) step: Option<&'a str>,
+    pub(crate) step_kind: Option<&'a str>,
     pub(crate) awaited_type: Option<&'a str>,
     pub(crate) deadline: Option<OffsetDateTime>,
 }
@@ -133,8 +140,11 @@ pub(crate) struct PendingJob<'a> {
 impl PendingJob<'_> {
     /// Picks the reason that matters most.
     pub(crate) fn waiting(&self) -> Waiting {
-        let found = self.hold().or_else(|| self.suspension()).or_else(|| self.delay());
-        found.unwrap_or_else(|| self.when_due())
+        let suspension = self.suspension();
+        let step = suspension.as_ref().and(self.step).map(str::to_owned);
+
+        let found = self.hold().or(suspension).or_else(|| self.delay());
+        Waiting { step, ..found.unwrap_or_else(|| self.when_due()) }
     }
 
     fn is_webhook(&self) -> bool {
@@ -186,10 +196,19 @@ impl PendingJob<'_> {
         let (step, deadline) = self.step.zip(self.deadline).filter(|_| self.due_at > self.now)?;
         let is_before_deadline = deadline > self.now;
 
-        match self.awaited_type {
+        match self.awaited_type.map(|types| types.replace(", ", " or ")) {
             None if is_before_deadline => {
                 let text = format!("step {step} sleeps, and ends");
                 Some(self.until(WaitReason::Sleep, &text, self.due_at))
+            }
+            Some(_) if self.step_kind == Some("children") => {
+                let sentence = format!("step {step} waits for its children");
+                Some(Waiting::new(WaitReason::Children, sentence))
+            }
+            Some(awaited) if is_before_deadline && self.step_kind == Some("condition") => {
+                let text =
+                    format!("step {step} checks its condition after each {awaited}, and times out");
+                Some(self.until(WaitReason::Condition, &text, self.due_at))
             }
             Some(awaited) if is_before_deadline => {
                 let text = format!("step {step} waits for {awaited}, and times out");

@@ -241,6 +241,7 @@ fn documents(row: &Row) -> Result<JobDocuments, Error> {
         progress: one("progress")?,
         output: one("output")?,
         neighbours: row.try_get("neighbours")?,
+        descendants: row.try_get("descendants")?,
         is_complete: row.try_get("is_complete")?,
     })
 }

@@ -8,6 +8,7 @@ use tokio_postgres::Row;
 use super::{Store, check_time};
 use crate::Error;
 use crate::model::bulk::{BulkAction, JobSelection};
+use crate::model::count::{COUNT_MAX, Count};
 use crate::sql::{self, Query};
 
 /// The maximum number of rows scanned per chunk.
@@ -101,6 +102,24 @@ impl Store {
             left: if skips_locked { row.try_get("locked_by_others")? } else { Vec::new() },
             is_last: looked_at < CHUNK,
         })
+    }
+
+    /// How many of the selected discarded jobs have recorded their discard event.
+    pub(crate) async fn discard_events_in(&self, selection: &JobSelection) -> Result<Count, Error> {
+        check_time("created_before", selection.created_before)?;
+        let job_selection = sql::JobSelection {
+            after_id: &0_i64,
+            up_to_id: &i64::MAX,
+            jobs_max: &COUNT_MAX,
+            subscription: &selection.subscription,
+            tenant: &selection.tenant,
+            error: &selection.error,
+            created_before: &selection.created_before,
+            states: &None::<&[&str]>,
+        };
+
+        let row = self.only_row(sql::BulkCountDiscardEvents { job_selection }).await?;
+        Ok(Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?))
     }
 
     async fn change_chunk(

@@ -2,11 +2,11 @@
 
 pub(crate) mod rows;
 
-use rows::{GroupDetail, GroupSummary, summary};
+use rows::{GroupDetail, GroupSummary, parent, summary};
 
 use super::Store;
 use crate::Error;
-use crate::model::group::{GroupFilter, GroupName, Stalls};
+use crate::model::group::{GroupCancelled, GroupFilter, GroupName, JobParent, Stalls};
 use crate::sql;
 
 /// The members that are read for a page, of which each group gets an equal share.
@@ -27,13 +27,14 @@ impl Store {
 
     /// A page of groups with one extra row, newest first. The limit must be positive.
     pub(crate) async fn groups(&self, filter: &GroupFilter) -> Result<Vec<GroupSummary>, Error> {
-        let GroupFilter { tenant, name, unfinished, before, limit } = filter;
+        let GroupFilter { tenant, name, unfinished, children, before, limit } = filter;
         // A name without a tenant means the empty tenant, because no index finds a name in all
         // tenants.
         let tenant = tenant.as_deref().or(name.as_ref().map(|_| ""));
 
         let rows = limit + 1;
         let members = PAGE_MEMBERS_MAX / limit;
+        let with_children = *children || name.is_some();
 
         let query = sql::GroupList {
             id: &None::<i64>,
@@ -41,6 +42,7 @@ impl Store {
             name,
             below_id: before,
             only_unfinished: unfinished,
+            with_children: &with_children,
             rows_max: &rows,
             members_max: &members,
             named_max: &0_i32,
@@ -56,6 +58,7 @@ impl Store {
             name: &any,
             below_id: &None::<i64>,
             only_unfinished: &false,
+            with_children: &true,
             rows_max: &1_i64,
             members_max: &MEMBERS_MAX,
             named_max: &MEMBERS_NAMED,
@@ -76,11 +79,31 @@ impl Store {
         Ok(rows.first().map(|row| row.try_get("id")).transpose()?)
     }
 
-    pub(super) async fn groups_of_job(&self, job: i64) -> Result<Vec<GroupName>, Error> {
-        let rows = self.query(sql::GroupsOfJob { job_id: &job, rows_max: &GROUPS_NAMED }).await?;
-        rows.iter()
-            .map(|row| Ok(GroupName { id: row.try_get("id")?, name: row.try_get("name")? }))
-            .collect()
+    /// A job's parent, and its groups other than that of the parent's children.
+    pub(super) async fn groups_of_job(
+        &self,
+        job: i64,
+    ) -> Result<(Option<JobParent>, Vec<GroupName>), Error> {
+        let mut job_parent = None;
+        let mut groups = Vec::new();
+        for row in &self.query(sql::GroupsOfJob { job_id: &job, rows_max: &GROUPS_NAMED }).await? {
+            match parent(row)? {
+                Some(found) => job_parent = Some(found),
+                None => {
+                    groups.push(GroupName { id: row.try_get("id")?, name: row.try_get("name")? })
+                }
+            }
+        }
+        Ok((job_parent, groups))
+    }
+
+    pub(crate) async fn cancel_group(&self, id: i64) -> Result<GroupCancelled, Error> {
+        let rows = self.query(sql::GroupCancel { id: &id }).await?;
+        Ok(match rows.first().map(|row| row.try_get("outcome")).transpose()? {
+            Some("cancelled") => GroupCancelled::Cancelled,
+            Some("already_finished") => GroupCancelled::AlreadyFinished,
+            _ => GroupCancelled::NotFound,
+        })
     }
 
     pub(crate) async fn close_group(
@@ -102,6 +125,7 @@ impl Store {
         let overdue_ms: i64 = row.try_get("overdue_ms")?;
         Ok(Stalls {
             overdue_ms: (overdue_ms > Stalls::AFTER_MS).then_some(overdue_ms),
+            unwoken: row.try_get("unwoken")?,
             closed: row.try_get("closed")?,
             open: row.try_get("open")?,
             is_partial: row.try_get("is_partial")?,

@@ -3,8 +3,8 @@
 use serde_json::Value;
 use tokio_postgres::Row;
 
-use super::Store;
 use super::job::summary;
+use super::{Store, check_time};
 use crate::Error;
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::job::{JobFilter, JobSummary, JobView};
@@ -86,6 +86,9 @@ impl Store {
         search: &JobSearch,
         limit: i64,
     ) -> Result<(Vec<Row>, Option<i64>), Error> {
+        check_time("since", search.since)?;
+        check_time("until", search.until)?;
+
         let stored = filter.state.map(|view| vec![view.stored().as_str()]);
         let (due, tried): (Option<&str>, Option<bool>) = match filter.state {
             Some(JobView::Pending) => (Some("now"), None),
@@ -124,6 +127,9 @@ impl Store {
             arguments_text: &text,
             arguments_json: &object,
             error: &search.error,
+            only_waiting: &search.only_waiting,
+            since: &search.since,
+            until: &search.until,
         };
         Ok((self.query(statement(job_filter)).await?, scanned_to))
     }
@@ -152,8 +158,13 @@ fn error_groups(rows: &[Row], jobs_max: i64) -> Result<ErrorGroups, Error> {
 }
 
 fn state_count(row: &Row) -> Result<StateCount, Error> {
-    let jobs = Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?);
-    Ok(StateCount { state: row.try_get::<_, &str>("state")?.parse()?, jobs })
+    let is_cut = row.try_get("is_cut")?;
+    let waiting: Option<i64> = row.try_get("waiting")?;
+    Ok(StateCount {
+        state: row.try_get::<_, &str>("state")?.parse()?,
+        jobs: Count::scanned(row.try_get("jobs")?, is_cut),
+        waiting: waiting.map(|jobs| Count::scanned(jobs, is_cut)),
+    })
 }
 
 /// Removes each common text that would also select another group of the same subscription.

@@ -1,4 +1,4 @@
-//! Table `job_step`, for operators: lists a job's steps, and retries it from one of them.
+//! Table `job_step`, for operators: a job's steps with their failures, children and near misses.
 
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
@@ -6,106 +6,215 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
 use super::Store;
-use crate::model::job::Retried;
-use crate::model::step::{JobStep, JobSteps, StepState};
+use crate::model::count::Count;
+use crate::model::near_miss::{MissReason, NearMiss};
+use crate::model::step::{JobStep, JobSteps, StepAttempt, StepChildren, StepKind, StepState};
+use crate::model::timeline::{LoggedFailure, add_failures};
 use crate::model::wait::CopiedEvent;
-use crate::sql::{self, Named as _};
-use crate::{Error, ErrorKind, JobState};
+use crate::{Error, sql};
 
 /// The total size of the results that are loaded for one job.
 const RESULT_BYTES_MAX: i64 = 1 << 20;
+/// The attempts of a job that are searched for failed steps.
+const ATTEMPTS_MAX: i64 = 1_000;
+/// The children that are read for one job, of which each step gets an equal share.
+const CHILDREN_MAX: i64 = 20_000;
+/// The children of a step that are named in each state.
+const CHILDREN_NAMED: i32 = 5;
+/// The newest events that are searched for near misses.
+const EVENTS_SEARCHED: i64 = 10_000;
 
 impl Store {
     /// A job's steps, progress and groups.
     pub(crate) async fn job_steps(&self, id: i64) -> Result<JobSteps, Error> {
-        let mut found = JobSteps { groups: self.groups_of_job(id).await?, ..JobSteps::default() };
+        let (parent, groups) = self.groups_of_job(id).await?;
+        let mut found = JobSteps { groups, parent, ..JobSteps::default() };
+
         for row in &self.query(sql::StepList { job_id: &id, bytes_max: &RESULT_BYTES_MAX }).await? {
             let step = step(row)?;
-            // The row with an empty name stores the job's progress.
+            // The row with an empty name stores the job's progress and its discard event.
             if step.name.is_empty() {
+                found.progress_at = step.result.as_ref().and(step.finished_at);
                 found.progress = step.result;
-                found.progress_at = step.finished_at;
+                found.discard_event_id = row.try_get("discard_event_id")?;
             } else {
                 found.steps.push(step);
             }
         }
+
+        let rows = self.query(sql::StepAttempts { job_id: &id, rows_max: &ATTEMPTS_MAX }).await?;
+        add_failures(&mut found.steps, rows.iter().map(failure).collect::<Result<_, _>>()?);
+        self.add_children(id, &mut found.steps).await?;
         Ok(found)
     }
 
-    /// Retries a job, and in the same transaction deletes `step` and the later ones.
-    pub(crate) async fn retry_job_from(&self, id: i64, step: &str) -> Result<Retried, Error> {
-        let mut connection = self.connection().await?;
-        let transaction = connection.begin().await?;
-        self.admit(&transaction, sql::StepsReset::statement()).await?;
+    async fn add_children(&self, id: i64, steps: &mut [JobStep]) -> Result<(), Error> {
+        let shares: i64 = steps.iter().map(|step| i64::from(step.kind == StepKind::Children)).sum();
+        let Some(share) = CHILDREN_MAX.checked_div(shares) else { return Ok(()) };
 
-        let retried = self.retry_job_in(&transaction, id).await?;
-        let is_locked = match retried {
-            Retried::DueNow | Retried::Revived => true,
-            // A job that another caller has just retried is not locked yet, and may have started.
-            Retried::WasDue => {
-                let query = sql::JobRunNow { id: &id };
-                !self.query_on(&transaction, query).await?.is_empty()
+        let query =
+            sql::StepChildren { job_id: &id, members_max: &share, named_max: &CHILDREN_NAMED };
+        for row in &self.query(query).await? {
+            let name: &str = row.try_get("name")?;
+            if let Some(step) = steps.iter_mut().find(|step| step.name == name) {
+                step.children = Some(children(row)?);
             }
-            refused => return Ok(refused),
-        };
-
-        let query = sql::StepsReset { job_id: &id, name: &step };
-        let reset = self.query_on(&transaction, query).await?;
-        if reset.is_empty() {
-            return Err(Error::new(ErrorKind::NotFound, format!("job {id} has no step `{step}`"))
-                .with_hint(
-                    "name a stored step; a plain retry continues with the one that failed",
-                ));
         }
+        Ok(())
+    }
 
-        if !is_locked {
-            return Ok(Retried::Conflict(JobState::Running));
-        }
+    /// The near misses of a job's latest wait without a result, the likeliest mistake first.
+    pub(crate) async fn near_misses(&self, id: i64) -> Result<Vec<NearMiss>, Error> {
+        let query = sql::WaitNearMisses { job_id: &id, scan_max: &EVENTS_SEARCHED };
+        let rows = self.query(query).await?;
 
-        self.query_on(&transaction, sql::Notify { payload: &"changed" }).await?;
-        transaction.commit().await?;
-        Ok(retried)
+        let mut misses = rows.iter().map(near_miss).collect::<Result<Vec<_>, _>>()?;
+        misses.sort_by_key(|miss| miss.reason);
+        Ok(misses)
+    }
+
+    /// Whether a retry from a step would keep its completed children.
+    pub(crate) async fn keeps_children(&self, id: i64, step: &str) -> Result<bool, Error> {
+        let rows = self.query(sql::StepCanResume { job_id: &id, name: &step }).await?;
+        rows.first().map_or(Ok(false), |row| Ok(row.try_get("can_resume")?))
+    }
+
+    /// How many of these jobs have recorded their discard event.
+    pub(crate) async fn discard_events_of(&self, ids: &[i64]) -> Result<Count, Error> {
+        let row = self.only_row(sql::DiscardEventsOfJobs { ids: &ids }).await?;
+        Ok(Count::of(row.try_get("jobs")?))
     }
 }
 
-fn step(row: &Row) -> Result<JobStep, Error> {
-    let started_at: OffsetDateTime = row.try_get("started_at")?;
-    let finished_at: Option<OffsetDateTime> = row.try_get("finished_at")?;
-    let deadline: Option<OffsetDateTime> = row.try_get("due_at")?;
-    let event_type: Option<String> = row.try_get("type")?;
-    let event_seq: Option<i64> = row.try_get("event_seq")?;
-    let has_job_ended: bool = row.try_get("has_job_ended")?;
+fn kind(row: &Row) -> Result<StepKind, Error> {
+    let deadline: Option<OffsetDateTime> = row.try_get("deadline")?;
+    let event_type: Option<&str> = row.try_get("type")?;
 
-    let state = match (finished_at.is_some(), event_type.is_some()) {
-        _ if deadline.is_none() => StepState::Completed,
-        (false, _) if has_job_ended => StepState::Interrupted,
-        (false, false) => StepState::Sleeping,
-        (false, true) => StepState::Waiting,
-        (true, false) => StepState::Slept,
-        (true, true) if event_seq.is_some() => StepState::Received,
-        (true, true) => StepState::TimedOut,
-    };
+    Ok(match row.try_get("kind")? {
+        Some("children") => StepKind::Children,
+        Some("condition") => StepKind::Condition,
+        _ if deadline.is_none() => StepKind::Work,
+        _ if event_type.is_none() => StepKind::Sleep,
+        _ => StepKind::Event,
+    })
+}
+
+fn state(row: &Row, kind: StepKind) -> Result<StepState, Error> {
+    let finished_at: Option<OffsetDateTime> = row.try_get("finished_at")?;
+    if finished_at.is_none() {
+        return Ok(match (kind, row.try_get("has_job_ended")?) {
+            (StepKind::Work, true) => StepState::Failed,
+            (StepKind::Work, false) => StepState::Retrying,
+            (_, true) => StepState::Interrupted,
+            (StepKind::Sleep, false) => StepState::Sleeping,
+            (_, false) => StepState::Waiting,
+        });
+    }
+
+    let stored_kind: Option<&str> = row.try_get("kind")?;
+    let failures: i32 = row.try_get("failures")?;
+    let event_seq: Option<i64> = row.try_get("event_seq")?;
+    let has_output: bool = row.try_get("has_output")?;
+    Ok(match kind {
+        StepKind::Work if stored_kind == Some("failure") => StepState::Failed,
+        StepKind::Children if failures > 0 => StepState::Failed,
+        StepKind::Work | StepKind::Children => StepState::Completed,
+        StepKind::Sleep => StepState::Slept,
+        StepKind::Event if event_seq.is_some() => StepState::Received,
+        StepKind::Condition if has_output => StepState::Completed,
+        StepKind::Event | StepKind::Condition => StepState::TimedOut,
+    })
+}
+
+fn step(row: &Row) -> Result<JobStep, Error> {
+    let kind = kind(row)?;
+    let state = state(row, kind)?;
 
     let mut result = None::<Json<Box<RawValue>>>;
     let mut event = None::<Json<CopiedEvent>>;
     match state {
         StepState::Received => event = row.try_get("output")?,
-        _ => result = row.try_get("output")?,
+        StepState::Completed if kind != StepKind::Children => result = row.try_get("output")?,
+        _ => {}
     }
 
+    let started_at: OffsetDateTime = row.try_get("started_at")?;
+    let finished_at: Option<OffsetDateTime> = row.try_get("finished_at")?;
     let duration = finished_at.map(|end| (end - started_at).whole_milliseconds());
+    let is_omitted: bool = row.try_get("is_omitted")?;
     Ok(JobStep {
-        name: row.try_get("name")?,
-        state,
-        started_at,
+        kind,
         finished_at,
         duration_ms: duration.and_then(|ms| i64::try_from(ms).ok()),
-        deadline,
-        event_type,
+        deadline: row.try_get("deadline")?,
+        event_type: row.try_get("type")?,
         subject: row.try_get("subject")?,
         since: row.try_get("since")?,
+        checked_at: row.try_get("checked_at")?,
+        filter: row.try_get("filter")?,
+        without_tenant: row.try_get("without_tenant")?,
         result: result.map(|Json(result)| result),
         event: event.map(|Json(copy)| copy.into()),
-        omitted_bytes: row.try_get::<_, bool>("is_omitted")?.then_some(row.try_get("bytes")?),
+        omitted_bytes: is_omitted.then_some(row.try_get("bytes")?),
+        error: row.try_get("error")?,
+        failures: if kind == StepKind::Children { 0 } else { row.try_get("failures")? },
+        is_handled: row.try_get("is_handled")?,
+        is_stored: true,
+        ..JobStep::new(row.try_get("name")?, state, started_at)
+    })
+}
+
+fn failure(row: &Row) -> Result<LoggedFailure, Error> {
+    let attempt = StepAttempt {
+        started_at: row.try_get("started_at")?,
+        failed_at: row.try_get("finished_at")?,
+        error: row.try_get("error")?,
+    };
+    Ok(LoggedFailure {
+        step: row.try_get("name")?,
+        attempt,
+        is_retried: row.try_get("is_retried")?,
+    })
+}
+
+fn children(row: &Row) -> Result<StepChildren, Error> {
+    let number = |column: &str| row.try_get::<_, i64>(column);
+    let completed = number("completed")?;
+    let failed = number("discarded")? + number("cancelled")?;
+    let is_partial: bool = row.try_get("is_partial")?;
+    let count = |at_least| Count { at_least, exact: !is_partial };
+
+    let ids = |column: &str| row.try_get::<_, Vec<i64>>(column);
+    let unfinished_job_ids = ids("unfinished_ids")?;
+    let failed_job_ids = [ids("discarded_ids")?, ids("cancelled_ids")?].concat();
+    let mut completed_job_ids = ids("first_ids")?;
+    completed_job_ids.retain(|id| !unfinished_job_ids.contains(id) && !failed_job_ids.contains(id));
+
+    Ok(StepChildren {
+        group_id: row.try_get("group_id")?,
+        total: number("started")?,
+        unfinished: count(number("total")? - completed - failed),
+        completed: count(completed),
+        failed: count(failed),
+        is_detached: row.try_get("is_detached")?,
+        unfinished_job_ids,
+        completed_job_ids,
+        failed_job_ids,
+    })
+}
+
+fn near_miss(row: &Row) -> Result<NearMiss, Error> {
+    let reason: MissReason = row.try_get::<_, &str>("reason")?.parse()?;
+    let event_type: String = row.try_get("type")?;
+    let tenant: String = row.try_get("tenant")?;
+
+    Ok(NearMiss {
+        step: row.try_get("name")?,
+        reason,
+        event_seq: row.try_get("seq")?,
+        occurred_at: row.try_get("occurred_at")?,
+        sentence: reason.sentence(&event_type, &tenant),
+        event_type,
+        tenant,
     })
 }

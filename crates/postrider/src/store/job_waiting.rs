@@ -40,6 +40,7 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         token_at: row.try_get("token_at")?,
         head: row.try_get("head")?,
         step: row.try_get("step")?,
+        step_kind: row.try_get("step_kind")?,
         awaited_type: row.try_get("awaited_type")?,
         deadline: row.try_get("deadline")?,
     })

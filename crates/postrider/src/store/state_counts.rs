@@ -33,7 +33,9 @@ impl Store {
         };
         let rows = self.query(query).await?;
         rows.iter()
-            .map(|row| Ok(StateCount { state: state(row)?.parse()?, jobs: count(row)? }))
+            .map(|row| {
+                Ok(StateCount { state: state(row)?.parse()?, jobs: count(row)?, waiting: None })
+            })
             .collect()
     }
 }

@@ -244,11 +244,14 @@ const CASES: &[Case] = &[
     ("group_forget", "rows_max => 1000, scan_bound => null", &["a_job_joins_a_group_once"]),
     ("step_list", "job_id => 7, bytes_max => 1000000", &["a_step_is_stored_once"]),
     ("steps_reset", "job_id => 7, name => 'a'", &["a_step_is_stored_once"]),
+    ("children_retry", "group_id => 7, after_id => 0", &["a_job_joins_a_group_once"]),
+    ("step_children", "job_id => 7, members_max => 1000, named_max => 5", &["job_pkey"]),
+    ("wait_near_misses", "job_id => 7, scan_max => 10000", &["listed_event_pkey", "event_*_pkey"]),
     ("groups_of_job", "job_id => 7, rows_max => 20", &["group_member_of_job"]),
     (
         "group_list",
         "id => null, tenant => null, name => null, below_id => null, only_unfinished => false,
-         rows_max => 51, members_max => 1000, named_max => 0",
+         with_children => false, rows_max => 51, members_max => 1000, named_max => 0",
         &["a_job_joins_a_group_once", "job_pkey"],
     ),
     (
@@ -409,6 +412,12 @@ const NOT_HOT: &[&str] = &[
     "filter_problem",
     "filter_same",
     "function_find",
+    "bulk_count_discard_events",
+    "discard_events_of_jobs",
+    "step_attempts",
+    "step_can_resume",
+    "steps_keep",
+    "group_cancel",
     "group_close",
     "group_find",
     "history_day_drop",
@@ -540,8 +549,20 @@ const NOT_HOT: &[&str] = &[
 ];
 
 /// Hot statements that call a function, whose plans `explain` does not show.
-const CALLS: &[&str] =
-    &["groups_finish", "step_load", "step_progress", "step_save", "wait_begin", "waits_wake"];
+const CALLS: &[&str] = &[
+    "children_continue",
+    "children_results",
+    "children_start",
+    "groups_finish",
+    "run_end",
+    "step_fail",
+    "steps_handled",
+    "step_load",
+    "step_progress",
+    "step_save",
+    "wait_begin",
+    "waits_wake",
+];
 
 /// Tables that grow with what is recorded: reading one as a whole is never right.
 fn grows(table: &str) -> bool {

@@ -165,6 +165,15 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
     }
 
     let admin = context.admin().await?;
+    let warning = match action {
+        BulkAction::Retry if ids.is_empty() => admin.bulk_retry_warning(&selection).await?,
+        BulkAction::Retry => admin.retry_warning(&ids).await?,
+        _ => None,
+    };
+    if let Some(warning) = warning {
+        eprintln!("warning: {warning}");
+    }
+
     let bar = bar();
     let show = |progress: BulkProgress| {
         bar.set_length(u64::try_from(progress.last_id).unwrap_or(0));

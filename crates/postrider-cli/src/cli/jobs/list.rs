@@ -4,10 +4,14 @@
 
 use std::process::ExitCode;
 
-use postrider::admin::{Admin, JobFilter, JobSearch, JobSummary, JobView, Page};
+use postrider::admin::{
+    Admin, JobFilter, JobSearch, JobSummary, JobView, ListedState, Page, WaitReason,
+};
+use time::OffsetDateTime;
 
-use super::{WithWait, parse_id, tries};
+use super::{WithWait, parse_id, state_word, tries};
 use crate::cli::context::Context;
+use crate::cli::events::parse_since;
 use crate::cli::failure::Failure;
 use crate::cli::output::{Output, Table, error_line, short, time};
 
@@ -17,10 +21,13 @@ const SCAN_MAX: i64 = 200_000;
 pub(super) const LIST_HELP: &str = "\
 A pending job that is due later is shown as scheduled or, after a failed
 attempt, as retryable. DETAILS says what a job is waiting for, and its error.
-A search by subject, arguments or error reads 200000 jobs at a time.
+A scheduled job that is suspended in a sleep or wait is shown as waiting; in
+JSON it stays scheduled, and has `waiting.step`. A search for those jobs, or by
+subject, arguments, error or time, reads 200000 jobs at a time.
 
 Examples:
   postrider jobs list --state discarded --subscription mail
+  postrider jobs list --state discarded --since 12h
   postrider jobs list --subject order:42
   postrider jobs list --arguments '{\"order_id\": 42}'
   postrider jobs list --state retryable --json | jq -r '.items[].id'";
@@ -42,9 +49,10 @@ Example:
 /// Arguments of `jobs list` and `jobs errors`.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct ListArgs {
-    /// Only this state: pending, scheduled, retryable, running, completed, discarded or cancelled.
+    /// Only this state: pending, scheduled, waiting, retryable, running, completed, discarded or
+    /// cancelled.
     #[arg(long)]
-    state: Option<JobView>,
+    state: Option<ListedState>,
     /// Only this subscription or job kind.
     #[arg(long, visible_alias = "kind", value_name = "NAME")]
     subscription: Option<String>,
@@ -63,6 +71,13 @@ pub(in crate::cli) struct ListArgs {
     /// Only jobs whose last error contains this text (case-insensitive).
     #[arg(long, value_name = "TEXT")]
     error: Option<String>,
+    /// Only jobs that ended, or if unfinished were created, since this time: a timestamp, or an age
+    /// such as 12h.
+    #[arg(long, value_name = "WHEN", value_parser = parse_since)]
+    since: Option<OffsetDateTime>,
+    /// Only jobs that ended, or if unfinished were created, before this time.
+    #[arg(long, value_name = "WHEN", value_parser = parse_since)]
+    until: Option<OffsetDateTime>,
     /// Only jobs below this id, for paging.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     before: Option<i64>,
@@ -74,10 +89,16 @@ pub(in crate::cli) struct ListArgs {
 
 impl ListArgs {
     fn read(self) -> (JobFilter, JobSearch) {
-        let search =
-            JobSearch::default().subject(self.subject).arguments(self.arguments).error(self.error);
+        let listed = self.state.unwrap_or_default();
+        let search = JobSearch::default()
+            .subject(self.subject)
+            .arguments(self.arguments)
+            .error(self.error)
+            .waiting(listed.only_waiting)
+            .since(self.since)
+            .until(self.until);
         let filter = JobFilter {
-            state: self.state,
+            state: listed.state,
             subscription: self.subscription,
             queue: self.queue,
             tenant: self.tenant,
@@ -146,10 +167,14 @@ fn table(page: &Page<WithWait<JobSummary>>, empty: &str, output: Output) -> Stri
     for WithWait { job, waiting } in &page.items {
         table.row([
             job.id.to_string(),
-            job.state.to_string(),
+            state_word(job, waiting.as_ref()).to_owned(),
             job.subscription.clone(),
             tries(job),
-            when(job),
+            // The due time of a job that waits for its children is no deadline.
+            match waiting.as_ref().map(|why| why.reason) {
+                Some(WaitReason::Children) => String::new(),
+                _ => when(job),
+            },
             job.event_type.clone().unwrap_or_default(),
             short(job.subject.as_deref().unwrap_or_default(), 40),
             job.tenant.clone(),
@@ -216,9 +241,11 @@ pub(super) async fn counts(args: CountArgs, context: &Context) -> Result<ExitCod
     }
 
     context.output.print(&counts, |counts| {
-        let mut table = Table::new(context.output, &["STATE", "JOBS"]);
+        let mut table = Table::new(context.output, &["STATE", "JOBS", "OF WHICH"]);
         for count in counts {
-            table.row([count.state.to_string(), count.jobs.to_string()]);
+            let waiting = count.waiting.filter(|jobs| jobs.at_least > 0);
+            let waiting = waiting.map(|jobs| format!("{jobs} waiting")).unwrap_or_default();
+            table.row([count.state.to_string(), count.jobs.to_string(), waiting]);
         }
         table.render("")
     })?;

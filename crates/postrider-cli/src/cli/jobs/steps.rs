@@ -1,9 +1,11 @@
-//! The table of steps in `postrider jobs show`.
+//! The steps and near misses in `postrider jobs show`.
 
 use postrider::Payload;
-use postrider::admin::JobStep;
+use postrider::admin::{JobStep, NearMiss, StepChildren, StepKind};
 
-use crate::cli::output::{Output, Table, short, span, time, time_or_none};
+use crate::cli::output::{
+    Output, Table, counted, error_line, safe, short, span, time, time_or_none,
+};
 
 /// The number of characters shown from a result. `--json` has the rest.
 const RESULT_SHOWN: usize = 200;
@@ -12,20 +14,58 @@ pub(super) fn render(steps: &[JobStep], output: Output) -> String {
     let mut table =
         Table::new(output, &["STEP", "STATE", "STARTED", "TOOK", "DEADLINE", "DETAILS"]);
     for step in steps {
-        let awaited = step.event_type.as_ref().zip(step.subject.as_ref());
-        let awaited = awaited.map(|(name, subject)| format!("{name} about {subject}"));
-        let since = step.since.map(|since| format!("since {}", time(since)));
-        let details = Vec::from_iter([awaited, since, result(step)].into_iter().flatten());
         table.row([
             step.name.clone(),
             step.state.as_str().to_owned(),
             time(step.started_at),
             step.duration_ms.map(span).unwrap_or_default(),
             time_or_none(step.deadline),
-            details.join(", "),
+            details(step),
         ]);
     }
     table.fit_terminal().render("")
+}
+
+pub(super) fn near_misses(misses: &[NearMiss]) -> String {
+    let line = |miss: &NearMiss| {
+        safe(&format!("step {}, event {}: {}", miss.step, miss.event_seq, miss.sentence))
+    };
+    Vec::from_iter(misses.iter().map(line)).join("\n")
+}
+
+fn details(step: &JobStep) -> String {
+    let lead = if step.kind == StepKind::Condition { "condition, checked after " } else { "" };
+    let awaited = step.event_type.as_ref().zip(step.subject.as_ref());
+
+    let details = [
+        awaited.map(|(types, subject)| {
+            format!("{lead}{} about {subject}", types.replace(", ", " or "))
+        }),
+        step.without_tenant.then(|| "also without a tenant".to_owned()),
+        step.filter.as_ref().map(|filter| format!("filter {}", short(filter, RESULT_SHOWN))),
+        step.since.map(|since| format!("since {}", time(since))),
+        step.checked_at.map(|at| format!("last checked {}", time(at))),
+        step.children.as_ref().map(children),
+        (step.failures > 0).then(|| counted(step.failures, "failed attempt")),
+        step.is_handled.then(|| "the handler went on".to_owned()),
+        step.error.as_deref().map(|error| error_line(error, RESULT_SHOWN)),
+        result(step),
+    ];
+    Vec::from_iter(details.into_iter().flatten()).join(", ")
+}
+
+fn children(children: &StepChildren) -> String {
+    let noun = if children.total == 1 { "child" } else { "children" };
+    let mut parts = vec![format!("{} {noun}", children.total)];
+
+    for (state, count, ids) in children.by_state() {
+        let mut named = Vec::from_iter(ids.iter().map(ToString::to_string));
+        if usize::try_from(count.at_least) != Ok(ids.len()) {
+            named.push("…".to_owned());
+        }
+        parts.push(format!("{count} {state} (job {})", named.join(",")));
+    }
+    parts.join(", ")
 }
 
 fn result(step: &JobStep) -> Option<String> {

@@ -93,6 +93,8 @@ async fn an_assistant_manages_jobs_and_each_change_is_audited_under_its_token() 
         ("explain_waiting_job", json!({ "id": "2" }), "paused"),
         ("count_jobs", json!({ "subscription": "mail" }), r#""at_least":2"#),
         ("show_job_steps", job.clone(), r#""steps":[]"#),
+        ("list_job_near_misses", job.clone(), "[]"),
+        ("preview_job_retry", job.clone(), r#""warning":null"#),
         ("list_groups", json!({ "unfinished": true }), "import:42"),
         ("show_group", json!({ "id": 1 }), r#""state":"open""#),
         ("list_periodic_jobs", json!({}), "0 0 29 2 *"),
@@ -118,6 +120,9 @@ async fn an_assistant_manages_jobs_and_each_change_is_audited_under_its_token() 
     ];
     assert_eq!(log[..5], expected);
     assert!(log.len() == 6 && log[5].starts_with("bob (MCP) api jobs.cancel"), "{log:?}");
+
+    ai.confirm("cancel_group", json!({ "id": 1 }), "Cancel group 1.").await;
+    assert_eq!(audit(&served.program).await[6], "bob (MCP) api group.cancel group/1");
 }
 
 #[tokio::test]

@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use axum::routing::post;
 use postrider::{
     Backoff, Batch, Database, Delivery, Engine, EngineBuilder, EventType, HandlerError, Job, Kind,
-    OnFailure, Outcome, Policy, Subscription, Wait,
+    NewJob, OnFailure, Outcome, Policy, StepOptions, Subscription, Wait,
 };
 use postrider_testkit::by_tier;
 use ring::hmac::HMAC_SHA256;
@@ -27,8 +27,18 @@ const MARKER_PREFIX: &str = "zq-";
 pub(super) const HARMLESS: &str = "harmless";
 
 /// The ways in which a value reaches an enqueued job.
-const JOB_INPUTS: [&str; 7] =
-    ["arguments", "header", "step", "wait", "progress", "output", "forgotten"];
+const JOB_INPUTS: [&str; 10] = [
+    "arguments",
+    "header",
+    "step",
+    "wait",
+    "progress",
+    "output",
+    "forgotten",
+    "child",
+    "grandchild",
+    "condition",
+];
 
 /// Commands that need no running engine.
 const DECLARATIONS: &str = "
@@ -109,9 +119,25 @@ async fn work(job: Job<Value>) -> Result<Outcome, HandlerError> {
         "wait" => {
             let subject = format!("parcel:{}", secret.form);
             let wait = Wait::new("parcel.packed", subject, Duration::from_secs(3600));
-            json!(steps.wait("packed", wait).await?)
+            let filter = format!("$.data.** == \"{}\"", secret.marker);
+            json!(steps.wait("packed", wait.filter(filter)).await?)
+        }
+        "child" | "grandchild" => {
+            let mut arguments = if input == "child" { secret.document() } else { json!({}) };
+            arguments["form"] = json!(secret.form);
+            arguments["depth"] = json!(u8::from(input == "grandchild"));
+            let child = steps.call::<Value>(
+                "call",
+                NewJob::new("child").unwrap().arguments(&arguments).unwrap(),
+            );
+            json!(child.await?.unwrap_err().error)
+        }
+        "condition" => {
+            let wait = Wait::new("parcel.packed", "any", Duration::from_secs(3600));
+            json!(steps.wait_until("check", wait, async { Ok(Some(secret.document())) }).await?)
         }
         "progress" | "output" => secret.document(),
+        "none" => json!(steps.call::<Value>("call", NewJob::new("idle").unwrap()).await??),
         _ => json!([job.arguments, job.headers()]),
     };
     let text = quote(&got.to_string());
@@ -119,9 +145,26 @@ async fn work(job: Job<Value>) -> Result<Outcome, HandlerError> {
     steps.run("quote", async { Ok(text.clone()) }).await?;
     steps.report_progress(&if input == "progress" { got.clone() } else { json!(text) }).await?;
     if job.attempt == 1 || job.arguments["succeeds"] != true {
-        return Err(HandlerError::retry(text));
+        let fail = async || Err::<(), _>(HandlerError::retry(text.clone()));
+        steps.run_with("try", StepOptions::new().max_attempts(1), fail()).await?.unwrap_err();
+        steps.run("send", fail()).await?;
     }
     Ok(Outcome::done_with(&if input == "output" { got } else { json!(text) }).unwrap())
+}
+
+/// Fails with the secret in its arguments, or with one that only the output of its own child has.
+async fn child(job: Job<Value>) -> Result<Outcome, HandlerError> {
+    let form = job.arguments["form"].as_u64().unwrap();
+    let got = match job.arguments["depth"].as_u64() {
+        Some(0) => job.arguments.clone(),
+        Some(1) => {
+            let request =
+                NewJob::new("child").unwrap().arguments(&json!({ "form": form })).unwrap();
+            job.steps().call("call", request).await??
+        }
+        _ => return Ok(Outcome::done_with(&Secret::new("grandchild", form).document()).unwrap()),
+    };
+    Ok(Outcome::Discard(quote(&got.to_string())))
 }
 
 /// Completes the deliveries that have a secret, and quotes it in the errors of the others.
@@ -147,6 +190,8 @@ fn worker(program: &Program) -> EngineBuilder {
         .into_iter()
         .fold(builder, |builder, name| builder.declare(EventType::new(name).unwrap()))
         .handle(Kind::named("work").unwrap().policy(twice), work)
+        .handle(Kind::named("child").unwrap().discard_event("mail.failed"), child)
+        .handle(Kind::named("idle").unwrap(), async |_: Job<Value>| Outcome::Done(None))
         .subscribe(mail.in_order(OnFailure::Park).discard_event("mail.failed"), fail)
         .subscribe(subscription("compensate", &["mail.failed"]), fail)
         .subscribe_batch(subscription("search", &["page.viewed"]).batch(10), index)
@@ -297,7 +342,7 @@ impl World {
             for secret in self.secrets(input) {
                 let endings = match input {
                     "output" => &[true][..],
-                    "forgotten" => &[false],
+                    "forgotten" | "child" | "condition" => &[false],
                     _ => &[true, false],
                 };
                 for succeeds in endings {

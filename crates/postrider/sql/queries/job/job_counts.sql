@@ -1,5 +1,5 @@
 -- Counts the jobs in each displayed state. `is_cut` says that a scan reached its limit, so that
--- there may be more.
+-- there may be more. `waiting` is the number of scheduled jobs that a step has suspended.
 --
 -- Parameters:
 --   :count_max     bigint  at most one row more than this is read for a state
@@ -27,15 +27,16 @@ interest as materialized (
 -- The pending jobs that are not due yet. Those that were tried are retryable, unless a step has
 -- suspended them; the others are scheduled.
 later as materialized (
-  select count(*) as jobs, count(*) filter (where j.was_tried) as tried
+  select count(*) as jobs, count(*) filter (where j.was_tried and not j.is_waiting) as tried,
+    count(*) filter (where j.is_waiting) as waiting
   from (
-    select j.was_tried
+    select j.was_tried, j.is_waiting
     from interest s
     cross join generate_series(1, 4) p(priority)
     cross join lateral (
-      select (j.attempt > 0 or j.last_error is not null)
-        and ((select max(x.job_id) from {schema}.job_step x) is null
-          or not {is_suspended(job => j)}) as was_tried
+      select j.attempt > 0 or j.last_error is not null as was_tried,
+        (select max(x.job_id) from {schema}.job_step x) is not null
+          and {is_suspended(job => j)} as is_waiting
       from {schema}.job j
       where j.subscription_id = s.id
         and j.priority = p.priority
@@ -69,7 +70,7 @@ indexed as materialized (
     limit (select :count_max + 1 + due from started)) j
 )
 
-select *
+select *, case when state = 'scheduled' then (select waiting from later) end as waiting
 from (
   select 'pending' as state,
     case

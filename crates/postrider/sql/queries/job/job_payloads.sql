@@ -1,15 +1,15 @@
 -- Reads every JSON document that the errors and results of jobs could quote: their payloads, the
 -- events that they have waited for, and their results. Also lists their neighbours, the other jobs
--- of the calls in which they failed. `is_complete` is false if something that they could quote is
--- unknown.
+-- of the calls in which they failed, and their descendants. `is_complete` is false if something that
+-- they could quote is unknown.
 --
 -- Parameters:
 --   :ids             bigint[]  the jobs
 --   :bytes_max       integer   the largest size of a document as text
---   :neighbours_max  integer   the most neighbours to list for a job
+--   :neighbours_max  integer   the most neighbours, and the most descendants, to list for a job
 --
 -- Indexes: the primary keys of job, job_history, job_step, subscription and event, and
--- job_attempt_of_job, one probe per job.
+-- job_attempt_of_job, one probe per job; a_group_name_is_unique and a_job_joins_a_group_once.
 --
 -- No row for a job of which a payload or step is too large, not JSON, or gone.
 select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
@@ -30,8 +30,11 @@ select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
   (select s.output from {schema}.job_step s where s.job_id = w.id and s.name = '') as progress,
   case when not o.is_large then w.output end as output,
   n.neighbours,
+  coalesce(d.ids, '{}') as descendants,
   (o.is_large
     or cardinality(n.neighbours) > :neighbours_max
+    or cardinality(d.ids) > :neighbours_max
+    or d.has_lost_one
     or e.headers ? 'postrider-erased'
     or a.has_forgotten_steps
     -- A sink that is unreachable gives one error to all jobs of its call, and lists no neighbours.
@@ -44,7 +47,11 @@ select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
     or (select u.batch_max from {schema}.subscription u where u.id = w.subscription_id) is not null
       and (a.has_unlisted_failure
         or w.output is not null
-        or (select true from {schema}.job_step s where s.job_id = w.id limit 1)))
+        or (
+          select true
+          from {schema}.job_step s
+          where s.job_id = w.id and (s.name <> '' or s.output is not null)
+          limit 1)))
     is not true as is_complete
 from (select distinct unnest(:ids) as id) asked
 cross join lateral {find_job(id => asked.id)} w
@@ -59,7 +66,8 @@ cross join lateral (
     bool_or(t.report ? 'forgotten_steps') as has_forgotten_steps,
     bool_or(t.outcome in ('retry', 'discarded') and t.report -> 'neighbours' is null)
       as has_unlisted_failure,
-    bool_or(t.outcome = 'snoozed' and t.error is not null and t.report is null) as was_unreached,
+    bool_or(t.outcome = 'snoozed' and t.error is not null
+      and coalesce(t.report - 'steps', '{}') = '{}') as was_unreached,
     array_agg(distinct t.report -> 'neighbours') filter (where t.report ? 'neighbours') as calls
   from (select * from {schema}.job_attempt t where t.job_id = w.id limit 1001) t) a
 cross join lateral (
@@ -71,6 +79,28 @@ cross join lateral (
       cross join jsonb_array_elements(runs) run) listed
     where i <> w.id
     limit :neighbours_max + 1)) n(neighbours)
+cross join lateral (
+  with recursive family(id, is_lost) as (
+    select w.id, false
+    union all
+    select c.*
+    from family f
+    cross join lateral (
+      -- A child that has ended without an output or an error was erased.
+      select m.job_id, m.output is null and m.error is null
+        and (select true from {schema}.job j where j.id = m.job_id) is null
+      from {schema}.job_step s
+      cross join lateral (
+        select m.*
+        from {schema}.group_member m
+        where m.group_id = (
+          select g.id from {schema}.job_group g where g.tenant = s.tenant and g.name = s.subject)
+        limit :neighbours_max + 1) m
+      where s.job_id = f.id and s.kind = 'children'
+      limit :neighbours_max + 1) c
+  )
+  select array_agg(f.id) as ids, bool_or(f.is_lost) as has_lost_one
+  from (select * from family where id <> w.id limit :neighbours_max + 1) f) d
 where (w.event_seq is null or e.seq is not null and e.body is null)
   and (
     select sum(s.bytes) > :bytes_max

@@ -42,7 +42,7 @@ select w.id, {now} as now, j.due_at,
   l.held::text as held,
   nullif(l.held_until, 'infinity') as held_until,
   nullif(l.held_job_id, j.id) as held_by, l.token_at, x.name as step, x.type as awaited_type,
-  x.due_at as deadline,
+  x.due_at as deadline, x.kind as step_kind,
   case
     when j.place is not null
       then nullif(
@@ -64,10 +64,11 @@ join {schema}.subscription s on s.id = j.subscription_id
 left join {schema}.queue q on q.name = s.queue collate "C"
 left join lateral (select * from {schema}.lane l where l.id = j.lane_id limit 1) l on true
 left join lateral (
-  select x.name, x.type, x.due_at
+  select x.name, x.type, x.due_at, x.kind
   from {schema}.job_step x
   where x.job_id = j.id
     and x.finished_at is null
+    and x.kind is distinct from 'failure'
     and x.due_at <= j.due_at + interval '1 second'
   order by x.due_at desc
   limit 1) x on true

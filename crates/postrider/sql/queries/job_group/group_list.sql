@@ -1,4 +1,4 @@
--- A page of groups, newest first, with their members counted as in `count_group`.
+-- A page of groups, newest first, with their members counted.
 --
 -- Parameters:
 --   :id               bigint   null for any
@@ -6,25 +6,13 @@
 --   :name             text     null for any
 --   :below_id         bigint   null for any
 --   :only_unfinished  boolean
+--   :with_children    boolean  whether to list groups of children too
 --   :rows_max         bigint
 --   :members_max      bigint   the most members to read in each group
 --   :named_max        integer  the most members to name in each state
 --
--- Indexes: those of job_group, a_job_joins_a_group_once, and job_pkey once per member.
-select g.id, g.tenant, g.name, g.type, g.created_at, g.closed_at, g.finished_at,
-  coalesce(stored.total, c.total) as total,
-  coalesce(stored.completed, c.completed) as completed,
-  coalesce(stored.discarded, c.discarded) as discarded,
-  coalesce(stored.cancelled, c.cancelled) as cancelled,
-  g.counts is null
-    and c.total = :members_max
-    and exists (
-      select from {schema}.group_member m
-      where m.group_id = g.id and m.job_id > c.last_id) as is_partial,
-  coalesce(c.unfinished_ids[1 : :named_max], '{}') as unfinished_ids,
-  coalesce(c.discarded_ids[1 : :named_max], '{}') as discarded_ids,
-  coalesce(c.cancelled_ids[1 : :named_max], '{}') as cancelled_ids
-from (
+-- Indexes: those of job_group, of `group_counts` and of `parent_of_group`.
+with matching as not materialized (
   select *
   from {schema}.job_group g
   where (:id is null or g.id = :id)
@@ -32,28 +20,24 @@ from (
     and (:name is null or g.name = :name)
     and (:below_id is null or g.id < :below_id)
     and (not :only_unfinished or g.finished_at is null)
-  order by g.id desc limit :rows_max) g
-cross join jsonb_to_record(coalesce(g.counts, '{}')) stored(
-  total bigint, completed bigint, discarded bigint, cancelled bigint)
-cross join lateral (
-  select count(*) as total, max(m.job_id) as last_id,
-    count(*) filter (where m.state is null) as completed,
-    count(*) filter (where m.state = 'discarded') as discarded,
-    count(*) filter (where m.state = 'cancelled') as cancelled,
-    array_agg(m.job_id) filter (where m.state in ('pending', 'running')) as unfinished_ids,
-    array_agg(m.job_id) filter (where m.state = 'discarded') as discarded_ids,
-    array_agg(m.job_id) filter (where m.state = 'cancelled') as cancelled_ids
-  from (
-    select m.job_id,
-      coalesce(
-        (select j.state from {schema}.job j where j.id = m.job_id),
-        m.ended_as,
-        case
-          when m.was_found
-            then (select h.state from {schema}.job_discarded h where h.id = m.job_id limit 1)
-        end) as state
-    from {schema}.group_member m
-    where m.group_id = g.id
-      and (g.counts is null or :named_max > 0 and stored.completed < stored.total)
-    order by m.job_id limit :members_max) m) c
+),
+
+-- Has a branch for each case, so that job_group_of_application can skip the groups of children.
+page as (
+  (select * from matching g where :with_children order by g.id desc limit :rows_max)
+  union all
+  (select *
+   from matching g
+   where not :with_children
+     and coalesce(g.type, '') not in ('postrider.children', 'postrider.orphans')
+   order by g.id desc limit :rows_max)
+)
+
+select g.id, g.tenant, g.name, g.type, g.created_at, g.closed_at, g.finished_at, g.cancelled_at,
+  coalesce(g.type, '') in ('postrider.children', 'postrider.orphans') as is_of_children,
+  p.*, counted.*
+from page g
+cross join lateral
+  {group_counts(job_group => g, members_max => :members_max, named_max => :named_max)} counted
+left join lateral {parent_of_group(job_group => g)} p on true
 order by g.id desc

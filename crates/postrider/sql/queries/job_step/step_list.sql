@@ -1,16 +1,29 @@
--- A job's steps in the order in which they finished, and its progress.
+-- A job's steps in the order in which they finished, and the row with its progress.
 --
 -- Parameters:
 --   :job_id     bigint
 --   :bytes_max  bigint  the most bytes of results, of which the largest are omitted
 --
 -- Indexes: a_step_is_stored_once, job_pkey.
-select s.name, s.started_at, s.finished_at, s.due_at, s.since, s.type, s.subject, s.bytes,
-  s.event_seq, s.is_omitted,
+select s.name, s.started_at, s.finished_at, s.bytes, s.event_seq, s.is_omitted, s.kind,
+  s.discard_event_id,
+  coalesce(s.failures, 0) as failures,
+  s.is_handled is true as is_handled,
+  case when s.has_terms then s.due_at end as deadline,
+  case when s.has_terms then s.type end as type,
+  case when s.has_terms then s.subject end as subject,
+  case when s.kind is null then s.since end as since,
+  case when s.kind = 'condition' then s.since end as checked_at,
+  s.selection ->> 'filter' as filter,
+  s.selection -> 'without_tenant' is not distinct from 'true' as without_tenant,
+  coalesce(s.output, 'null') <> 'null' as has_output,
+  case when s.kind = 'failure' then s.output ->> 'error' end as error,
   case when not s.is_omitted then s.output end as output,
   not exists (select from {schema}.job j where j.id = :job_id) as has_job_ended
 from (
-  select *, sum(bytes) over (order by bytes, name) > :bytes_max as is_omitted
+  select *, sum(bytes) over (order by bytes, name) > :bytes_max as is_omitted,
+    -- The deadline, type and subject of the other kinds are internal.
+    kind is null or kind = 'condition' as has_terms
   from {schema}.job_step
   where job_id = :job_id) s
 order by s.finished_at, s.started_at, s.name

@@ -1,0 +1,22 @@
+-- The steps in which a job's latest attempts failed, with a row for each attempt and step, oldest
+-- first.
+--
+-- Parameters:
+--   :job_id    bigint
+--   :rows_max  bigint  the most attempts to read
+--
+-- Indexes: job_attempt_of_job, job_pkey. No row: no attempt failed in a step.
+select step.name, coalesce(a.started_at, a.finished_at) as started_at, a.finished_at,
+  left(split_part(ltrim(a.error, E' \n'), E'\n', 1), 500) as error,
+  a.is_latest and exists (select from {schema}.job j where j.id = :job_id) as is_retried
+from (
+  select *, a.finished_at = max(a.finished_at) over () as is_latest
+  from (
+    select *
+    from {schema}.job_attempt a
+    -- A shutdown or a crash says nothing about the step that is being retried.
+    where a.job_id = :job_id and a.outcome not in ('released', 'lost')
+    order by a.finished_at desc
+    limit :rows_max) a) a
+cross join jsonb_array_elements_text(a.report -> 'steps') step(name)
+order by a.finished_at, step.name

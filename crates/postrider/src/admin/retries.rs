@@ -1,0 +1,103 @@
+//! Retries from a step, and what an operator should know before any retry.
+
+use super::Admin;
+use crate::model::bulk::JobSelection;
+use crate::model::job::{JobView, Retried};
+use crate::model::retry_preview::{RetryPreview, StepEffect, warning_about, warning_about_many};
+use crate::model::step::{JobStep, JobSteps};
+use crate::{Error, ErrorKind};
+
+impl Admin {
+    /// Like [`Admin::retry_job`], but first forgets `step` and every step that did not finish
+    /// before it, so that they run again. If the job cannot be retried, it keeps its steps.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] when the job has no such step; nothing is changed then.
+    pub async fn retry_job_from(&self, id: i64, step: &str) -> Result<Retried, Error> {
+        let steps = self.store.job_steps(id).await?;
+        let store = self.store.acting("job.retry_from_step", format_args!("job/{id}"));
+
+        match first_forgotten(id, &steps, step) {
+            Ok(Some(first)) => store.retry_job_from(id, &first.name).await,
+            Ok(None) => store.retry_job(id).await,
+            // The store reports a job that cannot be retried before it reports the unknown step.
+            Err(_) => store.retry_job_from(id, step).await,
+        }
+    }
+
+    /// Says what [`Admin::retry_job`] would do, or with a step [`Admin::retry_job_from`]. Returns
+    /// `None` if the job does not exist, is running or has completed.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] when the job has no such step.
+    pub async fn preview_retry(
+        &self,
+        id: i64,
+        from_step: Option<&str>,
+    ) -> Result<Option<RetryPreview>, Error> {
+        let state = self.store.find_job(id).await?.map(|job| job.summary.state);
+        if matches!(state, None | Some(JobView::Running | JobView::Completed)) {
+            return Ok(None);
+        }
+
+        let steps = self.store.job_steps(id).await?;
+        let from = from_step.map_or(Ok(None), |name| first_forgotten(id, &steps, name))?;
+        let keeps_children = match from.filter(|step| step.children.is_some()) {
+            Some(step) => self.store.keeps_children(id, &step.name).await?,
+            None => false,
+        };
+        let has_ended = matches!(state, Some(JobView::Discarded | JobView::Cancelled));
+        let mut preview = RetryPreview::new(&steps, has_ended, from, keeps_children);
+
+        let children = retried_children(&steps, &preview);
+        if !children.is_empty() && self.store.discard_events_of(&children).await?.at_least > 0 {
+            preview.warning.get_or_insert_with(|| warning_about("a failed child of this job"));
+        }
+        Ok(Some(preview))
+    }
+
+    /// Returns a warning if any of these jobs has recorded its discard event.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn retry_warning(&self, ids: &[i64]) -> Result<Option<String>, Error> {
+        Ok(warning_about_many(self.store.discard_events_of(ids).await?))
+    }
+
+    /// Like [`Admin::retry_warning`], for the discarded jobs of a bulk retry. It reads up to 10,000
+    /// jobs of the subscriptions and kinds that have a discard event.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn bulk_retry_warning(
+        &self,
+        selection: &JobSelection,
+    ) -> Result<Option<String>, Error> {
+        if !selection.states.is_empty() && !selection.states.contains(&JobView::Discarded) {
+            return Ok(None);
+        }
+        Ok(warning_about_many(self.store.discard_events_in(selection).await?))
+    }
+}
+
+/// Returns the step `name`, or the next stored one if it failed without being stored.
+fn first_forgotten<'a>(
+    id: i64,
+    job: &'a JobSteps,
+    name: &str,
+) -> Result<Option<&'a JobStep>, Error> {
+    let index = job.steps.iter().position(|step| step.name == name).ok_or_else(|| {
+        Error::new(ErrorKind::NotFound, format!("job {id} has no step `{name}`"))
+            .with_hint("name one of its steps; a plain retry continues with the one that failed")
+    })?;
+    Ok(job.steps[index..].iter().find(|step| step.is_stored))
+}
+
+/// Returns some of the children that would be retried with their parent.
+fn retried_children(job: &JobSteps, preview: &RetryPreview) -> Vec<i64> {
+    let both = job.steps.iter().zip(&preview.steps);
+    both.filter(|(_, retried)| retried.effect == StepEffect::FailedChildrenRetried)
+        .filter_map(|(step, _)| step.children.as_ref())
+        .flat_map(|children| children.failed_job_ids.iter().copied())
+        .collect()
+}

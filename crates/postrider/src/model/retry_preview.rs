@@ -1,0 +1,138 @@
+//! What a retry would repeat, and the warning about a discard event.
+//!
+//! `steps_reset.sql` and `forget_failures` decide what is forgotten; this file must agree with them.
+
+use serde::Serialize;
+use uuid::Uuid;
+
+use super::count::Count;
+use super::step::{JobStep, JobSteps, StepKind, StepState};
+
+/// What a retry does with a step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum StepEffect {
+    /// Its stored result or failure stays, and an open wait keeps its deadline.
+    Kept,
+    /// It completed, and its work is done again.
+    Repeated,
+    /// It failed, and is tried again.
+    Retried,
+    /// A sleep or wait begins anew.
+    Restarted,
+    /// Its failed children are retried, and the others are kept.
+    FailedChildrenRetried,
+    /// It starts a new job for every child.
+    NewChildren,
+}
+
+impl StepEffect {
+    /// Returns the effect in words, to follow the step's name.
+    #[must_use]
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Kept => "is kept",
+            Self::Repeated => "runs again, although it completed",
+            Self::Retried => "is tried again",
+            Self::Restarted => "waits again, with a new deadline",
+            Self::FailedChildrenRetried => "retries its failed children, and keeps the others",
+            Self::NewChildren => "starts all its children again",
+        }
+    }
+
+    fn of(step: &JobStep, forgets_failures: bool, is_forgotten: bool) -> Self {
+        let has_failed = matches!(step.state, StepState::Failed | StepState::Retrying);
+        let has_failed_children =
+            step.children.as_ref().is_some_and(|children| children.failed.at_least > 0);
+        let loses_failures = forgets_failures && !step.is_handled;
+        let runs_again = is_forgotten || loses_failures || step.finished_at.is_none();
+
+        match step.kind {
+            StepKind::Work if has_failed && runs_again => Self::Retried,
+            StepKind::Work if is_forgotten => Self::Repeated,
+            StepKind::Children if is_forgotten => Self::NewChildren,
+            StepKind::Children if (has_failed || has_failed_children) && loses_failures => {
+                Self::FailedChildrenRetried
+            }
+            _ if is_forgotten => Self::Restarted,
+            _ => Self::Kept,
+        }
+    }
+}
+
+/// A step, and what a retry does with it.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct RetriedStep {
+    /// The step's name.
+    pub name: String,
+    /// What happens to it, if the handler reaches it again.
+    pub effect: StepEffect,
+}
+
+/// What the retry of a job would do.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct RetryPreview {
+    /// The job's steps, in order.
+    pub steps: Vec<RetriedStep>,
+    /// The id of the event that was recorded when the job was discarded.
+    pub discard_event_id: Option<Uuid>,
+    /// A warning, if that event or one of a child that would be retried has gone out.
+    pub warning: Option<String>,
+}
+
+impl RetryPreview {
+    /// Works out a plain retry, or one `from` a step that may keep its completed children.
+    pub(crate) fn new(
+        job: &JobSteps,
+        has_job_ended: bool,
+        from: Option<&JobStep>,
+        keeps_children: bool,
+    ) -> Self {
+        let forgets_failures = has_job_ended && from.is_none();
+        // Unfinished steps sort last.
+        let order = |step: &JobStep| (step.finished_at.is_none(), step.finished_at);
+        let effect = |step: &JobStep| match from {
+            Some(from) if keeps_children && from.name == step.name => {
+                StepEffect::FailedChildrenRetried
+            }
+            _ => StepEffect::of(
+                step,
+                forgets_failures,
+                from.is_some_and(|from| order(step) >= order(from)),
+            ),
+        };
+
+        let retried =
+            |step: &JobStep| RetriedStep { name: step.name.clone(), effect: effect(step) };
+        Self {
+            steps: job.steps.iter().map(retried).collect(),
+            discard_event_id: job.discard_event_id,
+            warning: job.discard_event_id.map(|_| warning_about("this job")),
+        }
+    }
+
+    /// Returns the steps that are not simply kept.
+    pub fn changed_steps(&self) -> impl Iterator<Item = &RetriedStep> {
+        self.steps.iter().filter(|step| step.effect != StepEffect::Kept)
+    }
+}
+
+/// Warns that the discard event of `jobs` has been recorded.
+pub(crate) fn warning_about(jobs: &str) -> String {
+    format!(
+        "a discard event has gone out for {jobs}, so its subscribers may have compensated for the \
+         failure; a retry does not undo that"
+    )
+}
+
+/// Warns that the discard events of some jobs have been recorded, unless there are none.
+pub(crate) fn warning_about_many(jobs: Count) -> Option<String> {
+    let noun = if jobs == Count::of(1) { "job" } else { "jobs" };
+    (jobs.at_least > 0).then(|| warning_about(&format!("{jobs} {noun}")))
+}
