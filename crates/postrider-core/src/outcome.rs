@@ -67,6 +67,12 @@ impl HandlerError {
     pub fn permanent(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self { cause: cause.into(), permanent: true }
     }
+
+    /// Whether retrying cannot fix the error.
+    #[must_use]
+    pub fn is_permanent(&self) -> bool {
+        self.permanent
+    }
 }
 
 impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for HandlerError {

@@ -135,7 +135,7 @@ fn cancel_job(job: &Value) -> Result<Found, Failure> {
 
 fn cancel_group(group: &Value) -> Result<Found, Failure> {
     let id = &group["id"];
-    if group["state"] == "finished" {
+    if group["state"] == "finished" && group["unfinished"] == 0 {
         return Err(Failure::conflict(&format!("group {id} has already finished")));
     }
 

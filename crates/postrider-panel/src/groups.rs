@@ -152,6 +152,11 @@ fn missing(id: i64) -> Problem {
         .hint("a finished group is deleted two days after its event")
 }
 
+/// A finished group has jobs again if they were retried.
+fn can_cancel(group: &GroupSummary) -> bool {
+    group.finished_at.is_none() || group.status.unfinished > 0
+}
+
 fn count(group: &GroupSummary, jobs: i64) -> String {
     display::count(Count { at_least: jobs, exact: !group.is_partial })
 }
@@ -184,7 +189,7 @@ pub(super) async fn one(
             }
             h1 { (title(group)) }
             span #state data-live { (state(group.status.state.as_str())) }
-            @if frame.may_act && group.finished_at.is_none() { div .acts {
+            @if frame.may_act && can_cancel(group) { div .acts {
                 a .button href=(format!("/groups/{id}/cancel")) { "Cancel…" }
             } }
         }

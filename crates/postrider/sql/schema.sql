@@ -907,6 +907,13 @@ CREATE TABLE job_step (
   bytes_before bigint,
   event_occurred_at timestamptz,
   listed_up_to bigint,
+  kind text,
+  lease_token bigint,
+  failures integer,
+  is_handled boolean,
+  selection jsonb,
+  search_seq bigint,
+  discard_event_id uuid,
   CONSTRAINT a_step_is_stored_once PRIMARY KEY (job_id, name),
   CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL)
 );
@@ -915,11 +922,13 @@ CREATE INDEX job_step_waiting ON job_step (subject_hash, job_id) WHERE subject_h
 CREATE INDEX job_step_in_order ON job_step (job_id, ordinal) WHERE ordinal IS NOT NULL;
 CREATE INDEX job_step_of_event ON job_step (job_id, subject_hash, event_seq) WHERE event_seq IS NOT NULL;
 CREATE INDEX job_step_to_renumber ON job_step (event_seq, job_id) WHERE event_seq IS NOT NULL;
+CREATE INDEX job_step_of_children ON job_step (subject) WHERE kind = 'children'::text;
 
 CREATE TABLE awaited_type (
   type text COLLATE "C" NOT NULL,
   kept_until timestamptz NOT NULL,
   unread_seq bigint DEFAULT '9223372036854775807'::bigint,
+  pattern text,
   CONSTRAINT awaited_type_pkey PRIMARY KEY (type)
 );
 
@@ -963,6 +972,9 @@ CREATE TABLE job_group (
   name text NOT NULL,
   type text COLLATE "C",
   counts jsonb,
+  cancelled_at timestamptz,
+  cancel_from bigint,
+  is_detached boolean,
   CONSTRAINT job_group_pkey PRIMARY KEY (id),
   CONSTRAINT a_group_name_is_unique UNIQUE (tenant, name),
   CONSTRAINT a_closed_group_has_a_type CHECK ((closed_at IS NULL) = (type IS NULL))
@@ -972,15 +984,20 @@ CREATE INDEX job_group_closed ON job_group (id) WHERE finished_at IS NULL AND cl
 CREATE INDEX job_group_finished ON job_group (finished_at) WHERE finished_at IS NOT NULL;
 CREATE INDEX job_group_of_name ON job_group (name, lower(btrim(tenant) COLLATE "C")) WHERE finished_at IS NULL AND name <> ''::text;
 CREATE INDEX job_group_finished_by_type ON job_group (COALESCE(type, ''::text), finished_at) WHERE finished_at IS NOT NULL;
+CREATE INDEX job_group_of_application ON job_group (id) WHERE COALESCE(type, ''::text) <> ALL (ARRAY['postrider.children'::text, 'postrider.orphans'::text]);
 
 CREATE TABLE group_member (
   group_id bigint NOT NULL,
   job_id bigint NOT NULL,
   ended_as job_state,
   was_found boolean NOT NULL,
+  place integer,
+  output jsonb,
+  error text,
   CONSTRAINT a_job_joins_a_group_once PRIMARY KEY (group_id, job_id)
 );
 CREATE INDEX group_member_of_job ON group_member (job_id) WHERE job_id > 0;
+CREATE INDEX group_member_in_order ON group_member (group_id, place) WHERE place IS NOT NULL;
 
 CREATE TABLE source (
   name text COLLATE "C" NOT NULL,

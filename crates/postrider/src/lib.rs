@@ -57,13 +57,15 @@ pub use schema::{DEFAULT_SCHEMA, Schema};
 #[cfg(feature = "engine")]
 pub use connect::{Database, Fleet, FleetDatabase, FleetList};
 #[cfg(feature = "engine")]
-pub use engine::{ATTEMPT_BUCKETS_MS, Counts, FailedAttempt, Job, Observer, Pipe, Steps};
+pub use engine::{ATTEMPT_BUCKETS_MS, Children, Counts, FailedAttempt, Job, Observer, Pipe, Steps};
 #[cfg(feature = "engine")]
 pub use engine::{Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
 #[cfg(feature = "engine")]
 pub use master_keys::MasterKeys;
 #[cfg(feature = "engine")]
 pub use model::awaited::{Awaited, JobEnd};
+#[cfg(feature = "engine")]
+pub use model::step_failure::{StepFailed, StepOptions};
 #[cfg(feature = "engine")]
 pub use model::wait::Wait;
 #[cfg(feature = "engine")]

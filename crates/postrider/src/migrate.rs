@@ -187,6 +187,28 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ..migration!(63, "move_progress", "0063_move_progress")
     },
     migration!(64, "large_body_limit", "0064_large_body_limit"),
+    migration!(65, "workflows", "0065_workflows"),
+    Migration {
+        indexes: &[
+            Index {
+                name: "job_step_of_children",
+                table: "job_step",
+                definition: "(subject) where kind = 'children'",
+            },
+            Index {
+                name: "group_member_in_order",
+                table: "group_member",
+                definition: "(group_id, place) where place is not null",
+            },
+            Index {
+                name: "job_group_of_application",
+                table: "job_group",
+                definition: "(id) where coalesce(type, '') \
+                             not in ('postrider.children', 'postrider.orphans')",
+            },
+        ],
+        ..migration!(66, "children", "0066_children")
+    },
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -235,8 +257,15 @@ const FUNCTIONS: &[&str] = &[
     function!("retention"),
     function!("scan_position"),
     function!("steps"),
+    function!("step_failures"),
+    function!("wait_selection"),
+    function!("wait_listing"),
+    function!("wait_search"),
     function!("waits"),
+    function!("wait_doctor"),
     function!("groups"),
+    function!("group_cancel"),
+    function!("children"),
     function!("job_control"),
     function!("erase_rows"),
     function!("erase_steps"),
@@ -275,11 +304,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 44;
+const FUNCTIONS_REVISION: i32 = 45;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xef10_936e_2564_3c5c;
+const FUNCTIONS_HASH: u64 = 0xb97a_ec7b_8008_d6c0;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

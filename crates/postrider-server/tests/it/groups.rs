@@ -65,7 +65,7 @@ async fn a_group_is_filled_closed_and_followed_to_its_end() {
     cancel_in_each_way(&served).await;
 }
 
-/// Expects that the finished group 1 cannot be cancelled, and that three new ones can.
+/// Cancels the retried job of the finished group 1, and three new groups.
 async fn cancel_in_each_way(served: &Served) {
     let program = &served.program;
     let operator = served.token("bob", "operator").await;
@@ -73,6 +73,7 @@ async fn cancel_in_each_way(served: &Served) {
           'kind', 'import.file', 'group', 'g' || n))) from generate_series(2, 4) n";
     program.client.batch_execute(fill).await.unwrap();
 
+    run(program, "groups cancel a/b --tenant acme").await.code(0).says("with 1 unfinished job");
     run(program, "groups cancel a/b --tenant acme").await.code(1).complains("already finished");
     run(program, "groups cancel g2").await.code(0).says("with 1 unfinished job");
 

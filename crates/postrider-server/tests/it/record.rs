@@ -136,7 +136,7 @@ async fn ndjson_comes_from_a_file_and_may_carry_bytes() {
 /// Records events as sources, discards, groups and endpoints do, with three sorts of payload.
 const OWN_EVENTS: &str = r#"set search_path = postrider;
     insert into event_type (type) values ('postrider.endpoint.disabled');
-    select record_unchecked(type, 's', 'k', 'acme', data::jsonb, body::bytea, kind, headers::jsonb)
+    select record_own(type, 's', 'k', 'acme', data::jsonb, body::bytea, kind, headers::jsonb)
     from (values
       ('incoming.a.push', to_json(repeat('x', 2000))::text, null, null,
         '{"postrider-sender-id": "1", "x-github-event": "push"}'),

@@ -36,7 +36,7 @@ $$;
 -- Returns the copy of the event that ended a wait, or null for any other step.
 create or replace function {schema}.copied_event(s {schema}.job_step) returns jsonb
   language sql immutable as $$
-  select case when s.kind is null and s.type is not null then s.output end
+  select case when {has_heard_event(step => s)} then s.output end
 $$;
 
 -- Clears the copies of selected events in the waits of any job, with the filters that matched them.

@@ -9,6 +9,23 @@
 -- A transaction that adds jobs shares a lock on the group's key, and finishing needs it
 -- exclusively.
 
+-- Leaves a call for a closed group, or for the groups of an awaited job that has ended.
+create or replace function {schema}.call_group() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  if tg_op <> 'DELETE' then
+    insert into {schema}.group_call (group_id) values (new.id);
+    return null;
+  end if;
+
+  insert into {schema}.group_call (job_id) values (old.id);
+  if old.state = 'running' then
+    perform {schema}.keep_child_output(old.id);
+  end if;
+  return null;
+end
+$$;
+
 -- Returns a group that cannot finish during this transaction, unless it already has. Creates it if
 -- necessary.
 create or replace function {schema}.hold_group(tenant text, name text) returns {schema}.job_group
@@ -48,6 +65,9 @@ begin
     if held.finished_at is not null then
       perform {schema}.refuse('PR002', 'group',
         format('group: %s has finished', to_json(held.name)), 'Use a new name for a new group.');
+    elsif held.cancelled_at is not null then
+      perform {schema}.refuse('PR002', 'group',
+        format('group: %s was cancelled', to_json(held.name)), 'Use a new name for a new group.');
     end if;
     insert into {schema}.group_member (group_id, job_id, was_found)
       select held.id, i.id, i.id = any(found_ids) from unnest(joining.ids) i(id)
@@ -131,6 +151,29 @@ begin
 end
 $$;
 
+-- Returns a group's counts. Those of its finish still hold if no job is left that could be retried.
+create or replace function {schema}.current_counts(g {schema}.job_group) returns jsonb
+  language sql stable as $$
+  select case when g.counts @@ '$.total == $.completed' then g.counts
+    else {schema}.count_group(g.id) end
+$$;
+
+-- Returns an event for a wait. That of a group gets the counts after any retries that have ended,
+-- so a job that is retried from its wait can go on.
+create or replace function {schema}.with_current_counts(e {schema}.event) returns {schema}.event
+  language plpgsql stable as $$
+declare
+  totals jsonb := (
+    select {schema}.current_counts(g) from {schema}.job_group g
+    where g.tenant = e.tenant and g.name = e.subject and g.type = e.type and g.counts = e.data);
+begin
+  if totals @@ '$.total == $.completed + $.discarded + $.cancelled' then
+    e.data := totals;
+  end if;
+  return e;
+end
+$$;
+
 -- Public API: returns a group's state (`open`, `closed` or `finished`) and counts its jobs. Returns
 -- no row if there is no such group.
 create or replace function {schema}.group_status(name text, tenant text default '')
@@ -141,7 +184,7 @@ create or replace function {schema}.group_status(name text, tenant text default 
     when g.closed_at is not null then 'closed' else 'open' end,
     c.total, c.total - c.completed - c.discarded - c.cancelled, c.completed, c.discarded,
     c.cancelled
-  from {schema}.job_group g, jsonb_to_record(coalesce(g.counts, {schema}.count_group(g.id)))
+  from {schema}.job_group g, jsonb_to_record({schema}.current_counts(g))
     c(total bigint, completed bigint, discarded bigint, cancelled bigint)
   where g.name = group_status.name and g.tenant = group_status.tenant
 $$;
@@ -176,13 +219,19 @@ begin
   end if;
 
   totals := {schema}.count_group(g.id);
-  if totals @@ '$.total == $.completed + $.discarded + $.cancelled' then
-    update {schema}.job_group u set finished_at = clock_timestamp(), counts = totals
-      where u.id = g.id;
-    perform {schema}.record_unchecked(g.type, g.name, g.name, g.tenant, totals, null, null, null);
-  else
+  if not totals @@ '$.total == $.completed + $.discarded + $.cancelled' then
     -- A member was added or retried among those already read.
     update {schema}.job_group u set awaited_job_id = null where u.id = g.id;
+    return;
+  end if;
+
+  update {schema}.job_group u set finished_at = clock_timestamp(), counts = totals
+    where u.id = g.id;
+  if starts_with(g.type, 'postrider.') then
+    insert into {schema}.wait_call (subject_hash)
+      values ({schema}.subject_hash(g.tenant, g.type, g.name));
+  else
+    perform {schema}.record_own(g.type, g.name, g.name, g.tenant, totals, null, null, null);
   end if;
 end
 $$;
@@ -211,15 +260,21 @@ begin
 end
 $$;
 
--- Finishes a closed group if it can. Returns the job to watch, 0 to try again, or null if it needs
--- no call.
+-- Goes on cancelling a group, or finishes a closed one if it can. Returns the job to watch, 0 to
+-- try again, or null if it needs no call.
 create or replace function {schema}.check_group(group_id bigint) returns bigint
   language plpgsql as $$
 declare
   g {schema}.job_group;
 begin
   select * into g from {schema}.job_group o where o.id = group_id;
-  if g.closed_at is null or g.finished_at is not null then
+  if g.cancel_from is not null then
+    select * into g from {schema}.job_group o where o.id = group_id for no key update skip locked;
+    -- After its tenant's writes have switched, the other database goes on cancelling.
+    perform {schema}.cancel_members(g) where found and not (
+      {schema}.tenant_is_moving(g.tenant) and ({schema}.tenant_moving()).switched_at is not null);
+    return 0;
+  elsif g.closed_at is null or g.finished_at is not null then
     return null;
   end if;
 

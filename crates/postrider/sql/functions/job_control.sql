@@ -16,6 +16,7 @@ begin
     where p.job_id = job_status.job_id and p.name = ''),
     (select w.name::text collate "default" from {schema}.job_step w
       where w.job_id = job_status.job_id and w.finished_at is null and j.state = 'pending'
+        and w.kind is distinct from 'failure'
       order by w.started_at desc limit 1),
     j.output, case when j.state <> 'completed' then j.last_error end
   from (
@@ -55,71 +56,155 @@ begin
 end
 $$;
 
+-- Like `cancel_unfinished`, and releases the lane that the job blocks. Returns its previous state.
+create or replace function {schema}.cancel_enqueued(job_id bigint, reason text) returns text
+  language plpgsql as $$
+declare
+  c record;
+begin
+  select * into c from {schema}.cancel_unfinished(job_id, reason, clock_timestamp());
+  update {schema}.lane l
+    set held = null, held_reason = null, held_at = null, held_job_id = null, version = l.version + 1
+    where l.id = c.lane_id and l.held = 'blocked' and l.held_job_id = job_id;
+  return c.was;
+end
+$$;
+
 -- Public API: cancels a job that `job_status` finds, in the caller's transaction. Returns
 -- `cancelled`, `asked_to_stop` for a running job, `already_finished` or `not_found`.
 create or replace function {schema}.cancel_job(
   job_id bigint, tenant text default '', kind text default null)
   returns text language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
-declare
-  c record;
 begin
   if not exists (select from {schema}.job_status(job_id, tenant, kind)) then
     return 'not_found';
   end if;
-  select * into c
-  from {schema}.cancel_unfinished(job_id, 'cancelled by the application', clock_timestamp());
-  update {schema}.lane l
-    set held = null, held_reason = null, held_at = null, held_job_id = null, version = l.version + 1
-    where l.id = c.lane_id and l.held = 'blocked' and l.held_job_id = job_id;
-  return case c.was when 'pending' then 'cancelled' when 'running' then 'asked_to_stop'
-    else 'already_finished' end;
+  return case {schema}.cancel_enqueued(job_id, 'cancelled by the application')
+    when 'pending' then 'cancelled' when 'running' then 'asked_to_stop' else 'already_finished' end;
 end
 $$;
 
--- Tells a job's groups that it was discarded, cancelled or retried, and records its discard event.
-create or replace function {schema}.follow_discard() returns trigger
-  language plpgsql security definer
-  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+-- Returns the headers of a discard event. The error and the steps are cut to fit into 8 KiB.
+create or replace function {schema}.discard_headers(job_id bigint, handled_by text, error text)
+  returns jsonb language plpgsql stable as $$
+begin
+  -- The error of a call with several jobs may quote the others, whose erasure would not find it.
+  if exists (select from {schema}.job_attempt a
+      where a.job_id = discard_headers.job_id and a.error = discard_headers.error
+        and a.report -> 'neighbours' <> jsonb_build_array(array[a.job_id, a.job_id])) then
+    error := 'failed in a call with other jobs; see the job for its error';
+  end if;
+
+  return jsonb_build_object(
+    'postrider-discarded-job', job_id::text,
+    'postrider-discarded-from', handled_by,
+    'postrider-error', btrim(regexp_replace(
+      left(split_part(error, E'\n', 1), 500), E'[\\u0001-\\u001f\\u007f-\\u009f]', ' ', 'g')),
+    'postrider-finished-steps', to_json(array(
+      select n.name from (
+        select s.name, sum(octet_length(to_json(to_json(s.name)::text)::text))
+          over (order by s.finished_at, s.name) as bytes
+        from {schema}.job_step s
+        where s.job_id = discard_headers.job_id and s.name <> '' and s.finished_at is not null
+          and (s.kind is null or coalesce(s.failures, 0) = 0)) n
+      where n.bytes <= 5000 order by n.bytes))::text);
+end
+$$;
+
+-- Records the discard event of a job, unless an earlier discard has. A job that has succeeded
+-- cannot run again, so each job has one at most.
+create or replace function {schema}.record_discard(j {schema}.job_history) returns void
+  language plpgsql as $$
 declare
   s record;
   e {schema}.event;
 begin
-  -- A tenant's move only copies and deletes what has been followed before.
-  if current_setting('postrider.moving', true) = 'on' then
-    return null;
-  end if;
-
-  if coalesce(new.origin, old.origin) = 'enqueue' then
-    update {schema}.group_member m set ended_as = new.state
-      where m.job_id = coalesce(new.id, old.id) and m.job_id > 0
-        and (tg_op = 'INSERT' or exists (select from {schema}.job j where j.id = old.id));
-  end if;
-
-  -- No event looks at its wait again, until a retry continues that.
-  update {schema}.job_step w set subject_hash = null
-    where w.job_id = new.id and w.finished_at is null;
-
-  -- A job whose filter failed has never run.
-  if tg_op = 'DELETE' or new.state <> 'discarded' or new.started_at is null then
-    return null;
-  end if;
-
-  select u.name, u.discard_event into s from {schema}.subscription u
-  where u.id = new.subscription_id;
-  if s.discard_event is null then
-    return null;
-  elsif new.event_seq is not null then
-    select * into e from {schema}.event_at(new.event_seq, new.event_occurred_at);
+  select u.name, u.discard_event into s from {schema}.subscription u where u.id = j.subscription_id;
+  if s.discard_event is null or exists (select from {schema}.job_step p
+      where p.job_id = j.id and p.name = '' and p.discard_event_id is not null) then
+    return;
+  elsif j.event_seq is not null then
+    select * into e from {schema}.event_at(j.event_seq, j.event_occurred_at);
     if not found or e.headers ?| '{postrider-discarded-job,postrider-erased}' then
-      return null;
+      return;
     end if;
   end if;
 
-  perform {schema}.record_unchecked(s.discard_event, coalesce(e.subject, new.key, 'job:' || new.id),
-    coalesce(e.key, new.key, 'job:' || new.id), new.tenant, coalesce(e.data, new.arguments), e.body,
-    e.content_type, jsonb_build_object('postrider-discarded-job', new.id::text,
-      'postrider-discarded-from', s.name));
+  insert into {schema}.job_step
+      (job_id, name, tenant, started_at, finished_at, check_at, discard_event_id)
+    values (j.id, '', j.tenant, now(), now(), {schema}.next_step_check(now()),
+      {schema}.record_own(s.discard_event, coalesce(e.subject, j.key, 'job:' || j.id),
+        coalesce(e.key, j.key, 'job:' || j.id), j.tenant, coalesce(e.data, j.arguments), e.body,
+        e.content_type, {schema}.discard_headers(j.id, s.name, j.last_error)))
+    on conflict on constraint a_step_is_stored_once do update
+      set discard_event_id = excluded.discard_event_id;
+end
+$$;
+
+-- Tells a retried job's groups and steps that it runs again.
+create or replace function {schema}.follow_retry(job_id bigint) returns void
+  language plpgsql as $$
+begin
+  with member as (
+    update {schema}.group_member m set ended_as = null
+    where m.job_id = follow_retry.job_id and m.job_id > 0 returning m.place
+  )
+  update {schema}.job j set is_awaited = true
+    where j.id = follow_retry.job_id and exists (select from member m where m.place is not null);
+
+  -- A retry from a step says itself what to forget.
+  if current_setting('postrider.retry', true) is distinct from 'from_step'
+      and exists (select from {schema}.job_step s where s.job_id = follow_retry.job_id) then
+    perform {schema}.forget_failures(job_id);
+  end if;
+end
+$$;
+
+-- Follows a job that was discarded, cancelled or retried: in its groups, its steps, its children
+-- and its discard event.
+create or replace function {schema}.follow_discard() returns trigger
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  w {schema}.job_step;
+begin
+  -- A tenant's move only copies and deletes what has been followed before.
+  if current_setting('postrider.moving', true) = 'on' then
+    return null;
+  elsif tg_op = 'DELETE' then
+    perform {schema}.follow_retry(j.id) from {schema}.job j where j.id = old.id;
+    return null;
+  end if;
+
+  if new.origin = 'enqueue' then
+    update {schema}.group_member m set ended_as = new.state,
+      error = case
+        when m.place is null then null
+        -- The parent may have got this error already.
+        when m.error is not null and (
+          select g.finished_at is not null from {schema}.job_group g where g.id = m.group_id)
+          then m.error
+        when new.state = 'cancelled' then 'cancelled'
+        else new.last_error
+      end
+      where m.job_id = new.id and m.job_id > 0;
+  end if;
+
+  -- No event looks at its wait again, until a retry continues that.
+  for w in
+    update {schema}.job_step s set subject_hash = null
+    where s.job_id = new.id and s.finished_at is null returning s.*
+  loop
+    if w.kind = 'children' and new.state = 'cancelled' then
+      perform {schema}.cancel_children(w);
+    end if;
+  end loop;
+
+  -- A job whose filter failed has never run.
+  if new.state = 'discarded' and new.started_at is not null then
+    perform {schema}.record_discard(row(new.*)::{schema}.job_history);
+  end if;
   return null;
 end
 $$;

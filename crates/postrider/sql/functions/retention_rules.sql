@@ -3,17 +3,6 @@
 -- this, and the space is freed at once. Each call commits its progress with the rows that it
 -- copied, so any process can continue after a crash.
 
--- A type's retention: that of the rule that names it, else the longest matching one, else the
--- default.
-create or replace function {schema}.retention_of(type text) returns interval
-  language sql stable set search_path = pg_catalog, pg_temp as $$
-  select coalesce(
-    (select r.retention from {schema}.retention_rule r where r.glob = type),
-    (select max(r.retention) from {schema}.retention_rule r
-      where r.glob like '%*%' and type ~ r.pattern),
-    (select s.event_retention from {schema}.setting s))
-$$;
-
 -- The shortest and the longest retention of any event. Always one row.
 create or replace function {schema}.retention_range(out shortest interval, out longest interval)
   language sql stable set search_path = pg_catalog, pg_temp as $$
@@ -21,6 +10,25 @@ create or replace function {schema}.retention_range(out shortest interval, out l
     select retention from {schema}.retention_rule
     union all
     select event_retention from {schema}.setting) r
+$$;
+
+-- A type's retention: that of the rule that names it, else the longest matching one, else the
+-- default. A glob gets the longest of all.
+--
+-- Groups expire with the events of their type, also under version 0.1.1. So the two types of
+-- `children.sql`, which have no events, get theirs here.
+create or replace function {schema}.retention_of(type text) returns interval
+  language sql stable set search_path = pg_catalog, pg_temp as $$
+  select coalesce(
+    case
+      when type = 'postrider.children' then interval '1000 years'
+      when type = 'postrider.orphans' then interval '0'
+      when type like '%*%' then ({schema}.retention_range()).longest
+    end,
+    (select r.retention from {schema}.retention_rule r where r.glob = type),
+    (select max(r.retention) from {schema}.retention_rule r
+      where r.glob like '%*%' and type ~ r.pattern),
+    (select s.event_retention from {schema}.setting s))
 $$;
 
 -- Returns the day's types that have not expired, or null if that takes a new inventory.

@@ -33,7 +33,7 @@ end
 $$;
 
 -- Public API: completes up to 1,000 running jobs that share a lease token, in the transaction that
--- did their work. It fails if any of them is no longer held.
+-- did their work. It fails if any of them is no longer leased.
 create or replace function {schema}.complete_many(job_ids bigint[], token bigint)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

@@ -50,15 +50,21 @@ begin
   if ordinal > steps_max or bytes_before + bytes > bytes_max then
     perform {schema}.refuse('PR003', 'name',
       format('a job may have %s steps, and %s bytes of results', steps_max, bytes_max),
-      'Divide the work among the jobs of a group.');
+      'Divide the work among children.');
   end if;
 end
 $$;
 
+create or replace function {schema}.refuse_finished(name text) returns void language sql as $$
+  select {schema}.refuse('PR002', 'name',
+    format('name: the step %s has already finished', to_json(name)),
+    'Give each step of a job its own name.')
+$$;
+
 -- Returns a job's finished steps. First takes the job out of its batch, so that no handler's
 -- transaction has to split the batch.
-create or replace function {schema}.load_steps(job_id bigint, token bigint)
-  returns table (name text, output jsonb) language plpgsql security definer
+create or replace function {schema}.finished_steps(job_id bigint, token bigint)
+  returns setof {schema}.job_step language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
   -- The count is one only for a job that is leased under the token and has a row of its own.
@@ -66,9 +72,29 @@ begin
   then
     perform {schema}.hold_job(job_id, token);
   end if;
-  return query select s.name::text collate "default", coalesce(s.output, 'null')
-    from {schema}.job_step s
-    where s.job_id = load_steps.job_id and s.name <> '' and s.finished_at is not null;
+  return query select * from {schema}.job_step s
+    where s.job_id = finished_steps.job_id and s.name <> '' and s.finished_at is not null;
+end
+$$;
+
+-- `finished_steps` for version 0.1.1. It refuses what that would take for the result of a step.
+create or replace function {schema}.load_steps(job_id bigint, token bigint)
+  returns table (name text, output jsonb) language plpgsql security definer
+  set search_path = pg_catalog, pg_temp as $$
+declare
+  step {schema}.job_step;
+begin
+  for step in select * from {schema}.finished_steps(job_id, token) loop
+    if step.kind in ('failure', 'children') then
+      perform {schema}.refuse('PR002', 'name',
+        format('the step %s has a stored failure or children, which need a newer worker',
+          to_json(step.name)));
+    end if;
+
+    name := step.name;
+    output := coalesce(step.output, 'null');
+    return next;
+  end loop;
 end
 $$;
 
@@ -96,19 +122,26 @@ begin
   totals := {schema}.admit_step(job_id, name, size);
   insert into {schema}.job_step as s
       (job_id, name, tenant, started_at, finished_at, check_at, bytes, output, output_text, ordinal,
-        bytes_before)
+        bytes_before, lease_token)
     values (store_step.job_id, store_step.name, job_tenant, at - least(greatest(duration, '0'),
       '1 day'), at, {schema}.next_step_check(at), size, store_step.output, store_step.output_text,
-      totals.ordinal, totals.bytes_before)
-    -- A deployment may have turned a wait into this step.
-    on conflict on constraint a_step_is_stored_once do update
-      set (finished_at, bytes, output, output_text, due_at, type, subject, subject_hash)
-        = (at, size, store_step.output, store_step.output_text, null, null, null, null)
-      where s.finished_at is null;
+      totals.ordinal, totals.bytes_before, token)
+    on conflict on constraint a_step_is_stored_once do nothing;
+  if found then
+    return;
+  end if;
+
+  -- The step has failed before, or is a condition that now holds, or was a wait until a deployment.
+  update {schema}.job_step s
+    set finished_at = at, bytes = size, output = store_step.output,
+      output_text = store_step.output_text, lease_token = token, subject_hash = null,
+      -- Only a condition keeps these; without a row, they become null.
+      (kind, due_at, type, selection, subject) = (
+        select s.kind, s.due_at, s.type, s.selection, s.subject where s.kind = 'condition')
+    where s.job_id = store_step.job_id and s.name = store_step.name and s.finished_at is null
+      and s.kind is distinct from 'children';
   if not found then
-    perform {schema}.refuse('PR002', 'name',
-      format('name: the step %s has already finished', to_json(name)),
-      'Give each step of a job its own name.');
+    perform {schema}.refuse_finished(name);
   end if;
 end
 $$;

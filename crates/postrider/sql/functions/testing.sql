@@ -59,7 +59,7 @@ begin
 
   -- A deadline in the past would not wait for the fan-out of the events that were recorded since.
   update {schema}.job_step set due_at = greatest(due_at - span, clock_timestamp())
-    where finished_at is null;
+    where finished_at is null and kind is distinct from 'failure';
   update {schema}.lane_call set due_at = due_at - span;
   update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
   update {schema}.fanout_failure set retry_at = retry_at - span;

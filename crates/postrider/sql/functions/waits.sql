@@ -1,343 +1,233 @@
--- Sleeps, and waits for events. A suspended job is snoozed until its deadline, and `wake_waits`
--- makes it due earlier.
+-- Sleeps, and waits for events, conditions and children. A suspended job is snoozed until its
+-- deadline, and `wake_waits` makes it due earlier.
 --
 -- A fan-out only notes its events in `wait_feed`, and a new wait only leaves a `wait_call`. They
 -- cannot see each other, but `wake_waits` runs alone and comes after both: whichever it handles
 -- second, it sees the first. It keeps a call until the job is pending, so a snooze never overwrites
 -- a wake-up.
+--
+-- A wait for a condition commits before the handler checks it. A change that the check did not see
+-- therefore commits later, and so its event is listed by a round that sees the wait, and above the
+-- wait's `listed_up_to`.
 
-create or replace function {schema}.subject_hash(tenant text, type text, subject text)
-  returns bigint language sql immutable as $$
-  select hashtextextended(subject, hashtextextended(type, hashtextextended(tenant, 0)))
-$$;
+drop function if exists {schema}.judge_wait({schema}.job_step, timestamptz),
+  {schema}.answer_call({schema}.job_step, timestamptz, timestamptz);
 
--- Notes a fan-out's events in `wait_feed`. A fan-out that does not see an awaited type has only
--- events that committed before it, and `list_past_events` reads those.
-create or replace function {schema}.feed_waits() returns trigger
-  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
-begin
-  if exists (select from {schema}.awaited_type t where t.kept_until > now()) then
-    insert into {schema}.wait_feed (first_at, last_at, seqs)
-    select min(f.occurred_at), max(f.occurred_at), array_agg(f.seq) from fanned f
-    having count(*) > 0;
-  end if;
-  return null;
-end
-$$;
-
--- Returns the id of a subject's last listed event. Listings take turns, so later ones have higher
--- ids.
-create or replace function {schema}.last_listed(subject_hash bigint) returns bigint
-  language plpgsql stable as $$
-begin
-  return coalesce((
-    select x.id from {schema}.listed_event x
-    where x.subject_hash = last_listed.subject_hash and x.id is not null
-    order by x.id desc limit 1), 0);
-end
-$$;
-
--- Returns where a wait's search starts. An earlier wait of the job has passed over all events
--- before its own, except those that were listed afterwards because they committed late.
-create or replace function {schema}.search_start(
-  w {schema}.job_step, out occurred_at timestamptz, out seq bigint)
-  language plpgsql stable as $$
+-- Decides a sleep or wait in one snapshot, and returns it with the position of its search. The
+-- `verdict` is `over`, with the event if there is one; `waiting`; `searching` after `passed_max`
+-- events that do not count; or `unknown` while events that could count are not listed yet. For a
+-- condition, `over` means that the handler must check again.
+create or replace function {schema}.judge_wait(
+  inout w {schema}.job_step, at timestamptz, passed_max integer,
+  out verdict text, out event {schema}.event, out passed integer) language plpgsql stable as $$
 declare
-  earlier record;
+  listed record;
+  search record;
 begin
-  select s.event_occurred_at, s.event_seq, s.listed_up_to, s.since into earlier
-    from {schema}.job_step s
-    where s.job_id = w.job_id and s.subject_hash = w.subject_hash and s.event_seq is not null
-    order by s.event_seq desc limit 1;
-
-  if earlier.listed_up_to is null or earlier.since > coalesce(w.since, '-infinity') then
-    occurred_at := '-infinity';
-    seq := 0;
-    return;
-  end if;
-
-  select c.occurred_at, c.seq into occurred_at, seq from (
-    select earlier.event_occurred_at, earlier.event_seq
-    union all
-    (select x.occurred_at, x.seq from {schema}.listed_event x
-      where x.subject_hash = w.subject_hash and x.id > earlier.listed_up_to
-      order by x.id)) c(occurred_at, seq)
-    order by 1, 2 limit 1;
-end
-$$;
-
--- Returns the event if it can end a wait, and otherwise null. `own_seq` is that of the job's own
--- event.
-create or replace function {schema}.unused_event(
-  w {schema}.job_step, own_seq bigint, seq bigint, occurred_at timestamptz)
-  returns {schema}.event language plpgsql stable as $$
-declare
-  e {schema}.event;
-begin
-  if seq = own_seq or exists (
-    select from {schema}.job_step s
-    where s.job_id = w.job_id and s.subject_hash = w.subject_hash and s.event_seq = seq)
-  then
-    return null;
-  end if;
-
-  select * into e from {schema}.event_at(unused_event.seq, unused_event.occurred_at);
-  return case when (e.tenant, e.type, e.subject) = (w.tenant, w.type, w.subject)
-    and e.headers -> 'postrider-erased' is null then e end;
-end
-$$;
-
--- Returns the oldest event that ends a wait, or null. Events whose fan-out has failed are not
--- listed, and are searched only on request.
-create or replace function {schema}.awaited_event(w {schema}.job_step, has_failed boolean)
-  returns {schema}.event language plpgsql stable as $$
-declare
-  since timestamptz := greatest(w.since, now() - {schema}.retention_of(w.type));
-  own_seq bigint := (select j.event_seq from {schema}.job j where j.id = w.job_id);
-  start record := {schema}.search_start(w);
-  candidate record;
-  e {schema}.event;
-begin
-  if start.occurred_at < since then
-    start.occurred_at := since;
-    start.seq := 0;
-  end if;
-
-  -- One probe at a time, so that no plan reads and sorts all events of the subject.
-  loop
-    select x.occurred_at, x.seq into start from {schema}.listed_event x
-      where x.subject_hash = w.subject_hash
-        and (x.occurred_at, x.seq) >= (start.occurred_at, start.seq)
-      order by x.occurred_at, x.seq limit 1;
-    exit when not found;
-    e := {schema}.unused_event(w, own_seq, start.seq, start.occurred_at);
-    if e.seq is not null then
-      return e;
-    end if;
-    start.seq := start.seq + 1;
-  end loop;
-
-  for candidate in
-    select f.seq, f.occurred_at from {schema}.fanout_failure f
-    where has_failed and f.tenant = w.tenant and coalesce(f.type = w.type, true)
-      and f.occurred_at >= since
-    order by f.seq limit 10000
-  loop
-    e := {schema}.unused_event(w, own_seq, candidate.seq, candidate.occurred_at);
-    exit when e.seq is not null;
-  end loop;
-
-  return e;
-end
-$$;
-
--- Returns whether events that occurred up to a deadline may still be waiting for their fan-out or
--- listing.
-create or replace function {schema}.has_unlisted_events(deadline timestamptz) returns boolean
-  language plpgsql stable as $$
-begin
-  return exists (
-      select from (
-        select o.occurred_at from {schema}.owed o where o.seq > (select {schema}.relay_watermark())
-        order by o.seq limit 100) o
-      where o.occurred_at <= deadline)
-    or exists (select from {schema}.next_wait_feeds(1000) f having min(f.first_at) <= deadline
-      or count(*) = 1000);
-end
-$$;
-
--- Decides a sleep or wait in one snapshot. `verdict` is `over`, with the event if there is one;
--- `waiting`; or `unknown` while events that could count are not listed yet.
-create or replace function {schema}.judge_wait(w {schema}.job_step, at timestamptz,
-  out verdict text, out event {schema}.event) language plpgsql stable as $$
-begin
+  passed := 0;
   verdict := case when w.due_at <= at then 'over' else 'waiting' end;
   if w.type is null then
     return;
-  elsif exists (
-      select from {schema}.awaited_type t where t.type = w.type and t.unread_seq is not null)
-      -- Events of a moving tenant may be held, or in the other database.
-      or {schema}.tenant_is_moving(w.tenant) then
+  -- The events and children of a moving tenant may be held, or in the other database.
+  elsif {schema}.tenant_is_moving(w.tenant) then
     verdict := 'unknown';
     return;
-  elsif verdict = 'waiting'
-      and not exists (
-        select from {schema}.listed_event x where x.subject_hash = w.subject_hash) then
+  elsif w.kind = 'children' then
+    verdict := case when {schema}.have_children_ended(w) then 'over' else 'waiting' end;
     return;
   end if;
 
-  event := {schema}.awaited_event(w, verdict = 'over');
-  if event.seq is not null then
-    verdict := 'over';
-  elsif verdict = 'over' and {schema}.has_unlisted_events(w.due_at) then
+  listed := {schema}.listed_streams(w);
+  if w.kind = 'condition' then
+    verdict := case when listed.last_id = w.listed_up_to then verdict else 'over' end;
+    return;
+  elsif exists (
+      select from {schema}.named_types(w) n
+      where (select t.unread_seq is not null from {schema}.awaited_type t where t.type = n.type))
+  then
     verdict := 'unknown';
+    return;
+  end if;
+
+  if listed.streams is not null then
+    search := {schema}.search_streams(w, listed.streams, passed_max);
+    event := search.event;
+    passed := search.passed;
+    w.event_occurred_at := search.occurred_at;
+    w.search_seq := search.seq;
+  end if;
+  w.listed_up_to := listed.last_id;
+
+  if passed = passed_max then
+    verdict := 'searching';
+  elsif event.seq is not null then
+    verdict := 'over';
+  elsif verdict = 'over' then
+    event := {schema}.search_failed_fanouts(w);
+    if event.seq is null and {schema}.has_unlisted_events(w.due_at) then
+      verdict := 'unknown';
+    end if;
   end if;
 end
 $$;
 
--- Finishes the wait of a locked job, and returns its result. The event is copied, because the job
--- may outlive it. `w.listed_up_to` must have been read before the wait was judged.
+-- Finishes the wait of a locked job, as `judge_wait` returned it, and returns its result. The event
+-- is copied, because the job may outlive it.
 create or replace function {schema}.finish_wait(w {schema}.job_step, e {schema}.event) returns jsonb
   language plpgsql as $$
 declare
-  result jsonb := case when e.seq is not null then {schema}.event_json(e) end;
+  result jsonb;
 begin
+  if w.kind = 'children' then
+    result := {schema}.collect_children(w);
+  elsif e.seq is not null then
+    result := {schema}.event_json({schema}.with_current_counts(e));
+  end if;
+
   update {schema}.job_step s
     set finished_at = clock_timestamp(), event_seq = e.seq, output = result,
-      bytes = coalesce(octet_length(result::text), 0),
-      event_occurred_at = e.occurred_at, listed_up_to = w.listed_up_to
+      bytes = coalesce(octet_length(result::text), 0), failures = (result -> 'failed')::integer,
+      event_occurred_at = e.occurred_at, listed_up_to = w.listed_up_to, lease_token = w.lease_token
     where s.job_id = w.job_id and s.name = w.name and s.finished_at is null;
   return coalesce(result, 'null');
 end
 $$;
 
--- Has the events of a type listed for a week beyond a deadline. The row changes once a day at most.
-create or replace function {schema}.await_type(wanted text, deadline timestamptz) returns void
-  language plpgsql as $$
+-- Stores a new wait of a running job, or updates an open one, which a deployment may have changed.
+-- Its deadline stays. Returns the stored row.
+create or replace function {schema}.store_wait(w {schema}.job_step, at timestamptz)
+  returns {schema}.job_step language plpgsql as $$
+declare
+  totals record := {schema}.admit_step(w.job_id, w.name, 0);
+  stored {schema}.job_step;
 begin
-  if exists (select from {schema}.awaited_type t
-      where t.type = wanted and t.kept_until > deadline + interval '7 days') then
-    return;
-  -- The type of an incoming webhook is declared only with its first event.
-  elsif not exists (select from {schema}.event_type t where t.type = wanted)
-    and (wanted ~ '^incoming([.][A-Za-z0-9_-]+){2,}$' and length(wanted) <= 255) is not true then
-    perform {schema}.check_undeclared(wanted, null);
+  select * into stored from {schema}.job_step s where s.job_id = w.job_id and s.name = w.name;
+  if stored.finished_at is not null or stored.kind = 'children' then
+    perform {schema}.refuse_finished(w.name);
   end if;
-  insert into {schema}.awaited_type as t (type, kept_until)
-    values (wanted, deadline + interval '8 days')
-    on conflict (type) do update set kept_until = greatest(t.kept_until, excluded.kept_until),
-      -- Fan-outs may have stopped noting its events, or may do so before this commits.
-      unread_seq = case when t.kept_until < now() + interval '1 day' then excluded.unread_seq
-        else t.unread_seq end;
+
+  -- An open wait goes on even if its source is gone.
+  if (stored.type, stored.selection) is distinct from (w.type, w.selection) then
+    perform {schema}.check_selection(w);
+  end if;
+
+  w.subject_hash := {schema}.wait_hash(w);
+  w.started_at := coalesce(stored.started_at, clock_timestamp());
+  if w.kind = 'condition' then
+    w.listed_up_to := ({schema}.listed_streams(w)).last_id;
+    -- The time of the last check, by which the doctor recognizes a lost wake-up.
+    w.since := clock_timestamp();
+  elsif stored.name is not null and {schema}.is_same_wait(stored, w) then
+    return stored;
+  end if;
+
+  insert into {schema}.job_step as s
+      (job_id, name, tenant, started_at, due_at, check_at, kind, type, selection, subject, since,
+        subject_hash, listed_up_to, lease_token, ordinal, bytes_before)
+    values (w.job_id, w.name, w.tenant, w.started_at, w.due_at, {schema}.next_step_check(at),
+      w.kind, w.type, w.selection, w.subject, w.since, w.subject_hash, w.listed_up_to,
+      w.lease_token, totals.ordinal, totals.bytes_before)
+    on conflict on constraint a_step_is_stored_once do update
+      set kind = w.kind, type = w.type, selection = w.selection, subject = w.subject,
+        since = w.since, subject_hash = w.subject_hash, listed_up_to = w.listed_up_to,
+        search_seq = null, output = null, failures = null,
+        due_at = case when s.kind = 'failure' then w.due_at else s.due_at end
+      where s.finished_at is null
+    returning s.* into stored;
+  if not found then
+    perform {schema}.refuse_finished(w.name);
+  end if;
+  return stored;
 end
 $$;
 
--- Begins or continues a wait, or a sleep if `type` is null. Returns its `result` if it is over, and
--- otherwise the `delay` for which to snooze the job.
-create or replace function {schema}.begin_wait(
-  job_id bigint, token bigint, name text, duration interval, type text, subject text,
-  since timestamptz, shift interval, out result jsonb, out delay interval)
-  language plpgsql security definer
-  set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
-  set jit = off as $$
+-- Returns the `result` of a running job's wait if it is over, and otherwise the `delay` for which
+-- to snooze the job.
+create or replace function {schema}.continue_wait(
+  w {schema}.job_step, token bigint, at timestamptz, out result jsonb, out delay interval)
+  language plpgsql as $$
 declare
-  job_tenant text := {schema}.hold_job(job_id, token);
-  at timestamptz := clock_timestamp() + shift;
-  totals record := {schema}.admit_step(job_id, name, 0);
-  w {schema}.job_step;
-  judged record;
+  judged record := {schema}.judge_wait(w, at, 2000);
 begin
-  perform {schema}.check_span('duration', duration, null);
-  perform {schema}.check_text('subject', subject, 1024, null) where type is not null;
-  insert into {schema}.job_step as s
-      (job_id, name, tenant, started_at, due_at, check_at, type, subject, since, subject_hash,
-        ordinal, bytes_before)
-    values (begin_wait.job_id, begin_wait.name, job_tenant, clock_timestamp(), at + duration,
-      {schema}.next_step_check(at), begin_wait.type, begin_wait.subject, begin_wait.since,
-      {schema}.subject_hash(job_tenant, begin_wait.type, begin_wait.subject), totals.ordinal,
-      totals.bytes_before)
-    on conflict on constraint a_step_is_stored_once do update
-      set (type, subject, since, subject_hash) = (begin_wait.type, begin_wait.subject,
-        begin_wait.since, excluded.subject_hash) where s.finished_at is null
-    returning s.* into w;
-  if not found then
-    perform {schema}.refuse('PR002', 'name',
-      format('name: the step %s has already finished', to_json(name)));
-  end if;
-
-  perform {schema}.await_type(type, greatest(w.due_at, at)) where type is not null;
-  w.listed_up_to := {schema}.last_listed(w.subject_hash);
-  judged := {schema}.judge_wait(w, at);
+  w := judged.w;
   if judged.verdict = 'over' then
+    w.lease_token := token;
     result := {schema}.finish_wait(w, judged.event);
     return;
+  elsif judged.passed > 0 then
+    perform {schema}.keep_search_position(w);
   end if;
 
   delay := case when w.due_at > at then w.due_at - at else interval '1 hour' end;
   insert into {schema}.wait_call (subject_hash, first_job_id, last_job_id)
-    select w.subject_hash, job_id, job_id where type is not null;
+    select w.subject_hash, w.job_id, w.job_id where w.type is not null;
 end
 $$;
 
--- Lists some past events of a newly awaited type. Returns whether there was such a type. It reads
--- no day that is only kept for other types.
-create or replace function {schema}.list_past_events() returns boolean language plpgsql as $$
+-- Begins or continues a wait, or a sleep if `type` is null, and returns what `continue_wait` does.
+-- For a condition, which the handler checks next, it returns the time until the deadline.
+create or replace function {schema}.open_wait(
+  job_id bigint, token bigint, name text, duration interval, type text, subject text,
+  since timestamptz, shift interval, selection jsonb, is_condition boolean,
+  out result jsonb, out delay interval)
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
+  set jit = off as $$
 declare
-  t {schema}.awaited_type;
-  since timestamptz;
+  at timestamptz := clock_timestamp() + shift;
+  w {schema}.job_step;
 begin
-  select * into t from {schema}.awaited_type a
-  where a.unread_seq is not null limit 1 for no key update skip locked;
-  if not found then
-    return false;
+  w.tenant := {schema}.hold_job(job_id, token);
+  perform {schema}.check_span('duration', duration, null);
+  perform {schema}.check_text('subject', subject, 1024, null) where type is not null;
+
+  w.job_id := job_id;
+  w.lease_token := token;
+  w.name := name;
+  w.due_at := at + duration;
+  w.kind := case when is_condition then 'condition' end;
+  w.type := type;
+  w.selection := selection;
+  w.subject := subject;
+  w.since := since;
+  w := {schema}.store_wait(w, at);
+  perform {schema}.await_types(w, greatest(w.due_at, at));
+
+  if is_condition then
+    delay := greatest(w.due_at - at, '0');
+  else
+    select c.result, c.delay into result, delay from {schema}.continue_wait(w, token, at) c;
   end if;
-
-  since := now() - {schema}.retention_of(t.type);
-  with scanned as materialized (
-    select e.seq, e.occurred_at,
-      case when e.type = t.type then {schema}.subject_hash(e.tenant, e.type, e.subject) end as hash
-    from {schema}.event e where e.seq <= t.unread_seq and e.occurred_at >= since
-    order by e.seq desc limit 10000
-  ), listed as (
-    insert into {schema}.listed_event select s.hash, s.occurred_at, s.seq from scanned s
-      where s.hash is not null
-    -- Updates a known row, because its new version escapes a cleanup that began before the type was
-    -- awaited.
-    on conflict (subject_hash, occurred_at, seq) do update set id = excluded.id
-  )
-  update {schema}.awaited_type a
-    set unread_seq = (select min(s.seq) - 1 from scanned s having count(*) = 10000)
-    where a.type = t.type;
-
-  return true;
 end
 $$;
 
--- Lists the events of some fan-outs, and calls their waits. Returns whether more may be left.
-create or replace function {schema}.list_fanned_events() returns boolean language plpgsql as $$
-declare
-  f {schema}.wait_feed;
-  budget integer := 10000;
-  handled bigint[];
-begin
-  for f in select * from {schema}.next_wait_feeds(200) loop
-    with awaited as materialized (
-      select {schema}.subject_hash(e.tenant, e.type, e.subject) as hash, e.occurred_at, e.seq
-      from {schema}.events_at(f.seqs, f.first_at, f.last_at) e
-      where (e.type in (select t.type from {schema}.awaited_type t
-        where t.kept_until > now())) is true
-    ), listed as (
-      insert into {schema}.listed_event table awaited on conflict do nothing
-    ), called as (
-      insert into {schema}.wait_call (subject_hash)
-      select distinct a.hash from awaited a
-      where (select true from {schema}.job_step s
-        where s.subject_hash = a.hash and s.finished_at is null limit 1)
-    )
-    delete from {schema}.wait_feed d where d.id = f.id;
-
-    handled := handled || f.id;
-    budget := budget - greatest(cardinality(f.seqs), 50);
-    exit when budget <= 0;
-  end loop;
-
-  perform {schema}.note_handled('wait_feed', handled);
-  return budget <= 0;
-end
+-- `open_wait`, as version 0.1.1 calls it.
+create or replace function {schema}.begin_wait(
+  job_id bigint, token bigint, name text, duration interval, type text, subject text,
+  since timestamptz, shift interval, out result jsonb, out delay interval)
+  language sql security definer set search_path = pg_catalog, pg_temp as $$
+  select * from {schema}.open_wait(
+    job_id, token, name, duration, type, subject, since, shift, null, false)
 $$;
 
--- Makes a job due if its wait is over, and returns whether it did. Leaves another call if it is too
--- early to say.
+-- Makes a job due if its wait is over. Leaves another call if it is too early to say. `cost` is the
+-- work that this took, where 1 is that of a usual wait.
 create or replace function {schema}.answer_call(
-  w {schema}.job_step, called_at timestamptz, at timestamptz)
-  returns boolean language plpgsql as $$
+  w {schema}.job_step, c {schema}.wait_call, at timestamptz,
+  out is_woken boolean, out cost integer) language plpgsql as $$
 declare
-  judged record := {schema}.judge_wait(w, at);
+  judged record := {schema}.judge_wait(w, at, 2000);
   woken record;
+  result jsonb;
 begin
+  is_woken := false;
+  cost := 1 + judged.passed / 4;
+  if judged.passed > 0 then
+    perform {schema}.keep_search_position(judged.w);
+  end if;
   if judged.verdict = 'waiting'
       or not exists (select from {schema}.job j where j.id = w.job_id) then
-    return false;
+    return;
   end if;
 
   select j.subscription_id, j.lane_id into woken from {schema}.job j
@@ -345,26 +235,33 @@ begin
       for no key update skip locked;
   -- The job may have run since its wait was read.
   if not found or not exists (
-      select from {schema}.job_step s where s.job_id = w.job_id and s.name = w.name
-      and s.finished_at is null
-      and (s.subject_hash, s.started_at) = (w.subject_hash, w.started_at)) then
+      select from {schema}.job_step s
+      where s.job_id = w.job_id and s.name = w.name and {schema}.is_same_wait(s, w)) then
+    c.created_at := case when judged.verdict = 'searching' then now() else c.created_at end;
     insert into {schema}.wait_call (created_at, due_at, subject_hash, first_job_id, last_job_id)
-      values (called_at, now() + least((now() - called_at) / 4, '5 seconds'), w.subject_hash,
+      values (c.created_at, now() + least((now() - c.created_at) / 4, '5 seconds'), w.subject_hash,
         w.job_id, w.job_id);
-    return false;
+    return;
   end if;
 
-  -- `listed_up_to` can be read after the verdict here, because no listing runs at the same time.
-  w.listed_up_to := {schema}.last_listed(w.subject_hash);
-  perform {schema}.finish_wait(w, judged.event);
+  if w.kind = 'condition' then
+    -- No further event concerns it until the handler opens it again.
+    update {schema}.job_step s set subject_hash = null
+      where s.job_id = w.job_id and s.name = w.name;
+  else
+    -- Copying the largest event takes a second, and many children take a while to count.
+    result := {schema}.finish_wait(judged.w, judged.event);
+    cost := cost + pg_column_size(result) / 32768 + coalesce((result -> 'total')::integer, 0) / 200;
+  end if;
+
   update {schema}.job j set due_at = least(j.due_at, at) where j.id = w.job_id;
   {call_lanes(jobs => (select woken.subscription_id, woken.lane_id), due_at => at)};
-  return true;
+  is_woken := true;
 end
 $$;
 
 -- Runs one bounded round. `next` says when another is needed: `now`, `soon`, after some `activity`,
--- or null while no type is awaited.
+-- or null while no type is awaited and no wait is called.
 create or replace function {schema}.wake_waits(shift interval, out woken integer, out next text)
   language plpgsql security definer set search_path = pg_catalog, pg_temp set timezone = 'UTC'
   set enable_seqscan = off set jit = off as $$
@@ -372,12 +269,14 @@ declare
   c {schema}.wait_call;
   w {schema}.job_step;
   budget integer := 500;
+  answered record;
   has_more boolean;
   last_job bigint;
   handled bigint[];
 begin
   woken := 0;
-  next := (select 'activity' from {schema}.awaited_type limit 1);
+  next := coalesce((select 'activity' from {schema}.awaited_type limit 1),
+    (select 'activity' from {schema}.next_wait_calls(1, 'infinity')));
   if next is null
       or not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.waits', 11)) then
     return;
@@ -400,15 +299,9 @@ begin
         exit;
       end if;
 
-      if {schema}.answer_call(w, c.created_at, clock_timestamp() + shift) then
-        woken := woken + 1;
-        -- Each job gets a copy of its event, which takes a second for the largest.
-        budget := budget - coalesce((
-          select s.bytes / 32768 from {schema}.job_step s
-          where s.job_id = w.job_id and s.name = w.name), 0);
-      end if;
-
-      budget := budget - 1;
+      answered := {schema}.answer_call(w, c, clock_timestamp() + shift);
+      woken := woken + answered.is_woken::integer;
+      budget := budget - answered.cost;
       last_job := w.job_id;
     end loop;
 

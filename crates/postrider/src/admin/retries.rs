@@ -49,11 +49,38 @@ impl Admin {
         let has_ended = matches!(state, Some(JobView::Discarded | JobView::Cancelled));
         let mut preview = RetryPreview::new(&steps, has_ended, from, keeps_children);
 
-        let children = retried_children(&steps, &preview);
-        if !children.is_empty() && self.store.discard_events_of(&children).await?.at_least > 0 {
-            preview.warning.get_or_insert_with(|| warning_about("a failed child of this job"));
+        if preview.warning.is_none() {
+            preview.warning = self.warning_about_relatives(id, &steps, &preview).await?;
         }
         Ok(Some(preview))
+    }
+
+    /// Warns of the discard event of a job's parent or of a child that would be retried with it,
+    /// and of children that are gone.
+    async fn warning_about_relatives(
+        &self,
+        id: i64,
+        steps: &JobSteps,
+        preview: &RetryPreview,
+    ) -> Result<Option<String>, Error> {
+        let parent = Vec::from_iter(steps.parent.as_ref().map(|parent| parent.job_id));
+        let children = retried_children(steps, preview);
+        for (ids, words) in [(parent, "the parent"), (children, "a failed child")] {
+            if !ids.is_empty() && self.store.discard_events_of(&ids).await?.at_least > 0 {
+                return Ok(Some(warning_about(&format!("{words} of this job"))));
+            }
+        }
+
+        for step in &preview.steps {
+            if step.effect == StepEffect::FailedChildrenRetried
+                && !self.store.keeps_children(id, &step.name).await?
+            {
+                let advice = "a failed child has expired or was removed, so its step will fail \
+                              again; retry from that step to start new children";
+                return Ok(Some(advice.to_owned()));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns a warning if any of these jobs has recorded its discard event.

@@ -1,6 +1,6 @@
 //! What a retry would repeat, and the warning about a discard event.
 //!
-//! `steps_reset.sql` and `forget_failures` decide what is forgotten; this file must agree with them.
+//! `steps_reset.sql` and `forget_failures` decide what is forgotten; this file must agree.
 
 use serde::Serialize;
 use uuid::Uuid;
@@ -38,7 +38,7 @@ impl StepEffect {
             Self::Retried => "is tried again",
             Self::Restarted => "waits again, with a new deadline",
             Self::FailedChildrenRetried => "retries its failed children, and keeps the others",
-            Self::NewChildren => "starts all its children again",
+            Self::NewChildren => "starts all its children again, and gives up the earlier ones",
         }
     }
 
@@ -133,6 +133,12 @@ pub(crate) fn warning_about(jobs: &str) -> String {
 
 /// Warns that the discard events of some jobs have been recorded, unless there are none.
 pub(crate) fn warning_about_many(jobs: Count) -> Option<String> {
+    if jobs.at_least == 0 && !jobs.exact {
+        return Some(
+            "discard events may have gone out; there are too many jobs to check".to_owned(),
+        );
+    }
+
     let noun = if jobs == Count::of(1) { "job" } else { "jobs" };
     (jobs.at_least > 0).then(|| warning_about(&format!("{jobs} {noun}")))
 }

@@ -2,29 +2,47 @@
 
 use std::time::Duration;
 
-use postrider_core::{Event, Headers, Payload};
+use postrider_core::{Event, Glob, Headers, Invalid, Payload};
 use serde::Deserialize;
 use serde_json::value::RawValue;
+use serde_json::{Map, Value, json};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-/// The event that [`crate::Steps::wait`] waits for.
+/// The most types and globs of one wait.
+const TYPES_MAX: usize = 20;
+
+/// The events that [`crate::Steps::wait`] and [`crate::Steps::wait_until`] wait for.
 #[derive(Debug, Clone)]
 pub struct Wait {
-    /// The type and subject; `None` for a sleep.
-    pub(crate) event: Option<(String, String)>,
+    pub(crate) types: Vec<String>,
+    /// `None` for a sleep.
+    pub(crate) subject: Option<String>,
     pub(crate) timeout: Duration,
     pub(crate) since: Option<OffsetDateTime>,
+    pub(crate) filter: Option<String>,
+    pub(crate) without_tenant: bool,
 }
 
 impl Wait {
-    /// An event of this type and subject in the job's tenant. The timeout may be up to a year.
+    /// An event of this type and subject in the job's tenant. The type may be a glob, and the
+    /// timeout up to a year.
     pub fn new(
         event_type: impl Into<String>,
         subject: impl Into<String>,
         timeout: Duration,
     ) -> Self {
-        Self { event: Some((event_type.into(), subject.into())), timeout, since: None }
+        Self::any_of([event_type], subject, timeout)
+    }
+
+    /// Like [`Wait::new`], for the first event of any of up to 20 types or globs.
+    pub fn any_of(
+        event_types: impl IntoIterator<Item = impl Into<String>>,
+        subject: impl Into<String>,
+        timeout: Duration,
+    ) -> Self {
+        let types = event_types.into_iter().map(Into::into).collect();
+        Self { types, subject: Some(subject.into()), ..Self::sleep(timeout) }
     }
 
     /// Ignores the events that were recorded before `time`.
@@ -33,8 +51,50 @@ impl Wait {
         Self { since: Some(time), ..self }
     }
 
+    /// Ignores the events that do not pass a JSON path, such as `$.data.amount > 100`.
+    #[must_use]
+    pub fn filter(self, path: impl Into<String>) -> Self {
+        Self { filter: Some(path.into()), ..self }
+    }
+
+    /// Also hears events that have no tenant, such as those of a source that all tenants share.
+    #[must_use]
+    pub fn or_without_tenant(self) -> Self {
+        Self { without_tenant: true, ..self }
+    }
+
     pub(crate) fn sleep(timeout: Duration) -> Self {
-        Self { event: None, timeout, since: None }
+        let types = Vec::new();
+        Self { types, subject: None, timeout, since: None, filter: None, without_tenant: false }
+    }
+
+    /// Returns the wait's `job_step.selection`, which a sleep and a plain wait do not have.
+    pub(crate) fn selection(&self) -> Result<Option<Value>, Invalid> {
+        if self.subject.is_none() {
+            return Ok(None);
+        }
+        if !(1..=TYPES_MAX).contains(&self.types.len()) {
+            return Err(Invalid::new("type", format!("a wait needs 1 to {TYPES_MAX} types")));
+        }
+
+        let mut patterns = Map::new();
+        for name in &self.types {
+            let glob = Glob::parse(name)?;
+            patterns.insert(name.clone(), name.contains('*').then(|| glob.to_regex()).into());
+        }
+        let has_one_type = self.types.len() == 1 && patterns.values().all(Value::is_null);
+        if has_one_type && self.filter.is_none() && !self.without_tenant {
+            return Ok(None);
+        }
+
+        let mut selection = json!({ "types": patterns });
+        if let Some(filter) = &self.filter {
+            selection["filter"] = json!(filter);
+        }
+        if self.without_tenant {
+            selection["without_tenant"] = json!(true);
+        }
+        Ok(Some(selection))
     }
 }
 

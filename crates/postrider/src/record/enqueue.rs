@@ -214,6 +214,15 @@ impl Recorder {
     }
 }
 
+#[cfg(feature = "engine")]
+impl JobRequest {
+    /// Writes the job as an element of what `enqueue_many` reads.
+    pub(crate) fn into_json(self) -> Result<Box<RawValue>, Error> {
+        let job = ListedJob::of(&self.job, &self.headers, self.options)?;
+        super::from_json(Some(&to_json(&job)?))
+    }
+}
+
 /// Writes jobs as `enqueue_many` reads them. An error gets the position of its job.
 fn jobs_json<'a>(
     jobs: impl Iterator<Item = Result<ListedJob<'a>, Error>>,

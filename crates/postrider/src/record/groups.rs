@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Recorder, Transaction, from_json};
+use super::{Cancellation, Recorder, Transaction, from_json};
 use crate::Error;
 use crate::sql::calls;
 
@@ -62,6 +62,21 @@ impl Recorder {
 
         self.call(transaction, call.into()).await?;
         Ok(())
+    }
+
+    /// Cancels the jobs of a group, which then refuses new ones. The transaction cancels up to
+    /// 1,000, and engines the rest. Running jobs are asked to stop.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn cancel_group<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        name: &str,
+        tenant: &str,
+    ) -> Result<Cancellation, Error> {
+        let call = calls::CancelGroup { name: Some(name), tenant: Some(tenant) };
+        from_json(self.call(transaction, call.into()).await?.as_deref())
     }
 
     /// Counts the jobs of a group. Returns `None` if the tenant has no such group.

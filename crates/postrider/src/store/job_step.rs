@@ -5,20 +5,61 @@
 use std::time::Duration;
 
 use serde_json::value::RawValue;
+use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
 use super::{Store, check_time, micros};
 use crate::model::duration::bounded;
+use crate::model::step_failure::{StepFailed, StepResult};
 use crate::model::wait::Wait;
 use crate::sql;
 use crate::{Error, ErrorKind, JobLease};
 
 /// The state of a sleep or wait.
 pub(crate) enum Waited {
-    /// The wait has ended. The value is its event, or null.
+    /// The wait has ended. The value is its event, the counts of its children, or null.
     Over(Box<RawValue>),
     /// The job should be snoozed for this long.
     Lasts(Duration),
+}
+
+impl Waited {
+    /// Reads a row with either a `result` or a `delay_us`.
+    pub(super) fn of(row: &Row) -> Result<Self, Error> {
+        if let Some(Json(result)) = row.try_get("result")? {
+            return Ok(Self::Over(result));
+        }
+        let delay: i64 = row.try_get("delay_us")?;
+        Ok(Self::Lasts(Duration::from_micros(delay.unsigned_abs())))
+    }
+}
+
+/// A step that has a result, or has failed for good.
+pub(crate) struct FinishedStep {
+    pub(crate) name: String,
+    pub(crate) result: StepResult,
+    /// Whether it or a child of it failed, and the handler has begun no step since.
+    pub(crate) is_unhandled: bool,
+}
+
+impl FinishedStep {
+    fn of(row: &Row) -> Result<Self, Error> {
+        let name: String = row.try_get("name")?;
+        let result = match row.try_get("error")? {
+            Some(error) => {
+                let attempts = row.try_get("failures")?;
+                Err(StepFailed { step: name.clone(), error, attempts, child: None })
+            }
+            None => Ok(stored_json(row.try_get("output")?)?),
+        };
+        Ok(Self { name, result, is_unhandled: row.try_get("is_unhandled")? })
+    }
+}
+
+pub(super) fn stored_json(text: String) -> Result<Box<RawValue>, Error> {
+    RawValue::from_string(text).map_err(|error| {
+        Error::new(ErrorKind::Database, "a stored result is not JSON").with_source(error)
+    })
 }
 
 /// When waits and groups need their next round, from the least to the most urgent.
@@ -40,21 +81,10 @@ pub(crate) struct Woken {
 }
 
 impl Store {
-    /// The results of a job's finished steps with their names, in the order of their ends.
-    pub(crate) async fn load_steps(
-        &self,
-        job: JobLease,
-    ) -> Result<Vec<(String, Box<RawValue>)>, Error> {
+    /// A job's finished steps, in the order of their ends.
+    pub(crate) async fn load_steps(&self, job: JobLease) -> Result<Vec<FinishedStep>, Error> {
         let rows = self.query(sql::StepLoad { job_id: &job.job_id, token: &job.token }).await?;
-
-        let mut steps = Vec::new();
-        for row in rows {
-            let output = RawValue::from_string(row.try_get("output")?).map_err(|error| {
-                Error::new(ErrorKind::Database, "a stored result is not JSON").with_source(error)
-            })?;
-            steps.push((row.try_get("name")?, output));
-        }
-        Ok(steps)
+        rows.iter().map(FinishedStep::of).collect()
     }
 
     pub(crate) async fn save_step(
@@ -84,33 +114,29 @@ impl Store {
         self.query(query).await.map(drop)
     }
 
-    /// Begins a sleep or wait, or continues the one with this name.
+    /// Begins a sleep or wait, or continues the one with this name. That for a condition is never
+    /// over, but lasts no time once its deadline has passed.
     pub(crate) async fn begin_wait(
         &self,
         job: JobLease,
         name: &str,
-        wait: Wait,
+        wait: &Wait,
+        is_condition: bool,
     ) -> Result<Waited, Error> {
         check_time("since", wait.since)?;
-        let (event_type, subject) = wait.event.unzip();
-        let timeout = micros(bounded(wait.timeout));
 
         let query = sql::WaitBegin {
             job_id: &job.job_id,
             token: &job.token,
             name: &name,
-            duration_us: &timeout,
-            event_type: &event_type,
-            subject: &subject,
+            duration_us: &micros(bounded(wait.timeout)),
+            event_type: &wait.subject.as_ref().map(|_| wait.types.join(", ")),
+            subject: &wait.subject,
             since: &wait.since,
+            selection: &wait.selection()?,
+            is_condition: &is_condition,
         };
-        let row = self.only_row(query).await?;
-
-        if let Some(Json(result)) = row.try_get("result")? {
-            return Ok(Waited::Over(result));
-        }
-        let delay: i64 = row.try_get("delay_us")?;
-        Ok(Waited::Lasts(Duration::from_micros(delay.unsigned_abs())))
+        Waited::of(&self.only_row(query).await?)
     }
 
     /// Makes some jobs due whose event has come.

@@ -113,14 +113,13 @@ fn state(row: &Row, kind: StepKind) -> Result<StepState, Error> {
 
     let stored_kind: Option<&str> = row.try_get("kind")?;
     let failures: i32 = row.try_get("failures")?;
-    let event_seq: Option<i64> = row.try_get("event_seq")?;
     let has_output: bool = row.try_get("has_output")?;
     Ok(match kind {
         StepKind::Work if stored_kind == Some("failure") => StepState::Failed,
         StepKind::Children if failures > 0 => StepState::Failed,
         StepKind::Work | StepKind::Children => StepState::Completed,
         StepKind::Sleep => StepState::Slept,
-        StepKind::Event if event_seq.is_some() => StepState::Received,
+        StepKind::Event if has_output => StepState::Received,
         StepKind::Condition if has_output => StepState::Completed,
         StepKind::Event | StepKind::Condition => StepState::TimedOut,
     })

@@ -29,7 +29,7 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 18] = [
+const BESIDE: [&str; 20] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
@@ -38,6 +38,11 @@ const BESIDE: [&str; 18] = [
     "execute on function \"postrider\".complete_many(job_ids bigint[], token bigint)",
     "execute on function \"postrider\".save_step(job_id bigint, token bigint, name text, \
      output jsonb, duration interval)",
+    // For engines of 0.1.1, which may use the same role.
+    "execute on function \"postrider\".load_steps(job_id bigint, token bigint)",
+    "execute on function \"postrider\".begin_wait(job_id bigint, token bigint, name text, \
+     duration interval, type text, subject text, since timestamp with time zone, shift interval, \
+     OUT result jsonb, OUT delay interval)",
     // Used inside the functions for batches and lanes, which run with the caller's privileges.
     "execute on function \"postrider\".shares_lanes(subscription_id integer)",
     "execute on function \"postrider\".split_batch(b postrider.job, chosen bigint[], size integer)",
@@ -84,7 +89,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 20] = [
+const OF_SERVER: [&str; 21] = [
     "access_",
     "adoption_",
     "applied_",
@@ -94,6 +99,7 @@ const OF_SERVER: [&str; 20] = [
     "erasure_next",
     "fleet_declarations",
     "fleet_join",
+    "group_cancel",
     "group_close",
     "retention_delete",
     "retention_put",

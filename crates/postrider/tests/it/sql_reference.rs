@@ -16,7 +16,7 @@ const RELEASED_CODE: &str = "PR090";
 const SECTIONS: [(&str, &str, &str); 7] = [
     ("Recording events", "recording", "record record_many record_copies lock_key"),
     ("Jobs", "jobs", "enqueue enqueue_many job_status cancel_job"),
-    ("Steps and groups", "steps", "save_step save_step_text close_group group_status"),
+    ("Steps and groups", "steps", "save_step save_step_text close_group cancel_group group_status"),
     ("Handling exactly once", "handlers", "complete complete_many first_time"),
     ("An inbox without an engine", "handlers", "make_partitions forget_inbox"),
     ("Watched tables", "watch", "watch unwatch rewatch snapshot_piece"),

@@ -1,9 +1,13 @@
 //! Steps, waits, groups, and what an application can do with its jobs.
 
+mod attempts;
+mod children;
+mod conditions;
 mod control;
 mod groups;
 pub(crate) mod killed;
 mod removal;
+mod selections;
 mod stored;
 mod waits;
 
@@ -16,6 +20,9 @@ use serde_json::{Value, json};
 use crate::fixture::Fixture;
 
 const HOUR: Duration = Duration::from_secs(3600);
+
+/// Lets the backoff of [`policy`] pass.
+const LATER: &str = "select advance_time('2 minutes')";
 
 type Output = Result<Value, HandlerError>;
 

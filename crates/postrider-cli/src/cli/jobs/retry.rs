@@ -1,8 +1,7 @@
 //! `postrider jobs retry`.
 //!
-//! It asks only on a terminal, so that scripts need no flag. Warnings go to standard error.
+//! It never asks, because a script may run on a terminal too. Warnings go to standard error.
 
-use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
 use postrider::JobState;
@@ -22,7 +21,7 @@ Finished steps are not repeated, and a sleep or wait keeps its deadline, unless
 --from-step forgets them. `postrider jobs show` lists a job's steps.
 
 With --from-step, or if the job's discard event has gone out, it first says what
-will run again. On a terminal it then asks, unless you pass --yes or --json.
+will run again. To read that before you decide, use --dry-run.
 
 Examples:
   postrider jobs retry 4711
@@ -40,9 +39,6 @@ pub(in crate::cli) struct Args {
     /// Say what would run again, and change nothing.
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask for a confirmation.
-    #[arg(long)]
-    yes: bool,
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
@@ -62,9 +58,6 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 
     if let Some(preview) = preview.filter(|preview| step.is_some() || preview.warning.is_some()) {
         eprintln!("{}", describe(&preview));
-        if !args.yes && !context.output.json {
-            confirm(id)?;
-        }
     }
 
     let result = match step {
@@ -86,22 +79,6 @@ fn describe(preview: &RetryPreview) -> String {
     lines.extend(preview.warning.as_ref().map(|warning| format!("warning: {warning}")));
     lines.extend(preview.discard_event_id.map(|id| format!("see: postrider events show {id}")));
     lines.join("\n")
-}
-
-fn confirm(id: i64) -> Result<(), Failure> {
-    if !io::stdin().is_terminal() || !io::stdout().is_terminal() || !io::stderr().is_terminal() {
-        return Ok(());
-    }
-
-    eprint!("Retry job {id}? [y/N] ");
-    let mut answer = String::new();
-    // A failed read confirms nothing.
-    let _ = io::stdin().read_line(&mut answer);
-
-    match answer.trim().to_lowercase().as_str() {
-        "y" | "yes" => Ok(()),
-        _ => Err(Failure::operation(format!("job {id} was not retried"))),
-    }
 }
 
 fn outcome(id: i64, step: Option<&str>, result: Retried) -> Result<String, Failure> {

@@ -1,7 +1,7 @@
 -- Reads every JSON document that the errors and results of jobs could quote: their payloads, the
 -- events that they have waited for, and their results. Also lists their neighbours, the other jobs
--- of the calls in which they failed, and their descendants. `is_complete` is false if something that
--- they could quote is unknown.
+-- of the calls in which they failed, and their descendants. `is_complete` is false if something
+-- that they could quote is unknown.
 --
 -- Parameters:
 --   :ids             bigint[]  the jobs
@@ -16,17 +16,17 @@ select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
   array(
     select s.output -> 'data'
     from {schema}.job_step s
-    where s.job_id = w.id and s.event_seq is not null) as data_of_waits,
+    where s.job_id = w.id and {has_heard_event(step => s)}) as data_of_waits,
   array(
     select s.output -> 'headers'
     from {schema}.job_step s
-    where s.job_id = w.id and s.event_seq is not null) as headers_of_waits,
+    where s.job_id = w.id and {has_heard_event(step => s)}) as headers_of_waits,
   array(
     select s.output
     from {schema}.job_step s
     where s.job_id = w.id
       and s.name <> ''
-      and s.event_seq is null) as of_steps,
+      and not {has_heard_event(step => s)}) as of_steps,
   (select s.output from {schema}.job_step s where s.job_id = w.id and s.name = '') as progress,
   case when not o.is_large then w.output end as output,
   n.neighbours,
@@ -67,7 +67,7 @@ cross join lateral (
     bool_or(t.outcome in ('retry', 'discarded') and t.report -> 'neighbours' is null)
       as has_unlisted_failure,
     bool_or(t.outcome = 'snoozed' and t.error is not null
-      and coalesce(t.report - 'steps', '{}') = '{}') as was_unreached,
+      and coalesce(t.report - 'steps' - 'passed_by', '{}') = '{}') as was_unreached,
     array_agg(distinct t.report -> 'neighbours') filter (where t.report ? 'neighbours') as calls
   from (select * from {schema}.job_attempt t where t.job_id = w.id limit 1001) t) a
 cross join lateral (
@@ -104,7 +104,7 @@ cross join lateral (
 where (w.event_seq is null or e.seq is not null and e.body is null)
   and (
     select sum(s.bytes) > :bytes_max
-      or bool_or(s.event_seq is not null
+      or bool_or({has_heard_event(step => s)}
         and (s.output ? 'body' or s.output -> 'headers' ? 'postrider-erased'))
     from {schema}.job_step s
     where s.job_id = w.id) is not true

@@ -1,5 +1,6 @@
 -- Rescues the running jobs of ended sessions: they become pending, or discarded if the lost attempt
--- was their last. Jobs that are being settled are skipped.
+-- was their last. If another stored a step, the earlier attempts no longer count. Jobs that are
+-- being settled are skipped.
 --
 -- Any job of an application's handler is a suspect: it may have crashed the process. If several
 -- were running, each is excused: it gets an extra attempt for the lost one. After two crashes an
@@ -72,7 +73,7 @@ locked as materialized (
   cross join lateral (
     select j.id, j.attempt, j.extra_attempts, j.started_at, j.subscription_id,
       j.cancel_requested_at, j.lane_id, j.place, j.lease_token, j.event_seq, j.event_occurred_at,
-      j.tenant, j.key, j.last_error, j.batch_size, j.crashes
+      j.tenant, j.key, j.last_error, j.batch_size, j.crashes, j.attempts_before
     from {schema}.job j
     where j.id = h.id and j.lease_token = d.token
     limit 1
@@ -88,10 +89,10 @@ judged as materialized (
       when k.attempt >= s.max_attempts::bigint + k.extra_attempts then 'discarded'
     end as final_state,
     s.lane_on_failure = 'park' as parks, k.lane_id, k.event_seq, k.event_occurred_at, k.tenant,
-    k.key, b.is_behind, p.is_spared, x.is_excused, c.is_suspect,
+    k.key, b.is_behind, p.is_spared, x.is_excused, c.is_suspect, f.forgiven,
     format(
       'attempt %s of %s died with its process (%s)%s', k.attempt,
-      s.max_attempts::bigint + k.extra_attempts, k.name,
+      s.max_attempts::bigint + k.extra_attempts + f.forgiven, k.name,
       case
         when k.crashes >= 2 and not c.had_neighbours
           then '; the job ran alone, so it is the likely cause'
@@ -116,6 +117,12 @@ judged as materialized (
       and c.had_neighbours
       and not p.is_spared
       and coalesce(k.crashes, 0) < 10 as is_excused) x
+  cross join lateral (
+    -- In its last attempt, the handler may have stored a compensation.
+    select (k.attempt < s.max_attempts::bigint + k.extra_attempts
+        and {made_progress(job => k)})::integer
+      * (k.attempt - 1 - coalesce(k.attempts_before, 0)) as forgiven
+    offset 0) f
 ),
 
 -- Makes jobs pending again.
@@ -131,7 +138,9 @@ back as (
       else interval '5 seconds'
     end,
     attempt = j.attempt - (t.is_behind or t.is_spared)::integer,
-    extra_attempts = least(j.extra_attempts, 2147483646) + t.is_excused::integer,
+    extra_attempts =
+      least(j.extra_attempts::bigint + t.is_excused::integer + t.forgiven, 2147483647),
+    attempts_before = case when t.forgiven > 0 then j.attempt - 1 else j.attempts_before end,
     crashes = case when t.is_suspect then least(coalesce(j.crashes, 0) + 1, 100) else j.crashes end,
     last_error = case when t.is_behind then j.last_error else t.error end
   from judged t

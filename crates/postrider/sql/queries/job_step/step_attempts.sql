@@ -5,9 +5,15 @@
 --   :job_id    bigint
 --   :rows_max  bigint  the most attempts to read
 --
--- Indexes: job_attempt_of_job, job_pkey. No row: no attempt failed in a step.
-select step.name, coalesce(a.started_at, a.finished_at) as started_at, a.finished_at,
-  left(split_part(ltrim(a.error, E' \n'), E'\n', 1), 500) as error,
+-- Indexes: job_attempt_of_job, job_pkey, a_step_is_stored_once.
+--
+-- No row: no attempt failed in a step.
+select step.name, coalesce(a.started_at, a.finished_at) as started_at,
+  coalesce(later.started_at, a.finished_at) as finished_at,
+  -- The run's error is not that of a step that it passed, if it then failed in another.
+  case when later.started_at is null or a.report -> 'steps' ->> -1 = step.name
+    then left(split_part(ltrim(a.error, E' \n'), E'\n', 1), 500)
+  end as error,
   a.is_latest and exists (select from {schema}.job j where j.id = :job_id) as is_retried
 from (
   select *, a.finished_at = max(a.finished_at) over () as is_latest
@@ -19,4 +25,9 @@ from (
     order by a.finished_at desc
     limit :rows_max) a) a
 cross join jsonb_array_elements_text(a.report -> 'steps') step(name)
-order by a.finished_at, step.name
+-- The step with which the handler went on, after it had caught a failure that is not stored.
+left join {schema}.job_step later on later.job_id = :job_id
+  and later.name = a.report -> 'passed_by' ->> step.name
+  and later.started_at < a.finished_at
+  and not exists (select from {schema}.job_step s where s.job_id = :job_id and s.name = step.name)
+order by 3, step.name

@@ -5,7 +5,7 @@
 --   :bytes_max  bigint  the most bytes of results, of which the largest are omitted
 --
 -- Indexes: a_step_is_stored_once, job_pkey.
-select s.name, s.started_at, s.finished_at, s.bytes, s.event_seq, s.is_omitted, s.kind,
+select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
   s.discard_event_id,
   coalesce(s.failures, 0) as failures,
   s.is_handled is true as is_handled,

@@ -1,5 +1,5 @@
--- The finished steps of a job in the order in which they finished, with the text of each result.
--- `load_steps` only checks the lease and splits the job's batch, because it returns no text.
+-- The finished steps of a job in the order in which they finished, each with the text of its result
+-- or with its error.
 --
 -- Parameters:
 --   :job_id  bigint
@@ -7,10 +7,9 @@
 --
 -- Index: a_step_is_stored_once. Raises PR005 when the lease was lost.
 select s.name::text collate "default" as name,
-  coalesce(s.output_text, s.output::text, 'null') as output
-from {schema}.job_step s
-where exists (select from {schema}.load_steps(:job_id, :token))
-  and s.job_id = :job_id
-  and s.name <> ''
-  and s.finished_at is not null
+  coalesce(s.output_text, s.output::text, 'null') as output,
+  case when s.kind = 'failure' then coalesce(s.output ->> 'error', '') end as error,
+  s.failures,
+  (s.kind is not null and s.failures > 0 and s.is_handled is null) is true as is_unhandled
+from {schema}.finished_steps(:job_id, :token) s
 order by s.finished_at

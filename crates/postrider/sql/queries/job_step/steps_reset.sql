@@ -8,15 +8,24 @@
 --   :name    text    of the step
 --
 -- Indexes: a_step_is_stored_once, job_attempt_of_job. No row: the job has no such step.
-with forgotten as (
+with
+-- The step stays if it only needs its failed children to run again.
+resumed as (
+  {reopen_children(
+    which => s.job_id = :job_id and s.name = :name and {schema}.can_resume_children(s))}
+  returning s.name
+),
+
+forgotten as (
   delete from {schema}.job_step s
   where s.job_id = :job_id
     and s.name <> ''
+    and s.name not in (select name from resumed)
     and coalesce(s.finished_at, 'infinity') >= (
       select coalesce(f.finished_at, 'infinity')
       from {schema}.job_step f
       where f.job_id = :job_id and f.name = nullif(:name, ''))
-  returning s.name, s.output <> 'null' as had_result
+  returning s.name, s.output <> 'null' or s.kind = 'children' as had_result
 ),
 
 -- Notes in the job's attempts that results were deleted.
@@ -27,3 +36,5 @@ noted as (
 )
 
 select name from forgotten
+union all
+select name from resumed

@@ -23,7 +23,7 @@ with wait as materialized (
   where w.job_id = :job_id
     and w.type is not null
     and (w.kind is null or w.kind = 'condition')
-    and w.event_seq is null
+    and not {has_heard_event(step => w)}
     and coalesce(w.output, 'null') = 'null'
   order by w.started_at desc
   limit 1

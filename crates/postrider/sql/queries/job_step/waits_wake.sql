@@ -1,5 +1,7 @@
--- Wakes some jobs whose event has come.
+-- Wakes some jobs whose wait is over. It does not wait for the disk: a crash brings its calls back,
+-- and the claim of a woken job makes it durable.
 --
 -- Always one row.
-select w.*, exists (select from {schema}.next_group_calls(1, 0)) as has_groups
+select w.*, exists (select from {schema}.next_group_calls(1, 0)) as has_groups,
+  set_config('synchronous_commit', 'off', true)
 from {schema}.wake_waits(:clock_shift * interval '1 microsecond') w

@@ -24,6 +24,7 @@ select not (:counts_owed
       select from {schema}.owed o
       where not exists (select from {schema}.fanout_failure f where f.seq = o.seq)))
   and not exists (select from {schema}.wait_feed)
+  and not exists (select from {schema}.job_group g where g.cancel_from is not null)
   and not (:counts_owed and exists (select from {schema}.wait_call))
   and not exists (
     select from {schema}.job_group g

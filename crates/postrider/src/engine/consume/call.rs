@@ -5,13 +5,15 @@
 //! or a handler has committed. A consumer saves such results in its [`CallContext`], and the
 //! supervisor looks there only if the call did not return.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::sync::watch;
 
+use super::checkpoints::{Checkpoints, OpenSteps};
 use crate::engine::settle::AttemptEnd;
 
 /// Why the supervisor's wait for a call ended.
@@ -102,18 +104,32 @@ fn entry<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
     &mut list[index]
 }
 
-/// A running call's connection to its supervisor: the request to stop, and the saved results.
-#[derive(Debug)]
+/// A running call's connection to its supervisor: the request to stop, the saved results, and the
+/// steps.
 pub(crate) struct CallContext {
     stop_request: watch::Sender<Option<StopReason>>,
     /// `None` once the results were taken. Whatever is saved after that is ignored.
     saved: Mutex<Option<CallResult>>,
+    pub(super) open_steps: Arc<OpenSteps>,
+    /// Set by a consumer whose job can have steps.
+    pub(super) steps: OnceLock<Arc<Checkpoints>>,
+}
+
+impl fmt::Debug for CallContext {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("CallContext").finish_non_exhaustive()
+    }
 }
 
 impl CallContext {
     pub(super) fn new() -> Arc<Self> {
         let saved = Mutex::new(Some(CallResult::default()));
-        Arc::new(Self { stop_request: watch::Sender::new(None), saved })
+        Arc::new(Self {
+            stop_request: watch::Sender::new(None),
+            saved,
+            open_steps: Arc::default(),
+            steps: OnceLock::new(),
+        })
     }
 
     /// Changes the results that count even if the call never returns.

@@ -61,10 +61,11 @@ impl Delivery {
         &self.steps
     }
 
-    /// Whether a failure of this attempt would discard the job.
+    /// Whether a failure of this attempt would discard the job. Once this has returned true, a new
+    /// step does not give the job further attempts.
     #[must_use]
     pub fn is_last_attempt(&self) -> bool {
-        self.is_last_attempt
+        self.steps.checkpoints.tell_last_attempt(self.is_last_attempt)
     }
 
     /// Resolves when the attempt should end early, because the job was cancelled or the drain limit

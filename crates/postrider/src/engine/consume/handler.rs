@@ -52,8 +52,8 @@ impl Consumer for FunctionConsumer {
             let Some(first) = jobs.first() else { return CallResult::default() };
             let timeout = first.policy.timeout;
             let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
-            let checkpoints = self.checkpoints(first.lease);
-            let Some(input) = self.input_of_call(jobs, &context, &checkpoints) else {
+            let checkpoints = context.steps.get_or_init(|| self.checkpoints(first, &context));
+            let Some(input) = self.input_of_call(jobs, &context, checkpoints) else {
                 return CallResult::default();
             };
 
@@ -66,9 +66,7 @@ impl Consumer for FunctionConsumer {
                 }
             };
 
-            // A job that sleeps or waits is snoozed, whatever its handler returned.
-            let outcome = checkpoints.suspension().map_or(outcome, Outcome::Snooze);
-            context.finish(AttemptEnd::Outcome(outcome))
+            context.finish(checkpoints.suspended_end().unwrap_or(AttemptEnd::Outcome(outcome)))
         })
     }
 
@@ -83,8 +81,10 @@ impl Consumer for FunctionConsumer {
 
 impl FunctionConsumer {
     /// Prepares the steps of a call's job. A batch handler has none.
-    fn checkpoints(&self, lease: JobLease) -> Arc<Checkpoints> {
-        let mut checkpoints = Checkpoints::new(&self.store, (!self.takes_batches).then_some(lease));
+    fn checkpoints(&self, job: &JobInput, context: &CallContext) -> Arc<Checkpoints> {
+        let lease = (!self.takes_batches).then_some(job.lease);
+        let mut checkpoints =
+            Checkpoints::new(&self.store, lease, &job.policy, &context.open_steps);
         checkpoints.is_in_transaction = matches!(self.function, Function::InTransaction(_));
         Arc::new(checkpoints)
     }

@@ -125,21 +125,24 @@ impl PipeConsumer {
     ) -> CallResult {
         let PipedHandler { link, stuck_after, takes_batches, .. } = &self.handler;
         let first = &jobs[0];
-        let steps = Checkpoints::new(&self.store, (!takes_batches).then_some(first.lease));
-        let mut answer = std::pin::pin!(requests::serve(lines, link, &steps));
+        let lease = (!takes_batches).then_some(first.lease);
+        let steps = Checkpoints::new(&self.store, lease, &first.policy, &context.open_steps);
+        let steps = context.steps.get_or_init(|| Arc::new(steps));
+        let mut answer = std::pin::pin!(requests::serve(lines, link, steps));
 
         let reason = tokio::select! {
             biased;
-            answer = &mut answer => return self.result_of(answer, jobs, &steps, None),
+            answer = &mut answer => return self.result_of(answer, jobs, steps, None),
             reason = context.stop_requested() => reason,
         };
 
         let lines_read = link.lines_read();
         link.send(&ToWorker::Interrupt { id: PipeJobId::of(first, self.origin.as_ref()), reason });
-        let timeout = (reason == StopReason::Timeout)
-            .then(|| self.explain(&CallExit::TimedOut(first.policy.timeout)));
+        let limit = steps.open.timed_out().map_or(first.policy.timeout, |(_, of_step)| of_step);
+        let timeout =
+            (reason == StopReason::Timeout).then(|| self.explain(&CallExit::TimedOut(limit)));
         if let Ok(answer) = tokio::time::timeout(*stuck_after, answer).await {
-            return self.result_of(answer, jobs, &steps, timeout.as_deref());
+            return self.result_of(answer, jobs, steps, timeout.as_deref());
         }
 
         let is_silent = link.lines_read() == lines_read;
@@ -160,8 +163,11 @@ impl PipeConsumer {
         steps: &Checkpoints,
         timeout: Option<&str>,
     ) -> CallResult {
-        if let Some(delay) = steps.suspension() {
-            return CallResult::of(AttemptEnd::Outcome(Outcome::Snooze(delay)));
+        let may_know = answer.as_ref().is_none_or(|answer| !answer.renew);
+        steps.tell_last_attempt(jobs[0].is_last_attempt && may_know);
+
+        if let Some(end) = steps.suspended_end() {
+            return CallResult::of(end);
         }
         let Some(mut answer) = answer else {
             return CallResult::of(self.unanswered(jobs, timeout));

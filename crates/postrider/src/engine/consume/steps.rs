@@ -12,8 +12,9 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::checkpoints::{Checkpoints, StepHalt};
+use super::checkpoints::{Awaited, Checkpoints, StepHalt};
 use crate::model::job_context::step_key;
+use crate::model::step_failure::{StepFailed, StepOptions, StepResult};
 use crate::model::wait::{CopiedEvent, Wait};
 use crate::{Recorder, Transaction};
 
@@ -64,14 +65,52 @@ impl Steps {
         name: &str,
         work: impl Future<Output = Result<T, HandlerError>>,
     ) -> Result<T, HandlerError> {
+        read(name, &self.run_step(name, None, work).await??)
+    }
+
+    /// Like [`Steps::run`], for a step with attempts of its own, which do not use up the job's.
+    /// After the last, or a permanent error, this and every later run get a [`StepFailed`].
+    ///
+    /// # Errors
+    /// While attempts are left, an error that the handler should return. See also [`Steps::run`].
+    ///
+    /// ```no_run
+    /// # use postrider::{HandlerError, Job, StepOptions};
+    /// # async fn ship() -> Result<(), HandlerError> { Ok(()) }
+    /// # async fn refund() -> Result<(), HandlerError> { Ok(()) }
+    /// # async fn example(job: Job<i64>) -> Result<(), HandlerError> {
+    /// let thrice = StepOptions::new().max_attempts(3);
+    /// if job.steps().run_with("ship", thrice, ship()).await?.is_err() {
+    ///     job.steps().run("refund", refund()).await?;
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn run_with<T: Serialize + DeserializeOwned>(
+        &self,
+        name: &str,
+        options: StepOptions,
+        work: impl Future<Output = Result<T, HandlerError>>,
+    ) -> Result<Result<T, StepFailed>, HandlerError> {
+        read_result(name, self.run_step(name, Some(options), work).await?)
+    }
+
+    async fn run_step<T: Serialize>(
+        &self,
+        name: &str,
+        options: Option<StepOptions>,
+        work: impl Future<Output = Result<T, HandlerError>>,
+    ) -> Result<StepResult, HandlerError> {
         let call = self.checkpoints.call(name);
-        if let Some(stored) = call.begin().await.map_err(halted)? {
-            return read(name, &stored.result);
+        if let Some(stored) = call.begin(options).await? {
+            return Ok(stored);
         }
 
-        let result = write(name, &call.work(pin!(work)).await?)?;
-        call.save(&result).await.map_err(halted)?;
-        read(name, &result)
+        let written = call.work(pin!(work)).await.map(|value| write(name, &value));
+        match written {
+            Ok(result) => Ok(call.save(result?).await?),
+            Err(error) => call.fail(error).await,
+        }
     }
 
     /// Like [`Steps::run`], but stores the result in `transaction`, so that the writes of `work`
@@ -98,18 +137,52 @@ impl Steps {
         transaction: &mut X,
         work: impl FnOnce(&mut X) -> BoxFuture<'_, Result<T, HandlerError>>,
     ) -> Result<T, HandlerError> {
+        read(name, &self.run_step_in(name, None, transaction, work).await??)
+    }
+
+    /// Like [`Steps::run_in`], for a step with attempts of its own; see [`Steps::run_with`]. A
+    /// [`StepFailed`] comes only in a run in which `work` has not touched the transaction.
+    ///
+    /// # Errors
+    /// See [`Steps::run_with`]. Roll the transaction back.
+    pub async fn run_in_with<X: Transaction, T: Serialize + DeserializeOwned>(
+        &self,
+        name: &str,
+        options: StepOptions,
+        transaction: &mut X,
+        work: impl FnOnce(&mut X) -> BoxFuture<'_, Result<T, HandlerError>>,
+    ) -> Result<Result<T, StepFailed>, HandlerError> {
+        read_result(name, self.run_step_in(name, Some(options), transaction, work).await?)
+    }
+
+    async fn run_step_in<X: Transaction, T: Serialize>(
+        &self,
+        name: &str,
+        options: Option<StepOptions>,
+        transaction: &mut X,
+        work: impl FnOnce(&mut X) -> BoxFuture<'_, Result<T, HandlerError>>,
+    ) -> Result<StepResult, HandlerError> {
         let call = self.checkpoints.call(name);
-        if let Some(stored) = call.begin().await.map_err(halted)? {
-            return read(name, &stored.result);
+        if let Some(stored) = call.begin(options).await? {
+            return Ok(stored);
         }
 
         let began = Instant::now();
-        let lease = self.checkpoints.lease().map_err(halted)?;
-        let result = write(name, &call.work(pin!(work(transaction))).await?)?;
+        let lease = self.checkpoints.lease()?;
+        let written = call.work(pin!(work(transaction))).await.map(|value| write(name, &value));
+        let result = match written {
+            Ok(result) => result?,
+            Err(error) => {
+                let _stored_failure = call.fail(error).await?;
+                // The transaction may have some of the writes. The run therefore ends, which rolls
+                // it back, and the next one gets the stored failure before it writes anything.
+                return Err(self.checkpoints.suspend(Duration::ZERO).into());
+            }
+        };
 
         let saved = self.recorder.save_step(transaction, lease, name, &result, began.elapsed());
-        call.work(pin!(saved)).await.map_err(|error| halted(StepHalt::of(name, &error)))?;
-        read(name, &result)
+        call.work(pin!(saved)).await.map_err(|error| StepHalt::of(name, &error))?;
+        Ok(Ok(result))
     }
 
     /// Suspends the job until `duration` has passed since the first call with this name.
@@ -119,7 +192,8 @@ impl Steps {
     /// engine's transaction cannot sleep, and fails. So does one that begins a sleep or wait inside
     /// a step, or while another is open, as in `select!`.
     pub async fn sleep(&self, name: &str, duration: Duration) -> Result<(), HandlerError> {
-        self.checkpoints.call(name).wait(Wait::sleep(duration)).await.map(drop).map_err(halted)
+        self.checkpoints.call(name).wait(Awaited::Event(Wait::sleep(duration))).await?;
+        Ok(())
     }
 
     /// Suspends the job until an event has come, and returns the oldest that it has not had yet.
@@ -128,15 +202,43 @@ impl Steps {
     /// # Errors
     /// As for [`Steps::sleep`], and if the type is not declared.
     pub async fn wait(&self, name: &str, wait: Wait) -> Result<Option<Event>, HandlerError> {
-        let result = self.checkpoints.call(name).wait(wait).await.map_err(halted)?;
+        let result = self.checkpoints.call(name).wait(Awaited::Event(wait)).await?;
         Ok(read::<Option<CopiedEvent>>(name, &result)?.map(Event::from))
     }
 
-    /// Whether a sleep or wait has suspended the job. No further step starts in this run, and the
-    /// handler's outcome is ignored.
+    /// Suspends the job until `check` finds something, which is stored and returned. The check runs
+    /// now, after each event of `wait`, and once more after the timeout, which then gives `None`.
+    ///
+    /// No change is missed if its transaction records such an event, and the check reads the
+    /// primary with a new snapshot.
+    ///
+    /// # Errors
+    /// That of `check`, and as for [`Steps::wait`].
+    pub async fn wait_until<T: Serialize + DeserializeOwned>(
+        &self,
+        name: &str,
+        wait: Wait,
+        check: impl Future<Output = Result<Option<T>, HandlerError>>,
+    ) -> Result<Option<T>, HandlerError> {
+        // A stored null means the timeout, so a value such as `()` is stored as true.
+        let written = async {
+            let Some(found) = check.await? else { return Ok(None) };
+            let json = write(name, &found)?;
+            Ok(Some(if json.get() == "null" { RawValue::TRUE.to_owned() } else { json }))
+        };
+
+        let result = self.checkpoints.call(name).wait_until(wait, written).await??;
+        match read(name, &result) {
+            Err(_) if result.get() == "true" => read(name, RawValue::NULL).map(Some),
+            found => found,
+        }
+    }
+
+    /// Whether a sleep, a wait or the retry of a step has suspended the job. No further step starts
+    /// in this run, and the handler's outcome is ignored.
     #[must_use]
     pub fn is_suspended(&self) -> bool {
-        self.checkpoints.suspension().is_some()
+        self.checkpoints.is_suspended()
     }
 
     /// Stores the job's progress, for [`Recorder::job_status`] and operators.
@@ -147,13 +249,13 @@ impl Steps {
         &self,
         progress: &(impl Serialize + Sync),
     ) -> Result<(), HandlerError> {
-        self.checkpoints.call("").report_progress(exact_json(progress)?).await.map_err(halted)
+        Ok(self.checkpoints.call("").report_progress(exact_json(progress)?).await?)
     }
 
     /// Fails if the job is suspended, so that its transaction does not complete it.
     pub(super) fn check_awake(&self) -> Result<(), crate::Error> {
         if self.is_suspended() {
-            return Err(crate::Error::new(crate::ErrorKind::Conflict, SUSPENDED));
+            return Err(crate::Error::new(crate::ErrorKind::Conflict, StepHalt::SUSPENDED));
         }
         Ok(())
     }
@@ -165,24 +267,24 @@ impl fmt::Debug for Steps {
     }
 }
 
-const SUSPENDED: &str = "the job is suspended until its sleep or wait is over";
-
-fn halted(halt: StepHalt) -> HandlerError {
-    match halt {
-        StepHalt::Suspended => HandlerError::retry(SUSPENDED),
-        StepHalt::Failed { error, is_permanent: true } => HandlerError::permanent(error),
-        StepHalt::Failed { error, is_permanent: false } => HandlerError::retry(error),
-    }
-}
-
 fn write(name: &str, result: &impl Serialize) -> Result<Box<RawValue>, HandlerError> {
     exact_json(result).map_err(|error| {
         HandlerError::permanent(format!("step `{name}`: its result is not JSON: {error}"))
     })
 }
 
-fn read<T: DeserializeOwned>(name: &str, stored: &RawValue) -> Result<T, HandlerError> {
+pub(super) fn read<T: DeserializeOwned>(name: &str, stored: &RawValue) -> Result<T, HandlerError> {
     serde_json::from_str(stored.get()).map_err(|error| {
-        halted(StepHalt::retry(name, format_args!("cannot read its stored result: {error}")))
+        StepHalt::retry(name, format_args!("cannot read its stored result: {error}")).into()
     })
+}
+
+fn read_result<T: DeserializeOwned>(
+    name: &str,
+    result: StepResult,
+) -> Result<Result<T, StepFailed>, HandlerError> {
+    match result {
+        Ok(stored) => read(name, &stored).map(Ok),
+        Err(failure) => Ok(Err(failure)),
+    }
 }

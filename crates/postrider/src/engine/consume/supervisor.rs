@@ -42,6 +42,7 @@ use super::consumer::{Consumer, JobInput};
 use super::failure::{FailedAttempt, FailureHooks};
 #[cfg(feature = "opentelemetry")]
 use super::handler_span::HandlerSpan;
+use super::run_end;
 use super::task::CallTask;
 use super::timeout::Timeout;
 use super::trace;
@@ -329,11 +330,14 @@ impl Supervisor {
         let work = handler_span.around(work);
         let mut task = CallTask::spawn(timeout.measure(work).instrument(span));
 
+        let steps = &context.open_steps;
         let exit = tokio::select! {
             biased;
             exit = task.exit() => exit,
             reason = self.until_stop(jobs, is_in_limited_queue) => CallExit::Stopped(reason),
-            () = timeout.elapsed() => CallExit::TimedOut(timeout.limit()),
+            // The job's timeout pauses while a step runs under its own.
+            limit = steps.until_timeout() => CallExit::TimedOut(limit),
+            () = timeout.elapsed(|| steps.has_timer()) => CallExit::TimedOut(timeout.limit()),
         };
 
         let was_asked_to_stop = self.ask_to_stop(&exit, &context, &mut task).await;
@@ -343,7 +347,12 @@ impl Supervisor {
         }
         let result = task.take_result(&context).await;
 
-        let failures = self.conclude(jobs, EndedCall { exit, result, was_asked_to_stop });
+        let mut call = EndedCall { exit, result, was_asked_to_stop };
+        let failures = self.conclude(jobs, &mut call);
+        if let Some(checkpoints) = context.steps.get().filter(|steps| steps.are_used()) {
+            Box::pin(run_end::conclude(checkpoints, &call.exit, &mut jobs[0].result)).await;
+        }
+
         #[cfg(feature = "opentelemetry")]
         handler_span.end(!failures.is_empty());
         for failure in &failures {
@@ -427,12 +436,16 @@ impl Supervisor {
     }
 
     /// Sets the end of each job of a call that is over. Returns the failures for the application.
-    fn conclude(&self, jobs: &mut [&mut SupervisedJob], mut call: EndedCall) -> Vec<FailedAttempt> {
+    fn conclude(
+        &self,
+        jobs: &mut [&mut SupervisedJob],
+        call: &mut EndedCall,
+    ) -> Vec<FailedAttempt> {
         let job_count = jobs.len();
         let mut failures = Vec::new();
 
         if self.consumer.takes_batches() {
-            let batch_error = self.end_batch(&mut call, job_count);
+            let batch_error = self.end_batch(call, job_count);
             // The error of a handler that was asked to stop is an effect of that request.
             if let Some(error) = batch_error.filter(|_| !call.was_asked_to_stop) {
                 failures.push(self.failure(jobs[0], error));

@@ -49,10 +49,12 @@ impl Timeout {
         }
     }
 
-    /// Resolves when the call has used up its time.
-    pub(super) async fn elapsed(&self) {
+    /// Resolves when the call has used up its time. A part does not count if the timeout
+    /// `is_paused` at its end.
+    pub(super) async fn elapsed(&self, is_paused: impl Fn() -> bool) {
         let mut spent = Duration::ZERO;
-        while spent.max(self.busy()) < self.limit {
+        let mut busy_in_pauses = Duration::ZERO;
+        while spent.max(self.busy().saturating_sub(busy_in_pauses)) < self.limit {
             let part = (self.limit / PARTS).max(PART_MIN).min(self.limit.saturating_sub(spent));
             let began = Instant::now();
             let busy_before = self.busy();
@@ -60,7 +62,11 @@ impl Timeout {
 
             let took = began.elapsed();
             let own = self.busy().saturating_sub(busy_before);
-            spent += if took > part + LATENESS_MAX { own.clamp(part, took) } else { took };
+            if is_paused() {
+                busy_in_pauses += own;
+            } else {
+                spent += if took > part + LATENESS_MAX { own.clamp(part, took) } else { took };
+            }
         }
     }
 
@@ -81,16 +87,23 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_undisturbed_attempt_gets_its_limit() {
         let began = Instant::now();
-        Timeout::new(LIMIT).elapsed().await;
+        Timeout::new(LIMIT).elapsed(|| false).await;
         assert_eq!(began.elapsed().as_secs(), LIMIT.as_secs());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pause_does_not_count() {
+        let began = Instant::now();
+        Timeout::new(LIMIT).elapsed(|| began.elapsed() <= 2 * LIMIT).await;
+        assert_eq!(began.elapsed().as_secs(), 3 * LIMIT.as_secs());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_stall_counts_only_against_the_attempt_that_caused_it() {
         let healthy = Timeout::new(LIMIT);
         let guilty = Timeout::new(LIMIT);
-        let mut of_healthy = pin!(healthy.elapsed());
-        let mut of_guilty = pin!(guilty.elapsed());
+        let mut of_healthy = pin!(healthy.elapsed(|| false));
+        let mut of_guilty = pin!(guilty.elapsed(|| false));
         assert_eq!([(&mut of_healthy).now_or_never(), (&mut of_guilty).now_or_never()], [None; 2]);
 
         // The clock jumps within one poll, as it does for a blocking call.

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use crate::Error;
 use crate::engine::signals::{Part, Signals};
-use crate::store::{NextRound, Store};
+use crate::store::{NextRound, Store, Woken};
 
 /// The delay before the first round, because loops that start together each open a connection.
 const CHECK_FIRST: Duration = Duration::from_millis(650);
@@ -79,16 +79,23 @@ pub(crate) async fn round(
     signals: &Signals,
     last_call: &mut i64,
 ) -> Result<NextRound, Error> {
-    let woken = store.wake_waits().await?;
-    if woken.jobs > 0 {
-        signals.wakes.due();
-        store.notify("due").await?;
-    }
-
+    let woken = wake(store, signals).await?;
     if !woken.has_groups {
         return Ok(woken.next);
     }
 
     *last_call = store.finish_groups(*last_call).await?;
+    // The groups that have finished may be the children of waiting jobs.
+    let woken = wake(store, signals).await?;
     Ok(woken.next.max(if *last_call > 0 { NextRound::Soon } else { NextRound::AfterActivity }))
+}
+
+/// Makes some jobs due whose wait is over, and tells the workers.
+async fn wake(store: &Store, signals: &Signals) -> Result<Woken, Error> {
+    let woken = store.wake_waits().await?;
+    if woken.jobs > 0 {
+        signals.wakes.due();
+        store.notify("due").await?;
+    }
+    Ok(woken)
 }

@@ -10,7 +10,8 @@ const RUNNING: &str = "
     insert into job (id, due_at, created_at, subscription_id, origin, priority, tenant, arguments,
       state, lease_token, started_at, attempt)
     values (1, now(), now(), 1, 'enqueue', 2, '', '{}', 'running', 1, now(), 1);
-    select await_type('a', now()), wake_waits('0')";
+    insert into awaited_type values ('a', 'infinity');
+    select wake_waits('0')";
 
 #[tokio::test]
 async fn ten_times_the_steps_or_waits_read_about_ten_times_as_much() {

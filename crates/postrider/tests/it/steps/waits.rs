@@ -43,7 +43,7 @@ async fn a_job_goes_on_after_waiting_for_an_event_far_over_the_limit_of_its_resu
     let start = "update setting set data_bytes_max = 1024; select enqueue('k')";
     assert_eq!(fixture.after(start, handler).await, ["pending 0"]);
 
-    let large = "select record_unchecked('b', 'x', 'x', '', to_jsonb(repeat('x', 40000)),
+    let large = "select record_own('b', 'x', 'x', '', to_jsonb(repeat('x', 40000)),
         null, null, null)";
     assert_eq!(fixture.after(large, handler).await, ["completed 1 40000"]);
 }
@@ -201,7 +201,7 @@ async fn a_later_wait_gets_an_older_event_that_committed_late_or_that_an_earlier
     let running = "select enqueue('k'), record('b', 'x', '1');
         update event set occurred_at = now() - interval '2 hours'; delete from owed;
         update job set state = 'running', lease_token = 1, started_at = now(), attempt = 1;
-        select await_type('b', now())";
+        insert into awaited_type values ('b', 'infinity')";
     fixture.sql(running).await;
     late.batch_execute("begin; select postrider.record('b', 'x', '2')").await.unwrap();
     fixture.sql("select record('b', 'x', '3'), record('b', 'x', '4'), wake_waits('0')").await;

@@ -27,6 +27,8 @@ pub(crate) enum ToWorker<'a> {
         token: String,
         attempt: i32,
         is_last_attempt: bool,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        can_renew: bool,
         idempotency_key: Uuid,
         kind: &'a str,
         tenant: &'a str,
@@ -43,6 +45,8 @@ pub(crate) enum ToWorker<'a> {
         token: String,
         attempt: i32,
         is_last_attempt: bool,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        can_renew: bool,
         idempotency_key: Uuid,
         subscription: &'a str,
         is_replay: bool,
@@ -88,6 +92,12 @@ pub(crate) enum StepReply {
         #[serde(skip_serializing_if = "Option::is_none")]
         order: Option<usize>,
     },
+    StepFailed {
+        error: String,
+        attempts: i32,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        order: Option<usize>,
+    },
     Suspended,
     Failed {
         error: String,
@@ -112,6 +122,7 @@ impl<'a> ToWorker<'a> {
         let id = PipeJobId::of(job, origin);
         let token = job.lease.token.to_string();
         let attempt = job.attempt;
+        let can_renew = job.is_last_attempt && job.step > 1;
         let fleet = origin.map(|database| InFleet { job_id: id.number, database });
 
         match &job.payload {
@@ -121,6 +132,7 @@ impl<'a> ToWorker<'a> {
                 token,
                 attempt,
                 is_last_attempt: job.is_last_attempt,
+                can_renew,
                 idempotency_key: job.idempotency_key(),
                 kind: &job.subscription,
                 tenant: &enqueued.tenant,
@@ -135,6 +147,7 @@ impl<'a> ToWorker<'a> {
                 token,
                 attempt,
                 is_last_attempt: job.is_last_attempt,
+                can_renew,
                 idempotency_key: job.idempotency_key(),
                 subscription: &job.subscription,
                 is_replay: job.is_replay,
@@ -149,6 +162,7 @@ impl<'a> ToWorker<'a> {
 /// flat, because a tagged enum cannot contain raw JSON.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[allow(clippy::struct_excessive_bools, reason = "each belongs to another type of line")]
 pub(crate) struct FromWorker {
     pub(super) r#type: MessageType,
     pub(super) id: Option<PipeJobId>,
@@ -161,6 +175,9 @@ pub(crate) struct FromWorker {
     /// Whether the handler completed the job in its own transaction.
     #[serde(default)]
     pub(super) in_transaction: bool,
+    /// Whether a new step may give the job further attempts after its last.
+    #[serde(default)]
+    pub(super) renew: bool,
     /// The deliveries of a batch that ended otherwise.
     #[serde(default)]
     pub(super) except: Vec<Self>,
@@ -174,6 +191,22 @@ pub(crate) struct FromWorker {
     pub(super) subject: String,
     #[serde(default, with = "time::serde::rfc3339::option")]
     pub(super) since: Option<OffsetDateTime>,
+    pub(super) event_types: Option<Vec<String>>,
+    pub(super) filter: Option<String>,
+    #[serde(default)]
+    pub(super) without_tenant: bool,
+    pub(super) max_attempts: Option<i32>,
+    pub(super) timeout_ms: Option<u64>,
+    #[serde(default)]
+    pub(super) jobs: Vec<Box<RawValue>>,
+    /// The index of the first of `jobs`, or of the first result to send.
+    #[serde(default)]
+    pub(super) from: usize,
+    /// Whether further `jobs` follow.
+    #[serde(default)]
+    pub(super) more: bool,
+    #[serde(default)]
+    pub(super) detached: bool,
 }
 
 /// The `type` of a line from the worker.
@@ -189,7 +222,13 @@ pub(super) enum MessageType {
     Quiet,
     Step,
     Save,
+    Saved,
+    Fail,
     Sleep,
     Wait,
+    Until,
+    NotYet,
+    Children,
+    Results,
     Progress,
 }

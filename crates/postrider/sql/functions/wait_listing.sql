@@ -1,0 +1,129 @@
+-- Lists the events of awaited types by subject. `waits.sql` explains why no wait misses one.
+
+drop function if exists {schema}.await_type(text, timestamptz);
+
+-- Has the events of a wait's types listed for a week beyond a deadline. A row changes once a day at
+-- most.
+create or replace function {schema}.await_types(w {schema}.job_step, deadline timestamptz)
+  returns void language plpgsql as $$
+declare
+  wanted record;
+begin
+  -- In order, so that two waits cannot deadlock.
+  for wanted in select * from {schema}.named_types(w) n order by n.type loop
+    continue when exists (select from {schema}.awaited_type t
+      where t.type = wanted.type and t.kept_until > deadline + interval '7 days');
+
+    insert into {schema}.awaited_type as t (type, pattern, kept_until)
+      values (wanted.type, wanted.pattern, deadline + interval '8 days')
+      on conflict (type) do update set kept_until = greatest(t.kept_until, excluded.kept_until),
+        -- Fan-outs may have stopped noting its events, or may do so before this commits.
+        unread_seq = case when t.kept_until < now() + interval '1 day' then excluded.unread_seq
+          else t.unread_seq end;
+  end loop;
+end
+$$;
+
+-- Notes a fan-out's events in `wait_feed`. A fan-out that does not see an awaited type has only
+-- events that committed before it, and `list_past_events` reads those.
+create or replace function {schema}.feed_waits() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  if exists (select from {schema}.awaited_type t where t.kept_until > now()) then
+    insert into {schema}.wait_feed (first_at, last_at, seqs)
+    select min(f.occurred_at), max(f.occurred_at), array_agg(f.seq) from fanned f
+    having count(*) > 0;
+  end if;
+  return null;
+end
+$$;
+
+-- Returns whether events that occurred up to a deadline may still be waiting for their fan-out or
+-- listing.
+create or replace function {schema}.has_unlisted_events(deadline timestamptz) returns boolean
+  language plpgsql stable as $$
+begin
+  return exists (
+      select from (
+        select o.occurred_at from {schema}.owed o where o.seq > (select {schema}.relay_watermark())
+        order by o.seq limit 100) o
+      where o.occurred_at <= deadline)
+    or exists (select from {schema}.next_wait_feeds(1000) f having min(f.first_at) <= deadline
+      or count(*) = 1000);
+end
+$$;
+
+-- Lists some past events of a newly awaited type. Returns whether there was such a type. It reads
+-- no day that is only kept for other types.
+create or replace function {schema}.list_past_events() returns boolean language plpgsql as $$
+declare
+  t {schema}.awaited_type;
+  since timestamptz;
+begin
+  select * into t from {schema}.awaited_type a
+  where a.unread_seq is not null limit 1 for no key update skip locked;
+  if not found then
+    return false;
+  end if;
+
+  since := now() - {schema}.retention_of(t.type);
+  with scanned as materialized (
+    select e.seq, e.occurred_at,
+      case when e.type = t.type or e.type ~ t.pattern
+        then {schema}.subject_hash(e.tenant, e.type, e.subject) end as hash
+    from {schema}.event e where e.seq <= t.unread_seq and e.occurred_at >= since
+    order by e.seq desc limit 10000
+  ), listed as (
+    insert into {schema}.listed_event select s.hash, s.occurred_at, s.seq from scanned s
+      where s.hash is not null
+    -- Updates a known row, because its new version escapes a cleanup that began before the type was
+    -- awaited.
+    on conflict (subject_hash, occurred_at, seq) do update set id = excluded.id
+  )
+  update {schema}.awaited_type a
+    set unread_seq = (select min(s.seq) - 1 from scanned s having count(*) = 10000)
+    where a.type = t.type;
+
+  return true;
+end
+$$;
+
+-- Lists the events of some fan-outs, and calls their waits. Returns whether more may be left.
+create or replace function {schema}.list_fanned_events() returns boolean language plpgsql as $$
+declare
+  f {schema}.wait_feed;
+  budget integer := 10000;
+  handled bigint[];
+begin
+  for f in select * from {schema}.next_wait_feeds(200) loop
+    with awaited as materialized (
+      select {schema}.subject_hash(e.tenant, e.type, e.subject) as hash, e.occurred_at, e.seq,
+        e.tenant, e.subject
+      from {schema}.events_at(f.seqs, f.first_at, f.last_at) e
+      where (e.type in (select t.type from {schema}.awaited_type t where t.kept_until > now())
+        -- The patterns are joined, because the server caches only 32.
+        or e.type ~ (select string_agg(t.pattern, '|') from {schema}.awaited_type t
+          where t.kept_until > now())) is true
+    ), listed as (
+      insert into {schema}.listed_event select a.hash, a.occurred_at, a.seq from awaited a
+      on conflict do nothing
+    ), called as (
+      insert into {schema}.wait_call (subject_hash)
+      select distinct h.hash from awaited a
+      -- Every `wait_hash` that a wait for this event may have.
+      cross join lateral (values (a.hash), ({schema}.subject_hash(a.tenant, '*', a.subject)),
+        ({schema}.subject_hash('*', '*', a.subject))) h(hash)
+      where (select true from {schema}.job_step s
+        where s.subject_hash = h.hash and s.finished_at is null limit 1)
+    )
+    delete from {schema}.wait_feed d where d.id = f.id;
+
+    handled := handled || f.id;
+    budget := budget - greatest(cardinality(f.seqs), 50);
+    exit when budget <= 0;
+  end loop;
+
+  perform {schema}.note_handled('wait_feed', handled);
+  return budget <= 0;
+end
+$$;

@@ -1,0 +1,13 @@
+-- Decides whether a running job has stored a step in this run, after earlier runs had failed. Those
+-- failures then no longer count.
+--
+-- Takes:
+--   {job}  a row with `id`, `lease_token`, `attempt` and `attempts_before`
+--
+-- Gives a condition. Its subquery has a limit, so that `job_step` is probed and never joined.
+({job}.attempt - 1 > coalesce({job}.attempts_before, 0)
+  and (
+    select true
+    from {schema}.job_step x
+    where x.job_id = {job}.id and x.lease_token = {job}.lease_token
+    limit 1) is not null)

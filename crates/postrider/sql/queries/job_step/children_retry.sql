@@ -1,0 +1,23 @@
+-- Retries the failed ones among 1,000 children. They have no event that retention could delete, so
+-- this needs no routing lock.
+--
+-- Parameters:
+--   :group_id  bigint
+--   :after_id  bigint  the `last_id` of the previous chunk, or 0
+--
+-- Indexes: a_job_joins_a_group_once, and the primary key of job_history. Always one row, whose
+-- `last_id` is null after the last chunk.
+with chunk as materialized (
+  select m.job_id, m.ended_as
+  from {schema}.group_member m
+  where m.group_id = :group_id and m.job_id > :after_id
+  order by m.job_id limit 1000
+),
+
+{retry_jobs(
+  which => h.id = any(array(select c.job_id from chunk c where c.ended_as is not null))
+    and s.deleted_at is null
+    and h.last_error is distinct from '[erased]')}
+
+select (select max(c.job_id) from chunk c having count(*) = 1000) as last_id,
+  array(select distinct r.lane_id from retried r where r.lane_id is not null) as lanes

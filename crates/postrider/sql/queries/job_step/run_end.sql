@@ -1,0 +1,11 @@
+-- Concludes a run with steps that did not complete its job.
+--
+-- Parameters:
+--   :job_id       bigint
+--   :token        bigint   of the job's lease
+--   :begun        text[]   the steps that may have failed
+--   :forgives     text     which attempts no longer count; see `end_run`
+--   :starts_over  boolean  whether failed steps and children get new attempts
+--
+-- Always one row.
+select * from {schema}.end_run(:job_id, :token, :begun, :forgives, :starts_over)

@@ -1,0 +1,14 @@
+-- Counts a failure of a step that has attempts of its own.
+--
+-- Parameters:
+--   :job_id        bigint
+--   :token         bigint   of the job's lease
+--   :name          text     of the step
+--   :error         text
+--   :max_attempts  integer
+--   :duration_us   bigint
+--
+-- Always one row, which has nulls if the step has finished.
+select *
+from {schema}.fail_step(
+  :job_id, :token, :name, :error, :max_attempts, :duration_us * interval '1 microsecond')

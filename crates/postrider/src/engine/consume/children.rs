@@ -1,0 +1,186 @@
+//! The children of a Rust handler's job, with typed outputs.
+
+use std::collections::VecDeque;
+use std::fmt;
+use std::marker::PhantomData;
+
+use postrider_core::HandlerError;
+use serde::de::DeserializeOwned;
+
+use super::checkpoints::{Awaited, StepHalt};
+use super::steps::{Steps, read};
+use crate::model::children::{ChildCounts, ChildResult, NewChildren};
+use crate::model::step_failure::StepFailed;
+use crate::{Error, JobRequest};
+
+impl Steps {
+    /// Starts a job in this job's tenant, suspends this one until it has ended, and returns its
+    /// output or its failure. The child is started exactly once, and cancelled with its parent.
+    ///
+    /// # Errors
+    /// As for [`Steps::sleep`]. Also if the kind is not declared, or the job is unique or in a
+    /// group.
+    pub async fn call<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        job: impl Into<JobRequest>,
+    ) -> Result<Result<T, StepFailed>, HandlerError> {
+        self.map(name, [job.into()]).await?.only().await
+    }
+
+    /// Like [`Steps::call`], but the child goes on if this job is cancelled.
+    ///
+    /// # Errors
+    /// See [`Steps::call`].
+    pub async fn call_detached<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        job: impl Into<JobRequest>,
+    ) -> Result<Result<T, StepFailed>, HandlerError> {
+        self.map_detached(name, [job.into()]).await?.only().await
+    }
+
+    /// Like [`Steps::call`], for up to 100,000 jobs, which one transaction starts.
+    ///
+    /// # Errors
+    /// See [`Steps::call`].
+    ///
+    /// ```no_run
+    /// # use postrider::{HandlerError, Job, NewJob};
+    /// # async fn example(job: Job<i64>, tickets: Vec<NewJob>) -> Result<(), HandlerError> {
+    /// let files: Vec<String> = job.steps().map("tickets", tickets).await?.outputs().await??;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn map<T>(
+        &self,
+        name: &str,
+        jobs: impl IntoIterator<Item = impl Into<JobRequest>>,
+    ) -> Result<Children<T>, HandlerError> {
+        self.await_children(name, new_children(jobs, false)).await
+    }
+
+    /// Like [`Steps::map`], but the children go on if this job is cancelled.
+    ///
+    /// # Errors
+    /// See [`Steps::call`].
+    pub async fn map_detached<T>(
+        &self,
+        name: &str,
+        jobs: impl IntoIterator<Item = impl Into<JobRequest>>,
+    ) -> Result<Children<T>, HandlerError> {
+        self.await_children(name, new_children(jobs, true)).await
+    }
+
+    async fn await_children<T>(
+        &self,
+        name: &str,
+        children: Result<NewChildren, Error>,
+    ) -> Result<Children<T>, HandlerError> {
+        let children = children.map_err(|error| StepHalt::of(name, &error))?;
+        let counts = self.checkpoints.call(name).wait(Awaited::Children(children)).await?;
+
+        Ok(Children {
+            steps: self.clone(),
+            name: name.to_owned(),
+            counts: read(name, &counts)?,
+            page: VecDeque::new(),
+            fetched: 0,
+            output: PhantomData,
+        })
+    }
+}
+
+fn new_children(
+    jobs: impl IntoIterator<Item = impl Into<JobRequest>>,
+    is_detached: bool,
+) -> Result<NewChildren, Error> {
+    let mut children = NewChildren::default();
+    children.is_detached = is_detached;
+    for job in jobs {
+        children.push(job.into().into_json()?)?;
+    }
+    Ok(children)
+}
+
+/// The outputs and failures of a step's children, in order. They are read a page at a time.
+pub struct Children<T> {
+    steps: Steps,
+    name: String,
+    counts: ChildCounts,
+    page: VecDeque<ChildResult>,
+    /// How many results the pages so far had.
+    fetched: usize,
+    output: PhantomData<fn() -> T>,
+}
+
+impl<T> Children<T> {
+    /// The number of children.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.counts.total
+    }
+
+    /// Whether the step had no children.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.counts.total == 0
+    }
+
+    /// The number of children that were discarded or cancelled.
+    #[must_use]
+    pub fn failed(&self) -> usize {
+        self.counts.failed
+    }
+}
+
+impl<T: DeserializeOwned> Children<T> {
+    /// Returns the output or the failure of the next child, and `None` after the last.
+    ///
+    /// # Errors
+    /// If the database cannot be read, or the output is not a `T`.
+    pub async fn next(&mut self) -> Result<Option<Result<T, StepFailed>>, HandlerError> {
+        let name = &self.name;
+        if self.page.is_empty() && self.fetched < self.counts.total {
+            let page = self.steps.checkpoints.call(name).results(self.fetched).await?;
+            self.page = read(name, &page)?;
+            self.fetched += self.page.len();
+        }
+
+        let Some(ChildResult { job_id, output, error }) = self.page.pop_front() else {
+            return Ok(None);
+        };
+        Ok(Some(match error {
+            Some(error) => {
+                Err(StepFailed { step: name.clone(), error, attempts: 0, child: Some(job_id) })
+            }
+            None => Ok(read(name, &output)?),
+        }))
+    }
+
+    /// Returns the remaining outputs, or the first failure among them.
+    ///
+    /// # Errors
+    /// See [`Children::next`].
+    pub async fn outputs(mut self) -> Result<Result<Vec<T>, StepFailed>, HandlerError> {
+        let mut outputs = Vec::new();
+        while let Some(result) = self.next().await? {
+            match result {
+                Ok(output) => outputs.push(output),
+                Err(failure) => return Ok(Err(failure)),
+            }
+        }
+        Ok(Ok(outputs))
+    }
+
+    async fn only(mut self) -> Result<Result<T, StepFailed>, HandlerError> {
+        let result = self.next().await?;
+        result.ok_or_else(|| StepHalt::retry(&self.name, "had no child when it first ran").into())
+    }
+}
+
+impl<T> fmt::Debug for Children<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Children").field("counts", &self.counts).finish_non_exhaustive()
+    }
+}
