@@ -308,7 +308,7 @@ const FUNCTIONS_REVISION: i32 = 45;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xb97a_ec7b_8008_d6c0;
+const FUNCTIONS_HASH: u64 = 0x1673_d434_8a5b_e237;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -1,6 +1,7 @@
 """JSON that keeps every digit of its numbers."""
 
 import dataclasses
+import functools
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping
@@ -152,7 +153,15 @@ def exact_int(text: str) -> int | Decimal:
 
 def loads(text: str | bytes, *, parse_float: Callable[[str], object] = exact_float) -> Any:
     """Like `json.loads`, but returns a `Decimal` where a `float` would lose digits."""
+    if isinstance(text, str):
+        return decoder(parse_float).decode(text)
     return json.loads(text, parse_float=parse_float, parse_int=exact_int)
+
+
+@functools.lru_cache(maxsize=8)
+def decoder(parse_float: Callable[[str], object]) -> json.JSONDecoder:
+    """Making a decoder takes longer than to read a short text with it."""
+    return json.JSONDecoder(parse_float=parse_float, parse_int=exact_int)
 
 
 def copied(value: Any) -> Any:

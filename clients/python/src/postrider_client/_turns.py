@@ -46,6 +46,9 @@ class Turns:
         await self._take(NEW_RESULT)
 
     async def _take(self, rank: int) -> None:
+        if not (self._held or self._asking or self._is_pausing or self._has_several()):
+            return
+
         turn = self._loop.create_future()
         heapq.heappush(self._held, (rank, next(self._arrivals), turn))
         self._advance()

@@ -1,14 +1,10 @@
 -- Stores and reads the steps of a job. Every write locks the job and checks its lease token.
 
--- Returns when a job that completes today will have left the history. The day's steps are spread
--- over an hour, so that each chunk of retention can start at a later time.
+-- Returns when retention first looks at a step.
 create or replace function {schema}.next_step_check(at timestamptz) returns timestamptz
   language plpgsql stable as $$
-declare
-  day timestamptz := date_trunc('day', at, 'UTC');
 begin
-  return day + interval '25 hours' + (at - day) / 24 + (
-    select s.completed_retention from {schema}.setting s);
+  return (select {step_check_at(at => at, setting => t)} from {schema}.setting t);
 end
 $$;
 
@@ -187,7 +183,30 @@ create or replace function {schema}.save_step_text(
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   parsed jsonb := {schema}.lossy_jsonb(output);
+  job_tenant text := {schema}.hold_job(job_id, token);
+  at timestamptz := clock_timestamp();
 begin
+  -- A short result among a job's first 16 cannot exceed a limit, and takes one statement. The
+  -- checks of `store_step` would cost as much again.
+  if {schema}.is_short(parsed) and octet_length(output) <= 1024 and {schema}.is_name(name, 255) then
+    insert into {schema}.job_step
+      (job_id, name, tenant, started_at, finished_at, check_at, bytes, output, output_text, ordinal,
+        bytes_before, lease_token)
+    select save_step_text.job_id, save_step_text.name, job_tenant,
+      at - least(greatest(duration, '0'), '1 day'), at, {step_check_at(at => at, setting => t)},
+      octet_length(parsed::text), parsed, nullif(save_step_text.output, parsed::text),
+      earlier.steps + 1, earlier.bytes, token
+    from {schema}.setting t, lateral (
+      select count(*) as steps, coalesce(sum(least(s.bytes, t.data_bytes_max)), 0) as bytes
+      from (select x.bytes from {schema}.job_step x
+        where x.job_id = save_step_text.job_id and x.name <> '' limit 16) s) earlier
+    where earlier.steps < 16
+    on conflict on constraint a_step_is_stored_once do nothing;
+    if found then
+      return;
+    end if;
+  end if;
+
   perform {schema}.store_step(job_id, token, name, parsed, duration,
     case when not {schema}.is_short(parsed) then output else nullif(output, parsed::text) end);
 end

@@ -88,8 +88,10 @@ begin
 end
 $$;
 
--- Lists the events of some fan-outs, and calls their waits. Returns whether more may be left.
-create or replace function {schema}.list_fanned_events() returns boolean language plpgsql as $$
+-- Lists the events of some fan-outs, and calls their waits. Returns whether more may be left. The
+-- server would plan its statement anew each time, which takes four times as long as to run it.
+create or replace function {schema}.list_fanned_events() returns boolean
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   f {schema}.wait_feed;
   budget integer := 10000;
