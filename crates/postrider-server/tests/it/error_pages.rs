@@ -29,7 +29,7 @@ async fn every_panel_error_is_a_page_and_the_api_keeps_json() {
             (get("/no/such/page"), 404, "nothing at this address"),
             (get("/jobs/999"), 404, "999"),
             (get("/jobs/%3Cb%3E"), 400, "<code>&lt;b&gt;</code>"),
-            (get("/jobs/1/retry"), 405, "cannot be opened directly"),
+            (get("/jobs/1/cancel"), 405, "cannot be opened directly"),
             (post("/keys/release").form(&form), 422, "<code>subscription</code>"),
             (post("/keys/release"), 403, "form has expired"),
             (post("/keys/release").header("sec-fetch-site", "cross-site"), 403, "another web site"),
@@ -37,7 +37,7 @@ async fn every_panel_error_is_a_page_and_the_api_keeps_json() {
             let page = page(request, status).await;
             assert!(page.contains(text) && page.contains(r#"href="/ops/""#), "{page}");
         }
-        assert_eq!(browse(get("/jobs/1/retry")).await.headers()["allow"], "POST");
+        assert_eq!(browse(get("/jobs/1/cancel")).await.headers()["allow"], "POST");
         for path in ["/v1", "/v1/nothing", "/v1/jobs/999", "/health/nothing"] {
             let response = browse(get(path)).await;
             assert_eq!(response.headers()["content-type"], "application/problem+json", "{path}");

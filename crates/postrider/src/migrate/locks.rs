@@ -96,9 +96,12 @@ fn lock(before: &[&str], after: &[&str]) -> Option<(LockMode, bool)> {
             (LockMode::AccessExclusive, false)
         }
         ([.., "index", _, "on"], _) => (LockMode::Share, true),
-        (["create", "trigger", .., "on"] | [.., "references"], _) => {
-            (LockMode::ShareRowExclusive, false)
-        }
+        (
+            ["create", "trigger", .., "on"]
+            | ["create", "or", "replace", "trigger", .., "on"]
+            | [.., "references"],
+            _,
+        ) => (LockMode::ShareRowExclusive, false),
         (["update"] | ["delete", "from"], _) => (LockMode::RowExclusive, true),
         _ => return None,
     })

@@ -90,7 +90,7 @@ impl Store {
             match parent(row)? {
                 Some(found) => job_parent = Some(found),
                 None => {
-                    groups.push(GroupName { id: row.try_get("id")?, name: row.try_get("name")? })
+                    groups.push(GroupName { id: row.try_get("id")?, name: row.try_get("name")? });
                 }
             }
         }
