@@ -208,7 +208,10 @@ impl ListParams {
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = "/jobs", tag = "jobs",
     params(ListParams),
-    responses((status = 200, description = "A page of jobs.", body = Page<JobSummary>)),
+    responses(
+        (status = 200, description = "A page of jobs.", body = Page<JobSummary>),
+        (status = 414, description = "The encoded URL is over 64 KiB. There is no body."),
+    ),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -224,7 +227,10 @@ async fn list(
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = "/jobs/errors", tag = "jobs",
     params(ListParams),
-    responses((status = 200, description = "The groups of similar errors.", body = ErrorGroups)),
+    responses(
+        (status = 200, description = "The groups of similar errors.", body = ErrorGroups),
+        (status = 414, description = "The encoded URL is over 64 KiB. There is no body."),
+    ),
 ))]
 async fn errors(
     caller: As<Viewer>,
