@@ -82,7 +82,7 @@ $$;
 
 -- Notes that rows of a queue were deleted. The caller holds the queue's advisory lock.
 create or replace function {schema}.note_handled(queue text, ids bigint[]) returns void
-  language plpgsql as $$
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   remaining int8multirange;
 begin

@@ -61,7 +61,8 @@ $$;
 -- transaction has to split the batch.
 create or replace function {schema}.finished_steps(job_id bigint, token bigint)
   returns setof {schema}.job_step language plpgsql security definer
-  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+  set plan_cache_mode = force_generic_plan as $$
 begin
   -- The count is one only for a job that is leased under the token and has a row of its own.
   if (select c.jobs <> 1 from ({count_jobs(which => j.id = job_id and j.lease_token = token)}) c)
@@ -180,7 +181,8 @@ $$;
 create or replace function {schema}.save_step_text(
   job_id bigint, token bigint, name text, output text, duration interval default null)
   returns void language plpgsql security definer
-  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+  set plan_cache_mode = force_generic_plan as $$
 declare
   parsed jsonb := {schema}.lossy_jsonb(output);
   job_tenant text := {schema}.hold_job(job_id, token);

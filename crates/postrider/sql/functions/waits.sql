@@ -8,7 +8,12 @@
 --
 -- A wait for a condition commits before the handler checks it. A change that the check did not see
 -- therefore commits later, and so its event is listed by a round that sees the wait, and above the
--- wait's `listed_up_to`.
+-- wait's `listed_up_to`. That commit must wait for the disk: a handler can outlive a crash of the
+-- server, and would then snooze its job without an open wait.
+--
+-- The functions between an event and its handler force generic plans. Each connection would
+-- otherwise plan their statements six times, and again after each analysis, which takes twice as
+-- long as to run them. `wake_waits` does not, because one subject may have most of the waits.
 
 drop function if exists {schema}.judge_wait({schema}.job_step, timestamptz),
   {schema}.answer_call({schema}.job_step, timestamptz, timestamptz);
@@ -172,7 +177,7 @@ create or replace function {schema}.open_wait(
   out result jsonb, out delay interval)
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
-  set jit = off as $$
+  set jit = off set plan_cache_mode = force_generic_plan as $$
 declare
   at timestamptz := clock_timestamp() + shift;
   w {schema}.job_step;
@@ -214,7 +219,8 @@ $$;
 -- work that this took, where 1 is that of a usual wait.
 create or replace function {schema}.answer_call(
   w {schema}.job_step, c {schema}.wait_call, at timestamptz,
-  out is_woken boolean, out cost integer) language plpgsql as $$
+  out is_woken boolean, out cost integer)
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   judged record := {schema}.judge_wait(w, at, 2000);
   woken record;
