@@ -207,6 +207,18 @@ begin
     if found then
       return;
     end if;
+
+    -- A condition that now holds was admitted when its wait began. `is true` keeps the planner
+    -- from reading the index on the ordinal.
+    update {schema}.job_step s
+      set finished_at = at, bytes = octet_length(parsed::text), output = parsed,
+        output_text = nullif(save_step_text.output, parsed::text), lease_token = token,
+        subject_hash = null
+      where s.job_id = save_step_text.job_id and s.name = save_step_text.name
+        and (s.kind = 'condition' and s.finished_at is null and s.ordinal <= 16) is true;
+    if found then
+      return;
+    end if;
   end if;
 
   perform {schema}.store_step(job_id, token, name, parsed, duration,

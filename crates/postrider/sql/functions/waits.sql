@@ -103,11 +103,14 @@ $$;
 create or replace function {schema}.store_wait(w {schema}.job_step, at timestamptz)
   returns {schema}.job_step language plpgsql as $$
 declare
-  totals record := {schema}.admit_step(w.job_id, w.name, 0);
+  totals record;
   stored {schema}.job_step;
 begin
-  select * into stored from {schema}.job_step s where s.job_id = w.job_id and s.name = w.name;
-  if stored.finished_at is not null or stored.kind = 'children' then
+  select * into stored from {schema}.job_step s
+    where s.job_id = w.job_id and s.name = w.name and s.name <> '';
+  if not found then
+    totals := {schema}.admit_step(w.job_id, w.name, 0);
+  elsif stored.finished_at is not null or stored.kind = 'children' then
     perform {schema}.refuse_finished(w.name);
   end if;
 
@@ -126,18 +129,26 @@ begin
     return stored;
   end if;
 
-  insert into {schema}.job_step as s
-      (job_id, name, tenant, started_at, due_at, check_at, kind, type, selection, subject, since,
-        subject_hash, listed_up_to, lease_token, ordinal, bytes_before)
-    values (w.job_id, w.name, w.tenant, w.started_at, w.due_at, {schema}.next_step_check(at),
-      w.kind, w.type, w.selection, w.subject, w.since, w.subject_hash, w.listed_up_to,
-      w.lease_token, totals.ordinal, totals.bytes_before)
-    on conflict on constraint a_step_is_stored_once do update
-      set kind = w.kind, type = w.type, selection = w.selection, subject = w.subject,
-        since = w.since, subject_hash = w.subject_hash, listed_up_to = w.listed_up_to,
-        search_seq = null, output = null, failures = null,
-        due_at = case when s.kind = 'failure' then w.due_at else s.due_at end
-      where s.finished_at is null
+  if stored.name is null then
+    insert into {schema}.job_step as s
+        (job_id, name, tenant, started_at, due_at, check_at, kind, type, selection, subject, since,
+          subject_hash, listed_up_to, lease_token, ordinal, bytes_before)
+      values (w.job_id, w.name, w.tenant, w.started_at, w.due_at, {schema}.next_step_check(at),
+        w.kind, w.type, w.selection, w.subject, w.since, w.subject_hash, w.listed_up_to,
+        w.lease_token, totals.ordinal, totals.bytes_before)
+      on conflict on constraint a_step_is_stored_once do nothing
+      returning s.* into stored;
+    if found then
+      return stored;
+    end if;
+  end if;
+
+  update {schema}.job_step s
+    set kind = w.kind, type = w.type, selection = w.selection, subject = w.subject,
+      since = w.since, subject_hash = w.subject_hash, listed_up_to = w.listed_up_to,
+      search_seq = null, output = null, failures = null,
+      due_at = case when s.kind = 'failure' then w.due_at else s.due_at end
+    where s.job_id = w.job_id and s.name = w.name and s.finished_at is null
     returning s.* into stored;
   if not found then
     perform {schema}.refuse_finished(w.name);
