@@ -242,8 +242,7 @@ begin
   if judged.passed > 0 then
     perform {schema}.keep_search_position(judged.w);
   end if;
-  if judged.verdict = 'waiting'
-      or not exists (select from {schema}.job j where j.id = w.job_id) then
+  if judged.verdict = 'waiting' then
     return;
   end if;
 
@@ -256,8 +255,9 @@ begin
       where s.job_id = w.job_id and s.name = w.name and {schema}.is_same_wait(s, w)) then
     c.created_at := case when judged.verdict = 'searching' then now() else c.created_at end;
     insert into {schema}.wait_call (created_at, due_at, subject_hash, first_job_id, last_job_id)
-      values (c.created_at, now() + least((now() - c.created_at) / 4, '5 seconds'), w.subject_hash,
-        w.job_id, w.job_id);
+      select c.created_at, now() + least((now() - c.created_at) / 4, '5 seconds'), w.subject_hash,
+        w.job_id, w.job_id
+      where exists (select from {schema}.job j where j.id = w.job_id);
     return;
   end if;
 
@@ -272,7 +272,9 @@ begin
   end if;
 
   update {schema}.job j set due_at = least(j.due_at, at) where j.id = w.job_id;
-  {call_lanes(jobs => (select woken.subscription_id, woken.lane_id), due_at => at)};
+  if woken.lane_id is not null then
+    {call_lanes(jobs => (select woken.subscription_id, woken.lane_id), due_at => at)};
+  end if;
   is_woken := true;
 end
 $$;
@@ -287,19 +289,28 @@ declare
   w {schema}.job_step;
   budget integer := 500;
   answered record;
-  has_more boolean;
+  has_unread boolean;
+  has_more boolean := false;
   last_job bigint;
   handled bigint[];
 begin
   woken := 0;
-  next := coalesce((select 'activity' from {schema}.awaited_type limit 1),
-    (select 'activity' from {schema}.next_wait_calls(1, 'infinity')));
-  if next is null
-      or not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.waits', 11)) then
+  select bool_or(t.unread_seq is not null) into has_unread from {schema}.awaited_type t;
+  if has_unread is null then
+    -- No type is awaited, but a wait for children needs none.
+    if not exists (select from {schema}.next_wait_calls(1, 'infinity')) then
+      return;
+    end if;
+  end if;
+
+  next := 'activity';
+  if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.waits', 11)) then
     return;
   end if;
 
-  has_more := {schema}.list_past_events();
+  if has_unread then
+    has_more := {schema}.list_past_events();
+  end if;
   has_more := {schema}.list_fanned_events() or has_more;
   for c in select * from {schema}.next_wait_calls(500, now()) loop
     delete from {schema}.wait_call d where d.due_at = c.due_at and d.id = c.id;
@@ -327,7 +338,10 @@ begin
   end loop;
 
   perform {schema}.note_handled('wait_call', handled);
-  next := case when has_more or budget <= 0 then 'now'
-    when exists (select from {schema}.next_wait_calls(1, 'infinity')) then 'soon' else next end;
+  if has_more or budget <= 0 then
+    next := 'now';
+  elsif exists (select from {schema}.next_wait_calls(1, 'infinity')) then
+    next := 'soon';
+  end if;
 end
 $$;
