@@ -88,6 +88,28 @@ begin
 end
 $$;
 
+-- Leaves a call for each of the hashes that an open wait has. One scan in the order of the index
+-- is cheaper than a probe for each hash, but reads all waits of a subject. So probes take over
+-- after 1,000 waits.
+create or replace function {schema}.call_waits(hashes bigint[]) returns void
+  language plpgsql set enable_bitmapscan = off as $$
+declare
+  waiting bigint[] := array(
+    select s.subject_hash from {schema}.job_step s
+    where s.subject_hash = any(hashes) and s.finished_at is null
+    order by s.subject_hash limit 1000);
+begin
+  if cardinality(waiting) = 1000 then
+    waiting := waiting || array(
+      select h.hash from unnest(hashes) h(hash)
+      where h.hash > waiting[1000] and (select true from {schema}.job_step s
+        where s.subject_hash = h.hash and s.finished_at is null limit 1));
+  end if;
+
+  insert into {schema}.wait_call (subject_hash) select distinct unnest(waiting);
+end
+$$;
+
 -- Lists the events of some fan-outs, and calls their waits. Returns whether more may be left. The
 -- server would plan its statement anew each time, which takes four times as long as to run it.
 create or replace function {schema}.list_fanned_events() returns boolean
@@ -96,6 +118,7 @@ declare
   f {schema}.wait_feed;
   budget integer := 10000;
   handled bigint[];
+  hashes bigint[];
 begin
   for f in select * from {schema}.next_wait_feeds(200) loop
     with awaited as materialized (
@@ -109,22 +132,22 @@ begin
     ), listed as (
       insert into {schema}.listed_event select a.hash, a.occurred_at, a.seq from awaited a
       on conflict do nothing
-    ), called as (
-      insert into {schema}.wait_call (subject_hash)
-      select distinct h.hash from awaited a
-      -- Every `wait_hash` that a wait for this event may have.
-      cross join lateral (values (a.hash), ({schema}.subject_hash(a.tenant, '*', a.subject)),
-        ({schema}.subject_hash('*', '*', a.subject))) h(hash)
-      where (select true from {schema}.job_step s
-        where s.subject_hash = h.hash and s.finished_at is null limit 1)
+    ), deleted as (
+      delete from {schema}.wait_feed d where d.id = f.id
     )
-    delete from {schema}.wait_feed d where d.id = f.id;
+    -- Every `wait_hash` that a wait for these events may have.
+    select hashes || array_agg(a.hash) || array_agg({schema}.subject_hash(a.tenant, '*', a.subject))
+        || array_agg({schema}.subject_hash('*', '*', a.subject))
+      into hashes from awaited a;
 
     handled := handled || f.id;
     budget := budget - greatest(cardinality(f.seqs), 50);
     exit when budget <= 0;
   end loop;
 
+  if hashes is not null then
+    perform {schema}.call_waits(hashes);
+  end if;
   perform {schema}.note_handled('wait_feed', handled);
   return budget <= 0;
 end
