@@ -75,9 +75,9 @@ pub(super) fn of_text(text: &str) -> Vec<TableLock> {
         }
     }
 
-    // `job_discarded` is a partition of `job_history`, so an exclusive lock on that includes it.
+    // An exclusive lock on `job_history` includes its two partitions.
     if locks.iter().any(|it| it.table == "job_history" && it.mode == LockMode::AccessExclusive) {
-        locks.retain(|it| it.table != "job_discarded");
+        locks.retain(|it| it.table != "job_completed" && it.table != "job_discarded");
     }
     locks
 }

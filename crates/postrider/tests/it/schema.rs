@@ -95,8 +95,8 @@ fn violations() -> impl Iterator<Item = &'static (&'static str, &'static str, &'
     all.into_iter().flatten()
 }
 
-/// Every rule by the name of its constraint or unique index, as `table: name` or `domain: name`.
-/// Partitions have those of their parents.
+/// Every rule by the name of its constraint, unique index or trigger, as `table: name` or
+/// `domain: name`. Those that a partition has from its parent are left out.
 const RULES: &str = "
     select distinct c.relname || ': ' || r.name
     from pg_class c
@@ -107,8 +107,12 @@ const RULES: &str = "
       union
       select i.relname::text from pg_index x join pg_class i on i.oid = x.indexrelid
         where x.indrelid = c.oid and x.indisunique
+      union
+      select tgname::text from pg_trigger
+        where tgrelid = c.oid and tgfoid = 'postrider.refuse_malformed_job'::regproc
     ) r on true
-    where not c.relispartition
+    where not c.relispartition or r.name in (
+      select conname from pg_constraint where conrelid = c.oid and contype = 'c' and conislocal)
     union
     select t.typname || ': ' || conname
     from pg_constraint join pg_type t on t.oid = contypid and t.typnamespace =
@@ -128,6 +132,19 @@ async fn every_rule_of_the_schema_refuses_what_breaks_it_by_its_name() {
         let names = fixture.client.query(OF_PARENT, &[&broken]).await.unwrap();
         let is_the_rule = names.iter().any(|row| row.get::<_, &str>(0) == *rule);
         assert!(is_the_rule, "{table}: {rule}: {sql}: {report}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_partition_of_the_history_takes_an_unfinished_job() {
+    let fixture = Fixture::new().await;
+    fixture.client.batch_execute(GIVEN).await.unwrap();
+    for table in ["job_history", "job_completed_default"] {
+        for state in ["pending", "running"] {
+            let sql = format!("update postrider.{table} set state = '{state}'");
+            let error = fixture.client.batch_execute(&sql).await.unwrap_err();
+            assert_eq!(error.code().unwrap().code(), "23514", "{sql}");
+        }
     }
 }
 

@@ -18,12 +18,12 @@ pub(crate) const OF_JOBS: &[(&str, &str, &str)] = &[
     ("subscription", "globs_are_few", "update postrider.subscription set source = 'enqueue'"),
     (
         "job",
-        "arguments_are_an_enqueued_jobs",
+        "a_job_is_well_formed",
         "update postrider.job set arguments = '{}', event_seq = 1, event_occurred_at = now()",
     ),
     (
         "job",
-        "arguments_are_an_enqueued_jobs",
+        "a_job_is_well_formed",
         "update postrider.job set arguments = '{}', origin = 'test', event_seq = 1,
          event_occurred_at = now()",
     ),
@@ -47,8 +47,8 @@ pub(crate) const OF_JOBS: &[(&str, &str, &str)] = &[
         "a_copy_has_its_progress",
         "insert into postrider.day_inventory (day, types, copying) values ('epoch', '{}', '{a}')",
     ),
-    ("job", "key_fits", "update postrider.job set key = ''"),
-    ("job", "key_fits", "update postrider.job set key = repeat('k', 1025)"),
+    ("job", "a_job_is_well_formed", "update postrider.job set key = ''"),
+    ("job", "a_job_is_well_formed", "update postrider.job set key = repeat('k', 1025)"),
     (
         "unique_key",
         "unique_key_pkey",

@@ -59,7 +59,7 @@ pub(crate) const OF_LANES: &[(&str, &str, &str)] = &[
         "a_rate_is_whole",
         "update postrider.subscription set lane_rate_jobs = 1, lane_rate_per_ms = 1",
     ),
-    ("job", "a_place_is_in_a_lane", "update postrider.job set place = 1"),
+    ("job", "a_job_is_well_formed", "update postrider.job set place = 1"),
     ("lane", "lane_pkey", "insert into postrider.lane (id, subscription_id) values (1, 1)"),
     (
         "lane",

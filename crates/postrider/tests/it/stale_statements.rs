@@ -140,7 +140,7 @@ async fn a_changed_result_type_costs_one_connection_and_causes_no_failure() {
     fixture
         .sql(
             "create domain postrider.count as integer;
-             alter table postrider.job alter column extra_attempts type postrider.count",
+             alter table postrider.job alter column attempts_before type postrider.count",
         )
         .await;
     for n in 2..=60 {
