@@ -137,3 +137,18 @@ async fn only_a_lone_small_job_comes_with_its_lease() {
         assert_eq!(row.get::<_, Option<i32>>("attempt"), expected.and(Some(1)));
     }
 }
+
+#[tokio::test]
+async fn a_claim_says_whether_another_may_find_more() {
+    let fixture = prepared().await;
+    for (jobs, expected) in [
+        ("enqueue('k') from generate_series(1, 8)", false),
+        ("enqueue('k') from generate_series(1, 10)", true),
+        ("enqueue('k'), enqueue('k', priority => 'low')", true),
+        ("enqueue('k'), enqueue('k', priority => 'low', delay => '1 hour')", false),
+    ] {
+        fixture.sql(&format!("delete from job; select {jobs}")).await;
+        let row = fixture.client.query_one(&positional(CLAIM), &[]).await.unwrap();
+        assert_eq!(row.get::<_, bool>("has_more"), expected, "{jobs}");
+    }
+}

@@ -19,84 +19,87 @@
 --
 -- One row: the lease and the policy. `lease_jobs` or `lease_batches` reads the jobs after the
 -- commit. A lone, small enqueued job with a stored idempotency key comes in this row, which saves
--- an idle worker that read; otherwise `id` is null.
+-- an idle worker that read; otherwise `id` is null. `has_more` is false if another claim would find
+-- nothing in this snapshot.
 --
 -- No row: nothing is due, all due jobs of the chosen subscription and priority are locked, or the
 -- session has ended.
 with
--- At most one row: the subscription and priority whose head ranks best. `first_due_at` is the
--- earliest due time of any head with that priority, for the worker's next scan bound.
-pick as materialized (
-  select s.id, p.priority, head.due_at,
-    min(head.due_at) over (partition by p.priority) as first_due_at,
+-- The heads of the subscriptions that this session may run now.
+heads as materialized (
+  select s.id, head.priority, head.due_at, head.is_replayed,
     coalesce(s.batch_max, head.batch_size) is not null as is_batched
-  from {schema}.subscription s
-  cross join generate_series(1, 4) p(priority)
+  from (
+    select s.id, s.batch_max, generate_series(1, 4) as priority
+    from {schema}.subscription s
+    -- `is true` keeps the planner from using session_live, with its dead entries.
+    where s.id = any((
+        select :subscriptions
+        from {schema}.session o
+        where o.id = :session and (o.ended_at is null) is true)::integer[])
+      and s.lane_by is null
+      and s.paused_at is null
+      and s.deleted_at is null
+      and (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is null) s
   cross join lateral (
-    select j.due_at, j.batch_size, j.origin = 'replay' and j.attempt = 0 as is_replayed
+    select j.priority, j.due_at, j.batch_size, j.origin = 'replay' and j.attempt = 0 as is_replayed
     from {schema}.job j
     where j.subscription_id = s.id
-      and j.priority = p.priority
+      and j.priority = s.priority
       and j.state = 'pending'
-      and j.due_at >= :scan_bounds[p.priority]
+      and j.due_at >= :scan_bounds[s.priority]
       and j.due_at <= {now}
     order by j.due_at, j.id
     limit 1) head
-  where s.id = any(:subscriptions)
-    and s.lane_by is null
-    and s.paused_at is null
-    and s.deleted_at is null
-    and (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is null
-    and exists (select from {schema}.session o where o.id = :session and o.ended_at is null)
-  -- Heads rank by priority and then by due time, and the first attempt of a replayed job ranks
-  -- last. In one claim of eight, a head that has been due for a minute outranks all priorities, so
-  -- that a flood of urgent jobs cannot starve it. Ranking by age alone would put an old bulk
-  -- backlog ahead of all urgent work.
-  order by
-    case
-      when random() < 0.125 and head.due_at <= {now} - interval '1 minute' then 0
-      when head.is_replayed then 5
-      else p.priority
-    end,
-    head.due_at
-  limit 1
 ),
 
--- Locks the earliest due rows of that subscription and priority. A claim never waits, so it skips
--- locked rows. Where rows may be batches, `rows_to_claim` says how many of them fit `jobs_max`. The
--- column `address` finds the locked version.
+-- At most one row: the head that ranks best, with the rows that are locked from there on.
 claimed as materialized (
-  select j.id, j.ctid as address
-  from {schema}.job j
-  where j.subscription_id = (select id from pick)
-    and j.priority = (select priority from pick)
-    and j.state = 'pending'
-    and j.due_at <= {now}
-    -- Starts the scan at the head, because no pending job is due before it in this snapshot.
-    and j.due_at >= (select due_at from pick)
-  order by j.due_at, j.id
-  limit (
-    select case
-      when p.is_batched then {schema}.rows_to_claim(p.id, p.priority, p.due_at, {now}, :jobs_max)
-      else :jobs_max
-    end
-    from pick p)
-  for no key update skip locked
+  select p.id, p.priority, p.is_batched, locked.ids, locked.addresses
+  from (
+    -- Heads rank by priority and then by due time, and the first attempt of a replayed job ranks
+    -- last. In one claim of eight, a head that has been due for a minute outranks all priorities,
+    -- so that a flood of urgent jobs cannot starve it. Ranking by age alone would put an old bulk
+    -- backlog ahead of all urgent work.
+    select h.id, h.priority, h.due_at, h.is_batched
+    from heads h
+    order by
+      case
+        when random() < 0.125 and h.due_at <= {now} - interval '1 minute' then 0
+        when h.is_replayed then 5
+        else h.priority
+      end,
+      h.due_at
+    limit 1) p
+  cross join lateral (
+    -- Locks the earliest due rows of that subscription and priority. A claim never waits, so it
+    -- skips locked rows. Where rows may be batches, `rows_to_claim` says how many of them fit
+    -- `jobs_max`. The addresses find the locked versions.
+    select array_agg(j.id) as ids, array_agg(j.ctid) as addresses
+    from (
+      select j.id, j.ctid
+      from {schema}.job j
+      where j.subscription_id = p.id
+        and j.priority = p.priority
+        and j.state = 'pending'
+        -- Starts the scan at the head, because no pending job is due before it in this snapshot.
+        and j.due_at between p.due_at and {now}
+      order by j.due_at, j.id
+      limit case
+        when p.is_batched then {schema}.rows_to_claim(p.id, p.priority, p.due_at, {now}, :jobs_max)
+        else :jobs_max
+      end
+      for no key update skip locked) j) locked
+  where locked.ids is not null
 ),
 
--- Creates the lease, if any row was locked. `claimed_jobs` lists every job of the batches, and lets
--- this transaction update their rows without splitting them.
+-- Creates the lease. `claimed_jobs` lists every job of the batches, and lets this transaction
+-- update their rows without splitting them.
 leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at)
-  select :session,
-    case
-      when (select is_batched from pick) then {schema}.claimed_jobs(array_agg(c.id))
-      else array_agg(c.id)
-    end,
-    now()
+  select :session, case when c.is_batched then {schema}.claimed_jobs(c.ids) else c.ids end, now()
   from claimed c
-  having count(*) > 0
-  returning token, cardinality(job_ids) = 1 as is_lone
+  returning token
 ),
 
 -- Starts the jobs, and yields the columns that a lone job needs.
@@ -109,26 +112,27 @@ running as (
     started_at = {now}
   -- Finds each job by the address of its locked version. If a job changed after this statement
   -- began, that version is not visible, so the job stays untouched and the lease has one job fewer.
-  where j.ctid = any(array(select address from claimed))
+  where j.ctid = any((select addresses from claimed)::tid[])
   returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant,
     j.key, j.tick_at, j.arguments, j.headers, j.idempotency_key
 )
 
-select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms,
-  s.source = 'enqueue' as is_kind, p.first_due_at, p.is_batched, p.id as subscription_id,
-  p.priority::smallint, 'enqueue' as origin, j.*
-from leased l
-left join lateral (
-  -- The lone job is sent only if it fits the backend's 8 kB output buffer. A larger row would be
-  -- sent before the commit, and a client that stops reading would keep the jobs locked.
-  select *
-  from running r
-  where l.is_lone
-    and r.idempotency_key is not null
-    and case
-      when pg_column_size(r.arguments) <= 2000 and pg_column_compression(r.arguments) is null
-        then octet_length(concat(r.arguments, r.headers)) <= 2000
-    end
-  offset 0) j on true,
-  pick p, {schema}.subscription s
-where s.id = (select id from pick)
+select (select token from leased) as lease_token, policy.*,
+  -- The worker's next scan bound for this priority.
+  (select min(h.due_at) from heads h where h.priority = c.priority) as first_due_at,
+  c.is_batched, c.id as subscription_id, c.priority, 'enqueue' as origin, r.*,
+  c.is_batched or cardinality(c.ids) = :jobs_max or exists (select from heads offset 1) as has_more
+from claimed c
+cross join lateral (
+  select s.max_attempts, s.backoff, s.timeout_ms, s.source = 'enqueue' as is_kind
+  from {schema}.subscription s
+  where s.id = c.id
+  offset 0) policy
+-- The lone job is sent only if it fits the backend's 8 kB output buffer. A larger row would be sent
+-- before the commit, and a client that stops reading would keep the jobs locked.
+left join (select * from running limit 1) r on cardinality(c.ids) = 1
+  and r.idempotency_key is not null
+  and case
+    when pg_column_size(r.arguments) <= 2000 and pg_column_compression(r.arguments) is null
+      then octet_length(concat(r.arguments, r.headers)) <= 2000
+  end
