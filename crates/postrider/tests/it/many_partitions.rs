@@ -25,10 +25,11 @@ const LOCKED: &str = "
     where l.pid = pg_backend_pid() and i.inhparent = 'postrider.event'::regclass";
 
 /// Frequent statements, each with the partitions that it locks: the ten days that `recent_event`
-/// plans for, and in a fan-out that can make batches also the default partition.
+/// plans for, and in a fan-out that can make batches also the default partition. `fanout_single`
+/// takes only recent events.
 const FREQUENT: [(&str, i64); 10] = [
     ("fanout_plain", 10),
-    ("fanout_single", 10),
+    ("fanout_single", 4),
     ("fanout_general", 11),
     ("fanout_retry", 11),
     ("endpoint_expand", 10),

@@ -19,7 +19,7 @@
 -- Indexes: owed_pkey, event_is_one of the day's partition, event_type_pkey, a_type_routes_once,
 -- subscription_pkey.
 with event as materialized (
-  select o.address, e.*, {now} as at
+  select o.address, e.*
   from (
     select o.ctid as address, o.seq, o.occurred_at
     from {schema}.owed o
@@ -35,7 +35,7 @@ with event as materialized (
     select *
     from {schema}.event e
     where e.seq = o.seq and e.occurred_at = o.occurred_at
-      and e.occurred_at >= {schema}.planning_day(-7) and e.occurred_at < {schema}.planning_day(3)
+      and e.occurred_at >= {schema}.planning_day(-1) and e.occurred_at < {schema}.planning_day(3)
       and e.occurred_at between now() - interval '1 hour' and now() + interval '1 hour'
     limit 1) e
   where (select true from {schema}.event_type t where t.type = e.type)
@@ -43,18 +43,22 @@ with event as materialized (
 
 -- A row for each subscription that gets the event. Its job `is_started` if the worker takes it.
 deliveries as materialized (
-  select nextval('{schema_in_literal}.job_id_seq') as job_id, s.id as subscription_id, s.priority,
-    s.paused_at is null and s.id = any(:subscriptions)
-      and (select true from {schema}.session o where o.id = :session and o.ended_at is null) is true
-      as is_started,
-    s.coalesces or s.filter is not null or s.lane_by is not null as is_special,
-    s.max_attempts, s.backoff, s.timeout_ms
+  select nextval('{schema_in_literal}.job_id_seq') as job_id, s.*
   from {schema}.route r
   cross join lateral (
     -- `offset 0` forces one probe for each row, however small the table was at planning time.
-    select * from {schema}.subscription s where s.id = r.subscription_id offset 0) s
-  where r.type = (select type from event) and s.deleted_at is null
-    and {serves_tenant(own => s.tenant, tenant => (select tenant from event))}
+    select s.id as subscription_id, s.priority,
+      s.paused_at is null and s.id = any(:subscriptions)
+        and (select o.ended_at is null from {schema}.session o where o.id = :session) is true
+        as is_started,
+      s.coalesces or s.filter is not null or s.lane_by is not null as is_special,
+      s.max_attempts, s.backoff, s.timeout_ms
+    from {schema}.subscription s
+    -- `is true` keeps the planner from reading the whole index of names.
+    where s.id = r.subscription_id and (s.deleted_at is null) is true
+      and {serves_tenant(own => s.tenant, tenant => (select tenant from event))}
+    offset 0) s
+  where r.type = (select type from event)
 ),
 
 -- Every write below depends on this row. An owed row is never updated and is locked here, so its
@@ -63,7 +67,7 @@ taken as (
   delete from {schema}.owed o
   where o.ctid = (select address from event)
     and not exists (select from deliveries d where d.is_special)
-  returning 1
+  returning o.seq, o.occurred_at, {now} as at
 ),
 
 leased as (
@@ -76,12 +80,12 @@ leased as (
 
 inserted as (
   {insert_jobs(
-    source => taken, event e, deliveries d,
+    source => taken e, deliveries d,
     id => d.job_id,
     subscription_id => d.subscription_id,
     origin => 'fanout',
     priority => d.priority,
-    tenant => e.tenant,
+    tenant => (select tenant from event),
     created_at => e.at,
     event_seq => e.seq,
     event_occurred_at => e.occurred_at,
@@ -96,13 +100,13 @@ recorded as (
     seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids)
   select e.seq, e.occurred_at, e.at, (select version from {schema}.routing),
     array(select d.subscription_id from deliveries d), array(select d.job_id from deliveries d)
-  from taken, event e
-  returning cardinality(job_ids) as jobs
+  from taken e
+  returning seq, fanned_out_at, cardinality(job_ids) as jobs
 )
 
-select r.jobs, (select seq from event) as last_seq, (select token from leased) as lease_token,
+select r.jobs, r.seq as last_seq, (select token from leased) as lease_token,
   d.job_id as id, d.subscription_id, 1 as attempt, 0 as extra_attempts,
-  null::integer as attempts_before, 'fanout' as origin, d.priority, e.at as due_at,
+  null::integer as attempts_before, 'fanout' as origin, d.priority, r.fanned_out_at as due_at,
   e.id as event_id, e.seq, e.tenant, e.type, e.subject, e.key, e.occurred_at, e.data, e.body,
   e.content_type, e.headers, null::jsonb as arguments, null::timestamptz as tick_at,
   null::smallint as crashes, null::uuid as idempotency_key, d.max_attempts, d.backoff, d.timeout_ms
