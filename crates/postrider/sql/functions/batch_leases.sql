@@ -24,7 +24,8 @@ begin
   with gone as (
     delete from {schema}.job j
     where j.id = any((select ids)::bigint[]) and j.lease_token = complete_rows.token
-      and (batches or j.batch_size is null) returning j.*
+      and (batches or j.batch_size is null)
+    returning j.*, {schema}.count_batch(j.batch_size)
   ), kept as (
     {record_completed(
       jobs => gone,

@@ -27,6 +27,6 @@ select j.id, j.event_seq, j.event_occurred_at, j.tenant,
   {kept_columns},
   {state}, {at}, {error}, {output}, {session}, {started_at},
   {attempt}, j.extra_attempts, {attempts_before},
-  case when {whole_batches} then {schema}.count_batch(j.batch_size) end,
+  case when {whole_batches} then j.batch_size end,
   case when {whole_batches} then j.batch end
 from {jobs} j

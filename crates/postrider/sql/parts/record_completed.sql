@@ -1,5 +1,6 @@
 -- Writes completed jobs to the history, each batch as one row. A transaction that may meet a batch
--- has called `keep_batches_whole`.
+-- has called `keep_batches_whole`. The delete calls `count_batch` for each row: here, a
+-- volatile function would add a step to the plan.
 --
 -- Takes:
 --   {jobs}           a table with the deleted rows, or the columns that `delete_completed` gives

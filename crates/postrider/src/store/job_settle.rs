@@ -107,6 +107,10 @@ impl Store {
         over: &[i64],
         Whereabouts { lanes, in_batches }: Whereabouts<'_>,
     ) -> Result<HashSet<i64>, Error> {
+        // The statements find each job's result by a binary search.
+        let mut done = Vec::from_iter(done);
+        done.sort_by_key(|(lease, _)| lease.job_id);
+
         let ids: Vec<i64> = done.iter().map(|(lease, _)| lease.job_id).collect();
         let tokens: Vec<i64> = done.iter().map(|(lease, _)| lease.token).collect();
         let splits =

@@ -32,6 +32,23 @@ async fn every_settle_needs_both_the_token_and_the_session_of_the_job() {
 }
 
 #[tokio::test]
+async fn a_job_gets_the_output_that_came_with_its_own_token() {
+    let fixture = prepared().await;
+    for _ in 0..3 {
+        fixture.sql("select enqueue('k')").await;
+        fixture.execute(CLAIM).await;
+    }
+
+    let settle = "execute settle_with_output(ids => '{1,2,2,2,3}', tokens => '{1,1,2,3,2}',
+        outputs => '{10,20,30,40,50}', session => md5('a')::uuid, emptied_tokens => '{1,2,3}')";
+    fixture.execute(settle).await;
+
+    let outputs = fixture.texts("select output::text from job_history order by id").await;
+    assert_eq!(outputs, ["10", "30"]);
+    assert_eq!(fixture.texts("select token::text from lease").await, ["3"]);
+}
+
+#[tokio::test]
 async fn a_lease_is_deleted_with_its_last_job() {
     let fixture = prepared().await;
     fixture.sql("select enqueue('k'), enqueue('k')").await;

@@ -28,7 +28,7 @@ gone as (
     -- Checks that the lease is this session's, because after a restore or a failover that lost
     -- records, another session may get the same id and token.
     and (select l.session_id from {schema}.lease l where l.token = j.lease_token) = :session
-  returning j.*
+  returning j.*, {schema}.count_batch(j.batch_size)
 ),
 
 -- Writes each batch to the history as one row.

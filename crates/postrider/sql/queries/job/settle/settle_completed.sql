@@ -2,7 +2,7 @@
 -- `settle_with_output`.
 --
 -- Parameters:
---   :ids             bigint[]  the jobs
+--   :ids             bigint[]  the jobs, in ascending order
 --   :tokens          bigint[]  the lease of each
 --   :session         uuid      the session that ran them
 --   :emptied_tokens  bigint[]  the leases to delete if they have no other job left

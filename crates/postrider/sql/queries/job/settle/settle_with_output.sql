@@ -1,7 +1,7 @@
 -- Completes running jobs, and stores their results.
 --
 -- Parameters:
---   :ids             bigint[]  the jobs
+--   :ids             bigint[]  the jobs, in ascending order
 --   :tokens          bigint[]  the lease of each
 --   :session         uuid      the session that ran them
 --   :emptied_tokens  bigint[]  the leases to delete if they have no other job left
@@ -13,16 +13,11 @@ with {delete_completed(
   ids => :ids,
   tokens => :tokens,
   session => :session,
-  emptied_tokens => :emptied_tokens)},
+  emptied_tokens => :emptied_tokens)}
 
-done as (
-  select g.*, r.output
-  from gone g
-  join (
-      select unnest(:ids) as id, unnest(:tokens) as token,
-        unnest(:outputs) as output) r on r.id = g.id
-    and r.token = g.lease_token
-)
-
-{record_completed(jobs => done, session => :session, output => j.output)}
+{record_completed(
+  jobs => gone,
+  session => :session,
+  output => :outputs[
+    {position_of_job(id => j.id, token => j.lease_token, ids => :ids, tokens => :tokens)}])}
 returning id
