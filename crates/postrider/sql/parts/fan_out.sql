@@ -48,7 +48,10 @@ numbered as materialized (
     join (select a.id, unnest(a.subscription_ids) as subscription_id from audiences a) a
       on a.id = l.audience
     cross join lateral (
-      select * from {schema}.subscription s where s.id = a.subscription_id offset 0) s
+      select s.id, s.priority, s.batch_max, s.lane_by, s.lane_on_failure, s.lanes_change_up_to
+      from {schema}.subscription s
+      where s.id = a.subscription_id
+      offset 0) s
     order by s.id, l.round, l.seqs[1]) l
 ),
 
@@ -88,11 +91,11 @@ called as (
   {call_lanes(jobs => (select * from numbered where filter_error is null), due_at => j.at)}
 ),
 
--- A row for each event and each subscription that gets it. A coalesced event has its leader's job.
+-- A row for each event and each subscription that gets it. A coalesced event has its leader's job;
+-- for any other, `leader` is null.
 deliveries as not materialized (
-  select n.seqs[nth] as seq, n.seqs[nth] as leader, n.ids[nth] as job_id, n.subscription_id
+  select unnest(n.seqs) as seq, null::bigint as leader, unnest(n.ids) as job_id, n.subscription_id
   from numbered n
-  cross join lateral (select generate_subscripts(n.ids, 1) as nth) e
   union all
   select f.seq, f.leader, n.ids[array_position(n.seqs, f.leader)], n.subscription_id
   from numbered n
@@ -122,11 +125,11 @@ failed_filters as (
 recorded as (
   insert into {schema}.fanout (
     seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids, coalesced_into)
-  select d.seq, min(d.occurred_at), {now}, (select version from {schema}.routing),
+  select d.seq, min(d.occurred_at), (select {now}), (select version from {schema}.routing),
     coalesce(array_agg(d.subscription_id) filter (where d.job_id is not null), '{}'),
     coalesce(array_agg(d.job_id) filter (where d.job_id is not null), '{}'),
-    case when bool_or(true) filter (where d.leader <> d.seq) then
-      array_agg(nullif(d.leader, d.seq))
+    case when bool_or(true) filter (where d.leader is not null) then
+      array_agg(d.leader)
         filter (where (select bool_or(a.coalesces) from audiences a) and d.job_id is not null)
     end
   from (

@@ -23,7 +23,10 @@ audiences as materialized (
     from {candidates} c
     group by c.subscription_id) c
   cross join lateral (
-    select * from {schema}.subscription s where s.id = c.subscription_id offset 0) s
+    select s.id, s.tenant, s.filter, s.coalesces, s.lane_by, s.batch_max
+    from {schema}.subscription s
+    where s.id = c.subscription_id
+    offset 0) s
   group by c.types, s.tenant, s.filter::text, s.coalesces, s.lane_by,
     case when s.lane_by is not null then s.id end
 ),

@@ -29,7 +29,7 @@ taken as (
 -- `fanout` rows need no join with the jobs.
 deliveries as materialized (
   select nextval('{schema_in_literal}.job_id_seq') as job_id,
-    e.seq, e.occurred_at, e.at, e.tenant, c.subscription_id, c.priority
+    e.seq, e.occurred_at, e.tenant, c.subscription_id, c.priority
   from events e
   join candidates c on c.type = e.type
   where {serves_tenant(own => c.tenant, tenant => e.tenant)} and (select is_plain from decision)
@@ -45,7 +45,7 @@ inserted as (
     origin => 'fanout',
     priority => d.priority,
     tenant => d.tenant,
-    created_at => d.at,
+    created_at => (select {now}),
     event_seq => d.seq,
     event_occurred_at => d.occurred_at)}
 ),
@@ -54,7 +54,7 @@ inserted as (
 recorded as (
   insert into {schema}.fanout (
     seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids)
-  select t.seq, t.occurred_at, {now}, (select version from {schema}.routing),
+  select t.seq, t.occurred_at, (select {now}), (select version from {schema}.routing),
     coalesce(array_agg(d.subscription_id) filter (where d.job_id is not null), '{}'),
     coalesce(array_agg(d.job_id) filter (where d.job_id is not null), '{}')
   from taken t
