@@ -15,6 +15,7 @@ from typing import Any, NoReturn
 
 from ._errors import StepError
 from ._outcomes import Interrupted
+from ._threads import LazyEvent
 from ._turns import QUIET_TURNS, Turns
 
 Task = asyncio.Task[Any]
@@ -42,28 +43,11 @@ class Flow:
         self._failures: list[tuple[Exception, Task | None]] = []
         self.mistake: StepError | None = None
         """An unsupported step or wait. It fails the attempt even if the handler catches it."""
-        self.has_mistake = threading.Event()
+        self.has_mistake = LazyEvent()
 
-    @contextlib.contextmanager
-    def step(self, name: str, task: Task | None = None) -> Iterator[None]:
+    def step(self, name: str, task: Task | None = None) -> "RunningStep":
         """Surrounds a step."""
-        with self._lock:
-            self.check()
-            if name in self._steps:
-                raise StepError(f"step `{name}`: is already running; give each step its own name")
-            self._steps[name] = task
-
-        outer = INSIDE_STEP.get()
-        INSIDE_STEP.set((self, name))
-        try:
-            yield
-        except Exception as error:
-            if task or self._has_ended:
-                self._failures.append((error, task))
-            raise
-        finally:
-            INSIDE_STEP.set(outer)
-            self._end_step(name, task)
+        return RunningStep(self, name, task)
 
     @contextlib.contextmanager
     def wait(self, name: str, task: Task | None = None) -> Iterator[None]:
@@ -106,7 +90,7 @@ class Flow:
         """Returns the order of the steps on the running event loop."""
         loop = asyncio.get_running_loop()
         if loop not in self._turns:
-            self._turns[loop] = Turns(lambda: len(self._steps) > 1)
+            self._turns[loop] = Turns(loop, self._steps)
         return self._turns[loop]
 
     async def after_steps(self) -> None:
@@ -168,7 +152,17 @@ class Flow:
         self.has_mistake.set()
         raise self.mistake
 
-    def _end_step(self, name: str, task: Task | None) -> None:
+    def _begin_step(self, name: str, task: Task | None) -> None:
+        with self._lock:
+            self.check()
+            if name in self._steps:
+                raise StepError(f"step `{name}`: is already running; give each step its own name")
+            self._steps[name] = task
+
+    def _end_step(self, name: str, task: Task | None, error: BaseException | None) -> None:
+        if isinstance(error, Exception) and (task or self._has_ended):
+            self._failures.append((error, task))
+
         with self._lock:
             del self._steps[name]
             if self._steps:
@@ -188,6 +182,24 @@ class Flow:
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 watcher.get_loop().call_soon_threadsafe(resolve, watcher)
         self._watchers.clear()
+
+
+class RunningStep:
+    """A class, because `contextmanager` costs several times as much."""
+
+    __slots__ = ("_flow", "_name", "_outer", "_task")
+
+    def __init__(self, flow: Flow, name: str, task: Task | None) -> None:
+        self._flow, self._name, self._task = flow, name, task
+
+    def __enter__(self) -> None:
+        self._flow._begin_step(self._name, self._task)
+        self._outer = INSIDE_STEP.get()
+        INSIDE_STEP.set((self._flow, self._name))
+
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
+        INSIDE_STEP.set(self._outer)
+        self._flow._end_step(self._name, self._task, error)
 
 
 def resolve(watcher: asyncio.Future[None]) -> None:

@@ -153,9 +153,9 @@ def exact_int(text: str) -> int | Decimal:
 
 def loads(text: str | bytes, *, parse_float: Callable[[str], object] = exact_float) -> Any:
     """Like `json.loads`, but returns a `Decimal` where a `float` would lose digits."""
-    if isinstance(text, str):
-        return decoder(parse_float).decode(text)
-    return json.loads(text, parse_float=parse_float, parse_int=exact_int)
+    if not isinstance(text, str):
+        text = text.decode(json.detect_encoding(text), "surrogatepass")
+    return decoder(parse_float).decode(text)
 
 
 @functools.lru_cache(maxsize=8)

@@ -57,8 +57,9 @@ class Lease:
     @property
     def channel(self) -> Channel:
         """Opens on first use, so that a job without steps does not pay for it."""
-        with OPENING:
-            self.opened = self.opened or Channel(self.id_json, self.write)
+        if self.opened is None:
+            with OPENING:
+                self.opened = self.opened or Channel(self.id_json, self.write)
         # `close` does these in the opposite order, so at least one sees the other.
         if self.closed_because:
             raise Interrupted(self.closed_because)

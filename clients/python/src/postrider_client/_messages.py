@@ -1,8 +1,7 @@
 """The jobs, deliveries and batches that handlers receive."""
 
-import contextlib
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Generic
@@ -102,16 +101,8 @@ class Message(ChildMethods):
             raise RuntimeError("the job is completed: report progress before `complete`")
         return self._lease_for_steps()
 
-    @contextlib.contextmanager
-    def _new_step(self) -> Iterator[Lease | None]:
-        """Surrounds a step or wait, and notes if an interruption stops it."""
-        try:
-            self.raise_if_interrupted()
-            yield self._lease_for_steps()
-        except STOPS:
-            if self._lease and self.interrupted.is_set():
-                self._lease.is_cut = True
-            raise
+    def _new_step(self) -> "NewStep":
+        return NewStep(self)
 
     def _held_alone(self) -> Lease:
         if isinstance(self, Delivery) and self.batch:
@@ -130,6 +121,29 @@ class Message(ChildMethods):
         if self._lease is None:
             raise RuntimeError("only a job that an `App` runs can be completed; use the inbox")
         return self._lease
+
+
+class NewStep:
+    """Surrounds a step or wait, and notes if an interruption stops it."""
+
+    __slots__ = ("_message",)
+
+    def __init__(self, message: Message) -> None:
+        self._message = message
+
+    def __enter__(self) -> Lease | None:
+        if self._message.interrupted.is_set():
+            self._note_cut()
+            raise Interrupted
+        return self._message._lease_for_steps()
+
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
+        if isinstance(error, STOPS) and self._message.interrupted.is_set():
+            self._note_cut()
+
+    def _note_cut(self) -> None:
+        if lease := self._message._lease:
+            lease.is_cut = True
 
 
 class LastAttempt:

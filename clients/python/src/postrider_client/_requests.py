@@ -3,6 +3,7 @@
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
+from json.encoder import encode_basestring_ascii
 
 from ._duration import DAY, Duration, seconds
 from ._errors import TooLargeError, invalid
@@ -28,7 +29,7 @@ def text(field: str, value: object) -> str:
         value.encode()
     except UnicodeEncodeError:
         raise invalid(field, "must be valid Unicode, without lone surrogates") from None
-    return json.dumps(value)
+    return encode_basestring_ascii(value)
 
 
 def output(value: object, encode: Encode | None) -> str:

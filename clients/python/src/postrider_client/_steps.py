@@ -83,8 +83,9 @@ class Step:
             return self._work.read(await self._attempt_async())
 
         channel = lease.channel
+        turns = channel.flow.turns()
         with channel.flow.step(self._name, asyncio.current_task()), self._timed(channel):
-            reply = await channel.flow.turns().after_asking(channel.ask_async(self._request))
+            reply = await turns.after_asking(channel.ask_async(self._request))
             raise_stored_failure(self._name, reply)
             if reply["result"] == "finished":
                 return self._work.parsed(reply["output"])
@@ -95,7 +96,7 @@ class Step:
                 await channel.ask_async(_requests.save(self._name, result))
             else:
                 result = await self._run_in_async(lease, connection)
-            await channel.flow.turns().after_saving()
+            await turns.after_saving()
         return self._work.read(result)
 
     def _timed(self, channel: Channel) -> contextlib.AbstractContextManager[None]:

@@ -8,7 +8,7 @@ import asyncio
 import heapq
 import itertools
 import sys
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Sized
 from typing import Any
 
 # A result needs up to three turns of the event loop to pass each `gather` or task around it.
@@ -20,10 +20,10 @@ NEW_WORK = sys.maxsize
 
 
 class Turns:
-    """Serves the steps on one event loop. `has_several` says whether more than one is running."""
+    """Serves the steps on one event loop. `running` has the run's current steps on all loops."""
 
-    def __init__(self, has_several: Callable[[], bool]) -> None:
-        self._loop, self._has_several = asyncio.get_running_loop(), has_several
+    def __init__(self, loop: asyncio.AbstractEventLoop, running: Sized) -> None:
+        self._loop, self._running = loop, running
         self._held: list[tuple[int, int, asyncio.Future[None]]] = []
         self._arrivals = itertools.count()
         self._asking = 0
@@ -39,16 +39,18 @@ class Turns:
             if self._held:
                 self._loop.call_soon(self._advance)
 
-        await self._take(NEW_WORK if reply["result"] == "run" else reply.get("order", 0))
+        if self._is_contested():
+            await self._take(NEW_WORK if reply["result"] == "run" else reply.get("order", 0))
         return reply
 
     async def after_saving(self) -> None:
-        await self._take(NEW_RESULT)
+        if self._is_contested():
+            await self._take(NEW_RESULT)
+
+    def _is_contested(self) -> bool:
+        return bool(self._held or self._asking or self._is_pausing or len(self._running) > 1)
 
     async def _take(self, rank: int) -> None:
-        if not (self._held or self._asking or self._is_pausing or self._has_several()):
-            return
-
         turn = self._loop.create_future()
         heapq.heappush(self._held, (rank, next(self._arrivals), turn))
         self._advance()
@@ -60,7 +62,7 @@ class Turns:
             rank, _, turn = heapq.heappop(self._held)
             if not turn.cancelled():
                 turn.set_result(None)
-                if rank != NEW_WORK and self._has_several():
+                if rank != NEW_WORK and len(self._running) > 1:
                     self._pause(QUIET_TURNS)
 
     def _pause(self, turns: int) -> None:
