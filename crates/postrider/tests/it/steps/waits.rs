@@ -224,3 +224,17 @@ async fn a_later_wait_gets_an_older_event_that_committed_late_or_that_an_earlier
     assert_eq!(wait("next", "null").await, "4");
     assert_eq!(wait("none", "null").await, "");
 }
+
+#[tokio::test]
+async fn a_subject_with_many_waits_hides_no_other_from_its_call() {
+    let fixture = declared().await;
+    let waits = "
+        insert into job_step (job_id, name, tenant, started_at, due_at, check_at, subject_hash)
+        select n, 'w', '', now(), now(), now(), case n when 1 then -1 when 2 then 3 else 1 end
+        from generate_series(1, 1500) n;
+        select call_waits('{3, 1, 2, 3, 0, -1}')";
+    fixture.sql(waits).await;
+
+    let called = "select c.subject_hash::text from wait_call c order by c.subject_hash";
+    assert_eq!(fixture.texts(called).await, ["-1", "1", "3"]);
+}
