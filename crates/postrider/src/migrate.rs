@@ -305,11 +305,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 45;
+const FUNCTIONS_REVISION: i32 = 46;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x1673_d434_8a5b_e237;
+const FUNCTIONS_HASH: u64 = 0x0181_9c5c_844a_1707;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
