@@ -9,6 +9,8 @@ export const FETCH = 500;
 export const FETCHES = 2;
 
 export const connectionString = process.env.DATABASE_URL ?? "";
+/** Whether the system must run with its default settings, and not those for throughput. */
+export const usesDefaults = process.env.SETTINGS === "default";
 
 const WARM_UP_MS = 500;
 const INSERT_ORDER = { name: "order", text: "insert into orders (customer) values ($1)" };

@@ -1,14 +1,16 @@
 // pg-boss with notifications, and with workers that fetch batches without a pause.
 
 import { PgBoss } from "pg-boss";
-import { connectionString, FETCH, FETCHES, handle, serve } from "./adapter.mjs";
+import { connectionString, FETCH, FETCHES, handle, serve, usesDefaults } from "./adapter.mjs";
 
 const QUEUE = "orders";
 
-const boss = new PgBoss({ connectionString, useListenNotify: true });
+const boss = new PgBoss(
+  usesDefaults ? { connectionString } : { connectionString, useListenNotify: true },
+);
 boss.on("error", console.error);
 await boss.start();
-await boss.createQueue(QUEUE, { notify: true });
+await boss.createQueue(QUEUE, usesDefaults ? {} : { notify: true });
 
 const options = {
   localConcurrency: FETCHES,
@@ -28,5 +30,5 @@ await serve({
       QUEUE,
       orders.map((data) => ({ data })),
     ),
-  work: () => boss.work(QUEUE, options, async (jobs) => jobs.forEach(handle)),
+  work: () => boss.work(QUEUE, usesDefaults ? {} : options, async (jobs) => jobs.forEach(handle)),
 });

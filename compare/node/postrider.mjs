@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import pg from "pg";
 import { App, Worker } from "postrider-client";
-import { connectionString, FETCH, FETCHES, handle, serve } from "./adapter.mjs";
+import { connectionString, FETCH, FETCHES, handle, serve, usesDefaults } from "./adapter.mjs";
 
 const logger = { warn: console.warn, error: console.error };
 const app = new App({ logger });
@@ -20,11 +20,15 @@ async function pull() {
   const server = spawn(script, { stdio: ["pipe", "pipe", "inherit"] });
   const [line] = await once(createInterface(server.stdout), "line");
   const worker = new Worker({ url: JSON.parse(line).http_url, logger });
-  void worker.job(ship.name, handle, { concurrency: FETCH }).serve();
+  void worker.job(ship.name, handle, usesDefaults ? {} : { concurrency: FETCH }).serve();
+}
+
+function start() {
+  return app.start(usesDefaults ? {} : { concurrency: FETCHES * FETCH });
 }
 
 await serve({
   send: (client, order) => ship.enqueue(client, order),
   sendBatch: (orders) => ship.enqueueMany(pool, orders),
-  work: process.argv.includes("http") ? pull : () => app.start({ concurrency: FETCHES * FETCH }),
+  work: process.argv.includes("http") ? pull : start,
 });

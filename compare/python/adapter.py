@@ -24,6 +24,11 @@ Order = dict[str, Any]
 Connection = TypeVar("Connection")
 
 
+def tuned(**settings: int) -> dict[str, Any]:
+    """Return these settings for throughput, or none if the system must run with its defaults."""
+    return {} if os.environ.get("SETTINGS") == "default" else settings
+
+
 def order(number: int) -> Order:
     return {
         "id": number,

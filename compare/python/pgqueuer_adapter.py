@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 import asyncpg
-from adapter import FETCH, FETCHES, URL, Order, System
+from adapter import FETCH, FETCHES, URL, Order, System, tuned
 from pgqueuer import AsyncpgDriver, Job, Queries, QueueManager
 
 ENTRYPOINT = "ship"
@@ -39,7 +39,7 @@ class PgQueuer(System[Queries]):
         async def ship(job: Job) -> None:
             self.handle(json.loads(job.payload or "{}"))
 
-        await manager.run(batch_size=FETCH, max_concurrent_tasks=FETCHES * FETCH)
+        await manager.run(**tuned(batch_size=FETCH, max_concurrent_tasks=FETCHES * FETCH))
 
 
 PgQueuer().serve()

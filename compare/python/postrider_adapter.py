@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, TypeAlias
 
 import asyncpg
-from adapter import FETCH, FETCHES, STEPS, URL, Order, System, step_result
+from adapter import FETCH, FETCHES, STEPS, URL, Order, System, step_result, tuned
 from postrider_client import App, Job, Worker
 
 Connection: TypeAlias = "asyncpg.Connection[Any]"
@@ -62,12 +62,12 @@ class Postrider(System[Connection]):
             app.job("order.pack")(pack)
 
         if "http" not in sys.argv:
-            return await app.serve(concurrency=FETCHES * FETCH)
+            return await app.serve(**tuned(concurrency=FETCHES * FETCH))
         script = Path(__file__).parent.with_name("serve")
         server = await asyncio.create_subprocess_exec(script, stdin=PIPE, stdout=PIPE)
         assert server.stdout
         worker = Worker(json.loads(await server.stdout.readline())["http_url"])
-        worker.job(ship.name, concurrency=FETCH)(ship.function)
+        worker.job(ship.name, **tuned(concurrency=FETCH))(ship.function)
         return await worker.serve()
 
 

@@ -4,7 +4,7 @@ import json
 import logging
 
 import procrastinate
-from adapter import URL, Order, System
+from adapter import URL, Order, System, tuned
 from procrastinate.types import JSONDict
 from psycopg import AsyncConnection
 
@@ -44,7 +44,7 @@ class Procrastinate(System[AsyncConnection]):
         await deferrer.batch_defer_async(*jobs)
 
     async def work(self) -> None:
-        await app.run_worker_async(concurrency=24)
+        await app.run_worker_async(**tuned(concurrency=24))
 
 
 system = Procrastinate()

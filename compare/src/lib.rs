@@ -90,6 +90,16 @@ pub fn has_argument(name: &str) -> bool {
     std::env::args().any(|argument| argument == name)
 }
 
+/// Returns whether the system must run with its default settings, and not those for throughput.
+pub fn uses_defaults() -> bool {
+    std::env::var("SETTINGS").is_ok_and(|settings| settings == "default")
+}
+
+/// Returns how many loops fetch jobs for a system that has no worker of its own.
+pub fn fetch_loops() -> u16 {
+    if uses_defaults() { 1 } else { FETCHES }
+}
+
 /// Returns a name for each subscriber.
 ///
 /// # Errors

@@ -4,7 +4,7 @@ use anyhow::Result;
 use apalis::prelude::*;
 use apalis_postgres::queries::push_tasks;
 use apalis_postgres::{Config, PgTask, PostgresStorage};
-use postrider_compare::{FETCH, Order, POLL, System, handle, serve, spawn_worker};
+use postrider_compare::{FETCH, Order, POLL, System, handle, serve, spawn_worker, uses_defaults};
 use sqlx::{PgConnection, PgPool};
 
 const QUEUE: &str = "orders";
@@ -39,7 +39,15 @@ impl System for Apalis {
     }
 
     async fn work(&self) -> Result<()> {
-        let config = Config::default().queue(QUEUE).batch_size(FETCH.into());
+        let config = Config::default().queue(QUEUE);
+        if uses_defaults() {
+            let backend = PostgresStorage::new(&self.0).with_config(config);
+            let worker = WorkerBuilder::new("shipping").backend(backend).build(ship);
+            spawn_worker(async { Ok(worker.run().await?) });
+            return Ok(());
+        }
+
+        let config = config.batch_size(FETCH.into());
         let backend = PostgresStorage::new(&self.0)
             .with_config(config)
             .with_pubsub()

@@ -2,7 +2,9 @@
 
 use anyhow::Result;
 use awa::{Client, InsertOpts, JobArgs, JobResult, QueueConfig, QueueStorage, QueueStorageConfig};
-use postrider_compare::{FETCH, FETCHES, Order, POLL, System, handle, serve, spawn_worker};
+use postrider_compare::{
+    FETCH, FETCHES, Order, POLL, System, handle, serve, spawn_worker, uses_defaults,
+};
 use serde::{Deserialize, Serialize};
 use sqlx08::{PgConnection, PgPool};
 
@@ -30,7 +32,12 @@ impl System for Awa {
     }
 
     async fn open(url: &str) -> Result<Self> {
-        let pool = sqlx08::postgres::PgPoolOptions::new().max_connections(20).connect(url).await?;
+        let mut options = sqlx08::postgres::PgPoolOptions::new();
+        if !uses_defaults() {
+            options = options.max_connections(20);
+        }
+
+        let pool = options.connect(url).await?;
         Ok(Self { pool, storage: QueueStorage::new(QueueStorageConfig::default())? })
     }
 
@@ -47,14 +54,14 @@ impl System for Awa {
     }
 
     async fn work(&self) -> Result<()> {
-        let queue = QueueConfig {
+        let tuned = QueueConfig {
             max_workers: (FETCHES * FETCH).into(),
             claimers: FETCHES,
             poll_interval: POLL,
             ..QueueConfig::default()
         };
         let client = Client::builder(self.pool.clone())
-            .queue("default", queue)
+            .queue("default", if uses_defaults() { QueueConfig::default() } else { tuned })
             .register::<Ship, _, _>(|ship, _| async move {
                 handle(&ship.0);
                 Ok(JobResult::Completed)

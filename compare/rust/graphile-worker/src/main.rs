@@ -8,7 +8,9 @@ use graphile_worker::{
     IntoTaskHandlerResult, JobSpec, LocalQueueConfig, TaskHandler, WorkerContext, WorkerOptions,
     WorkerUtils,
 };
-use postrider_compare::{FETCH, FETCHES, Order, System, handle, serve, spawn_worker};
+use postrider_compare::{
+    FETCH, FETCHES, Order, System, handle, serve, spawn_worker, uses_defaults,
+};
 use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, PgPool};
 
@@ -56,17 +58,19 @@ impl System for Graphile {
     }
 
     async fn work(&self) -> Result<()> {
-        let options = WorkerOptions::default()
-            .pg_pool(self.pool.clone())
-            .schema(SCHEMA)
-            .concurrency(24)
-            .local_queue(
-                LocalQueueConfig::default()
-                    .with_size(FETCH.into())
-                    .with_queue_count(FETCHES.into()),
-            )
-            .complete_job_batch_delay(Duration::from_millis(5))
-            .define_job::<Ship>();
+        let mut options =
+            WorkerOptions::default().pg_pool(self.pool.clone()).schema(SCHEMA).define_job::<Ship>();
+        if !uses_defaults() {
+            options = options
+                .concurrency(24)
+                .local_queue(
+                    LocalQueueConfig::default()
+                        .with_size(FETCH.into())
+                        .with_queue_count(FETCHES.into()),
+                )
+                .complete_job_batch_delay(Duration::from_millis(5));
+        }
+
         let worker = options.init().await?;
         spawn_worker(async move { Ok(worker.run().await?) });
         Ok(())

@@ -6,7 +6,8 @@
 use anyhow::Result;
 use pgmq::PGMQueueExt;
 use postrider_compare::{
-    FETCH, FETCHES, Order, POLL, System, handle, has_argument, serve, spawn_worker, subscribers,
+    FETCH, Order, POLL, System, fetch_loops, handle, has_argument, serve, spawn_worker,
+    subscribers, uses_defaults,
 };
 use sqlx08::PgConnection;
 
@@ -21,9 +22,9 @@ struct Pgmq {
 async fn consume(client: PGMQueueExt, queue: String) -> Result<()> {
     let size = FETCH.into();
     let archives = has_argument("archive");
+    let poll = (!uses_defaults()).then_some(POLL);
     loop {
-        let read =
-            client.read_batch_with_poll::<Order>(&queue, LEASE_SECONDS, size, None, Some(POLL));
+        let read = client.read_batch_with_poll::<Order>(&queue, LEASE_SECONDS, size, None, poll);
         let messages = read.await?.unwrap_or_default();
         messages.iter().for_each(|message| handle(&message.message));
         let ids: Vec<i64> = messages.iter().map(|message| message.msg_id).collect();
@@ -79,7 +80,7 @@ impl System for Pgmq {
 
     async fn work(&self) -> Result<()> {
         for queue in &self.queues {
-            for _ in 0..FETCHES {
+            for _ in 0..fetch_loops() {
                 spawn_worker(consume(self.client.clone(), queue.clone()));
             }
         }

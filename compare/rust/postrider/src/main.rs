@@ -10,7 +10,7 @@ use postrider::{
 };
 use postrider_compare::{
     Connection, FETCH, FETCHES, Order, System, handle, has_argument, serve, spawn_worker,
-    subscribers,
+    subscribers, uses_defaults,
 };
 use sqlx::PgConnection;
 
@@ -34,7 +34,11 @@ impl Postrider {
     fn engine(&self) -> Result<EngineBuilder> {
         let subscribers = subscribers()?;
         let limit = usize::from(FETCHES * FETCH) * subscribers.len();
-        let mut engine = Engine::builder(Database::new(&self.url)?).queue("default", limit);
+        let mut engine = Engine::builder(Database::new(&self.url)?);
+        if !uses_defaults() {
+            engine = engine.queue("default", limit);
+        }
+
         if !self.uses_events {
             let handler = async |job: Job<Order>| handle(&job.arguments);
             return Ok(engine.handle(Kind::named(KIND)?, handler));

@@ -2,7 +2,9 @@
 //! recovery, and shows what the server itself can do.
 
 use anyhow::Result;
-use postrider_compare::{Connection, FETCH, FETCHES, Order, System, handle, serve, spawn_worker};
+use postrider_compare::{
+    Connection, FETCH, Order, System, fetch_loops, handle, serve, spawn_worker,
+};
 use sqlx::PgConnection;
 use sqlx::postgres::PgListener;
 
@@ -70,7 +72,7 @@ impl System for Sql {
     }
 
     async fn work(&self) -> Result<()> {
-        for _ in 0..FETCHES {
+        for _ in 0..fetch_loops() {
             let mut listener = PgListener::connect(&self.0).await?;
             listener.listen("job").await?;
             spawn_worker(consume(PgConnection::open(&self.0).await?, listener));
