@@ -1,7 +1,8 @@
 //! `cargo xtask compare`: builds and runs the comparison with other job queues in `compare/`.
 
-use crate::process::{cargo, command, run as run_command, run_and_read};
+use crate::process::{cargo, command, output, run as run_command, run_and_read};
 use crate::setup::{self, NODE_CLIENT, PYTHON, Purpose};
+use anyhow::ensure;
 use std::path::Path;
 use tokio::process::Command;
 
@@ -9,6 +10,7 @@ const TARGET: &str = "target/compare";
 const DRIVER: &str = "target/compare/release/compare";
 /// The Python peers have an environment of their own, so that they cannot clash with test tools.
 const PEERS_PYTHON: &str = "target/compare/python/bin/python";
+const GO_ADAPTER: &str = "compare/go";
 
 /// Builds and installs what the chosen systems need, and runs the comparison.
 ///
@@ -48,6 +50,7 @@ async fn prepare(needs: &[String]) -> anyhow::Result<()> {
         match need.as_str() {
             "python" => install_python_peers().await?,
             "node" => install_node_peers().await?,
+            "go" => build_go_adapter().await?,
             "node-client" => {
                 let build = ["run", "--silent", "--prefix", NODE_CLIENT, "build"];
                 run_command(command("npm", &build)).await?;
@@ -96,7 +99,44 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
     run_command(command(tool("biome"), &biome)).await?;
     run_command(command(tool("tsc"), &["--project", "compare/node"])).await?;
 
+    lint_go_adapter().await?;
+
     run_command(project("clippy", &["--all-targets", "--", "--deny", "warnings"])).await
+}
+
+/// Checks the Go adapter if a Go that can build it is installed. Debian 12's is too old.
+async fn lint_go_adapter() -> anyhow::Result<()> {
+    if !has_recent_go().await {
+        eprintln!("{GO_ADAPTER} is not checked, because that needs Go 1.26 or later");
+        return Ok(());
+    }
+
+    let unformatted = output(&mut command("gofmt", &["-l", GO_ADAPTER])).await?;
+    ensure!(unformatted.is_empty(), "run `gofmt -w` on {}", unformatted.trim());
+    run_command(go(&["vet", "."])).await
+}
+
+async fn build_go_adapter() -> anyhow::Result<()> {
+    ensure!(
+        has_recent_go().await,
+        "river needs Go 1.26 or later. Install it, or choose other systems with --systems"
+    );
+
+    let mut build = go(&["build", "-buildvcs=false", "-o"]);
+    build.arg(std::path::absolute(DRIVER)?.with_file_name("river-adapter"));
+    run_command(build).await
+}
+
+/// Returns whether Go is installed and accepts the version that the adapter's `go.mod` asks for.
+async fn has_recent_go() -> bool {
+    output(&mut go(&["list", "-m"])).await.is_ok()
+}
+
+/// Creates a command for the installed Go in the adapter's module.
+fn go(arguments: &[&str]) -> Command {
+    let mut go = command("go", arguments);
+    go.current_dir(GO_ADAPTER).env("GOTOOLCHAIN", "local").env("CGO_ENABLED", "0");
+    go
 }
 
 /// Installs the pinned peers from PyPI. Does nothing if they are installed.
