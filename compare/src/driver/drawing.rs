@@ -1,6 +1,7 @@
 //! Draws the results as SVG: a bar chart for each metric, with lines for the ranges.
 
-use crate::results::{Metric, Results};
+use crate::metric::Metric;
+use crate::results::Results;
 use crate::systems::Role;
 
 const CHART_WIDTH: usize = 440;
@@ -19,8 +20,8 @@ pub fn svg(results: &Results) -> String {
         "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 {width} {height}' \
          font-family='sans-serif' font-size='12' fill='#1f2328'>\n\
          <rect width='100%' height='100%' fill='white'/>\n\
-         <text x='10' y='20'>PostgreSQL {}. Bars are medians, lines are ranges, and an asterisk \
-         marks a run that the time limit cut short.</text>\n",
+         <text x='10' y='20'>PostgreSQL {}. Bars are medians, lines are ranges. An asterisk \
+         marks a run that was cut short, and a dagger one that fell behind.</text>\n",
         results.postgres
     );
     for (number, metric) in metrics.into_iter().enumerate() {

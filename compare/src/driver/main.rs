@@ -3,8 +3,12 @@
 mod adapter;
 mod cost;
 mod drawing;
+mod metric;
+mod processor;
+mod proxy;
 mod results;
 mod server;
+mod statements;
 mod systems;
 mod workloads;
 
@@ -17,7 +21,7 @@ use clap::builder::PossibleValuesParser;
 
 use results::Results;
 use server::Server;
-use systems::{SYSTEMS, System};
+use systems::{SYSTEMS, Settings, System};
 use workloads::{Size, Workload};
 
 /// Compares Postrider with other PostgreSQL job queues.
@@ -31,7 +35,7 @@ struct Options {
     systems: Vec<String>,
     /// The workloads to run
     #[arg(long, value_delimiter = ',')]
-    #[arg(default_value = "write,drain,stream,snapshot,latency,fanout,steps,children")]
+    #[arg(default_value = "write,drain,stream,snapshot,latency,everyday,fanout,steps,children")]
     workloads: Vec<Workload>,
     /// How often to run everything
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
@@ -45,6 +49,10 @@ struct Options {
     /// times with steps or children
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u64).range(1..=3600))]
     seconds: u64,
+    /// The length of each of the three phases of `everyday`. The worker rests for three quarters of
+    /// that before the idle phase
+    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    phase_seconds: u64,
     /// Where to write the table and the drawing
     #[arg(long, value_name = "DIRECTORY", default_value = "target/compare")]
     output: PathBuf,
@@ -105,6 +113,7 @@ async fn run(
     results: &mut Results,
 ) -> Result<()> {
     let size = Size { jobs: options.jobs, time: Duration::from_secs(options.seconds) };
+    let phase = Duration::from_secs(options.phase_seconds);
     let mut systems = Vec::new();
     for &system in chosen {
         if let Some(obstacle) = server.obstacle(system).await? {
@@ -114,7 +123,7 @@ async fn run(
             continue;
         }
         server
-            .install(system, 1)
+            .install(system, 1, Settings::Tuned)
             .await
             .with_context(|| format!("cannot install {}", system.name))?;
         systems.push(system);
@@ -125,7 +134,7 @@ async fn run(
         for workload in &options.workloads {
             for system in systems.iter().filter(|system| workload.suits(system)) {
                 let label = format!("round {round}, {workload:?}, {}", system.name);
-                match workload.run(system, server, size).await {
+                match workload.run(system, server, size, phase).await {
                     Ok(samples) => {
                         let texts: Vec<String> = samples.iter().map(ToString::to_string).collect();
                         eprintln!("{label}: {}", texts.join("; "));

@@ -1,84 +1,12 @@
 //! The samples of all rounds, and the tables of their medians and ranges.
 
-use std::fmt;
-
+use crate::metric::{Metric, Sample, Table, dagger, number};
 use crate::systems::{Fanout, Role, System};
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Metric {
-    WriteRatio,
-    WriteRate,
-    Batches,
-    Drain,
-    Stream,
-    Snapshot,
-    Steps,
-    Children,
-    LatencyP50,
-    LatencyP99,
-    // The fan-out, with its number of subscribers.
-    Deliveries(u32),
-    ServerTime(u32),
-    Wal(u32),
-    FurtherWal,
-}
-
-impl Metric {
-    pub fn title(self) -> String {
-        match self {
-            Self::WriteRatio => "write ÷ bare insert".to_owned(),
-            Self::WriteRate => "writes/s".to_owned(),
-            Self::Batches => "batches, jobs/s".to_owned(),
-            Self::Drain => "drain, jobs/s".to_owned(),
-            Self::Stream => "stream, jobs/s".to_owned(),
-            Self::Snapshot => "snapshot, jobs/s".to_owned(),
-            Self::Steps => "three steps, jobs/s".to_owned(),
-            Self::Children => "ten children, parents/s".to_owned(),
-            Self::LatencyP50 => "p50, ms".to_owned(),
-            Self::LatencyP99 => "p99, ms".to_owned(),
-            Self::Deliveries(subscribers) => format!("to {subscribers}, deliveries/s"),
-            Self::ServerTime(subscribers) => format!("to {subscribers}, server µs/event"),
-            Self::Wal(subscribers) => format!("to {subscribers}, WAL bytes/event"),
-            Self::FurtherWal => "further subscriber, WAL bytes/event".to_owned(),
-        }
-    }
-
-    pub fn is_latency(self) -> bool {
-        matches!(self, Self::LatencyP50 | Self::LatencyP99)
-    }
-
-    pub fn is_cost(self) -> bool {
-        matches!(self, Self::ServerTime(_) | Self::Wal(_) | Self::FurtherWal)
-    }
-
-    fn is_of_fanout(self) -> bool {
-        self.is_cost() || matches!(self, Self::Deliveries(_))
-    }
-
-    pub fn sample(self, value: f64) -> Sample {
-        Sample { metric: self, value, is_cut: false }
-    }
-}
-
-#[derive(Debug, Clone, Copy)]
-pub struct Sample {
-    metric: Metric,
-    value: f64,
-    /// The time limit ended the run early.
-    is_cut: bool,
-}
-
-impl Sample {
-    pub fn cut(self, is_cut: bool) -> Self {
-        Self { is_cut, ..self }
-    }
-}
-
-impl fmt::Display for Sample {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.metric.title(), number(self.value))
-    }
-}
+/// The peer that the everyday cost of each variant of Postrider is measured against.
+const EVERYDAY_PEER: &str = "graphile-worker-node";
+/// The peers that the speed of Postrider for Rust is measured against one by one.
+const SPEED_PEERS: [&str; 2] = ["pgmq", "river"];
 
 /// The rounds of one metric and system.
 pub struct Summary {
@@ -86,12 +14,13 @@ pub struct Summary {
     pub min: f64,
     pub max: f64,
     is_cut: bool,
+    is_behind: bool,
 }
 
 impl Summary {
-    /// Returns the median, with an asterisk if a run was cut short.
+    /// Returns the median, with an asterisk if a run was cut short, or a dagger if one fell behind.
     pub fn label(&self) -> String {
-        number(self.median) + if self.is_cut { "*" } else { "" }
+        number(self.median) + if self.is_cut { "*" } else { "" } + dagger(self.is_behind)
     }
 }
 
@@ -140,15 +69,17 @@ impl Results {
         ranking
     }
 
-    /// Returns the report, in which the fan-out has a table of its own.
+    /// Returns the report, in which the fan-out and each everyday load have tables of their own.
     pub fn markdown(&self) -> String {
-        let (fanout, others): (Vec<_>, Vec<_>) =
-            self.metrics().into_iter().partition(|metric| metric.is_of_fanout());
         let mut text = format!("PostgreSQL {}\n\n", self.postgres);
-        for metrics in [others, fanout].iter().filter(|metrics| !metrics.is_empty()) {
+        for metrics in self.metrics().chunk_by(|a, b| a.table() == b.table()) {
             text += &format!("{}\n", self.table(metrics));
         }
+
         text += "Medians and ranges. An asterisk means that the time limit cut a run short.\n";
+        if self.systems.iter().flat_map(|(_, samples)| samples).any(|sample| sample.is_behind) {
+            text += "A dagger means that a system did not keep up at its default settings.\n";
+        }
         self.notes.iter().fold(text, |text, note| text + note + "\n")
     }
 
@@ -164,7 +95,7 @@ impl Results {
         }
         for (system, samples) in systems {
             if system.role == Role::Postrider {
-                for (title, peers) in self.peer_groups(system) {
+                for (title, peers) in self.peer_groups(system, metrics[0].table()) {
                     let ratios = metrics.iter().map(|metric| self.ratio(samples, *metric, &peers));
                     text += &row(&format!("{} ÷ {title}", system.name), "", ratios);
                 }
@@ -174,13 +105,17 @@ impl Results {
     }
 
     /// Returns the title and the members of each group of peers that `ours` is measured against.
-    fn peer_groups(&self, ours: &System) -> Vec<(String, Vec<&'static str>)> {
+    fn peer_groups(&self, ours: &System, table: Table) -> Vec<(String, Vec<&'static str>)> {
         let group = |title: &str, is_member: &dyn Fn(&System) -> bool| {
             let systems = self.systems.iter().map(|(system, _)| *system);
             let peers = systems.filter(|system| system.role == Role::Peer && is_member(system));
             (title.to_owned(), peers.map(|peer| peer.name).collect::<Vec<_>>())
         };
+
         let mut groups = match ours.language() {
+            _ if matches!(table, Table::Everyday(_)) => {
+                vec![group("best peer with a history", &|peer| peer.keeps_history)]
+            }
             Some(name) => {
                 vec![group(&format!("best {name} peer"), &|peer| peer.language() == Some(name))]
             }
@@ -190,11 +125,9 @@ impl Results {
             ],
         };
         groups.dedup_by(|(_, a), (_, b)| a == b);
-        // Systems that do the same kind of fan-out are also compared one by one.
-        if ours.fanout == Fanout::Deliveries {
-            let (_, alike) = group("", &|peer| peer.fanout == ours.fanout);
-            groups.extend(alike.into_iter().map(|name| (name.to_owned(), vec![name])));
-        }
+
+        let (_, single) = group("", &|peer| has_own_ratio(ours, peer, table));
+        groups.extend(single.into_iter().map(|name| (name.to_owned(), vec![name])));
         groups.retain(|(_, peers)| !peers.is_empty());
         groups
     }
@@ -202,12 +135,24 @@ impl Results {
     fn ratio(&self, samples: &[Sample], metric: Metric, peers: &[&str]) -> String {
         let best = self.ranking(metric).into_iter().find(|(peer, _)| peers.contains(&peer.name));
         match (summarize(samples, metric), best) {
-            // A cost below one byte or microsecond is noise.
-            (Some(ours), Some((_, best))) if !metric.is_cost() || best.median >= 1.0 => {
-                format!("{:.2}", ours.median / best.median)
+            (Some(ours), Some((_, best))) if !metric.is_noise(best.median) => {
+                let mark = dagger(ours.is_behind || best.is_behind);
+                format!("{:.2}{mark}", ours.median / best.median)
             }
             _ => "–".to_owned(),
         }
+    }
+}
+
+/// Returns whether a table has a row for the ratio of `ours` to this one peer.
+fn has_own_ratio(ours: &System, peer: &System, table: Table) -> bool {
+    let fan_out_alike = ours.fanout == Fanout::Deliveries && peer.fanout == ours.fanout;
+    match table {
+        Table::Speed => {
+            fan_out_alike || (ours.language().is_none() && SPEED_PEERS.contains(&peer.name))
+        }
+        Table::Fanout => fan_out_alike,
+        Table::Everyday(_) => peer.name == EVERYDAY_PEER,
     }
 }
 
@@ -218,6 +163,7 @@ fn summarize(samples: &[Sample], metric: Metric) -> Option<Summary> {
         median: quantile(&values, 0.5),
         min: quantile(&values, 0.0),
         max: quantile(&values, 1.0),
+        is_behind: samples.clone().any(|sample| sample.is_behind),
         is_cut: samples.into_iter().any(|sample| sample.is_cut),
     })
 }
@@ -246,19 +192,10 @@ pub fn quantile(values: &[f64], share: f64) -> f64 {
     below + (above - below) * place.fract()
 }
 
-/// Rounds to two or three digits, since the noise is larger than that.
-fn number(value: f64) -> String {
-    match value {
-        ..0.995 => format!("{value:.2}"),
-        ..9.95 => format!("{value:.1}"),
-        ..999.5 => format!("{value:.0}"),
-        _ => format!("{:.1}k", value / 1000.0),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::metric::{Load, Usage};
     use crate::systems::SYSTEMS;
 
     fn results(metric: Metric, systems: &[(&str, &[f64])]) -> Results {
@@ -304,6 +241,40 @@ mod tests {
             [("postrider-python", &[4.0]), ("pgqueuer", &[2.0]), ("pg-boss", &[8.0])];
         let text = results(Metric::Drain, &systems).markdown();
         assert!(text.contains("÷ best Python peer |  | 2.00 |"), "{text}");
+    }
+
+    #[test]
+    fn an_everyday_cost_is_measured_against_graphile_worker_and_the_best_peer_with_a_history() {
+        let systems: [(&str, &[f64]); 5] = [
+            ("postrider-python", &[2.0]),
+            (EVERYDAY_PEER, &[0.5]),
+            ("river", &[4.0]),
+            ("pgqueuer", &[8.0]),
+            ("sql", &[1.0]),
+        ];
+        let text = results(Metric::Everyday(Load::Idle, Usage::Statements), &systems).markdown();
+        for ratio in ["÷ graphile-worker-node |  | 4.00 |", "with a history |  | 0.50 |"] {
+            assert!(text.contains(ratio), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_peer_that_fell_behind_is_marked_and_so_is_the_ratio_to_it() {
+        let metric = Metric::Everyday(Load::JobsPerSecond(20), Usage::ServerTime);
+        let mut results = results(metric, &[("pg-boss", &[8.0]), ("postrider-jobs", &[2.0])]);
+        results.add(results.systems[0].0, vec![metric.sample(8.0).behind(true)]);
+
+        let text = results.markdown();
+        for part in ["| pg-boss | yes | 8.0† |", "| 0.25† |", "A dagger"] {
+            assert!(text.contains(part), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_drain_is_also_measured_against_river() {
+        let systems: [(&str, &[f64]); 2] = [("postrider-jobs", &[6.0]), ("river", &[4.0])];
+        let text = results(Metric::Drain, &systems).markdown();
+        assert!(text.contains("÷ river |  | 1.50 |"), "{text}");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The private server, with a template database for each system and number of subscribers.
+//! The private server, with a template database for each way in which a system is set up.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use postrider_embedded::{PrivateServer, ServerOptions};
 use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::timeout;
 
-use crate::systems::{Database, System};
+use crate::systems::{Database, Settings, System};
 
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -36,6 +36,10 @@ impl Server {
         self.server.version().to_string()
     }
 
+    pub fn port(&self) -> u16 {
+        self.server.port()
+    }
+
     pub fn pid(&self) -> Result<u32> {
         self.server.pid().context("the server has stopped")
     }
@@ -55,12 +59,18 @@ impl Server {
     }
 
     /// Creates the system's template database unless it exists, and returns its name.
-    pub async fn install(&mut self, system: &System, subscribers: u32) -> Result<String> {
-        let name = format!("{}-{subscribers}", system.name);
+    pub async fn install(
+        &mut self,
+        system: &System,
+        subscribers: u32,
+        settings: Settings,
+    ) -> Result<String> {
+        let name = format!("{}-{subscribers}-{}", system.name, settings.name());
         if self.templates.contains(&name) {
             return Ok(name);
         }
-        let database = self.replace(&name, "template1", subscribers).await?;
+        let database =
+            Database { url: self.replace(&name, "template1").await?, subscribers, settings };
         PgConnection::open(&database.url).await?.run(APPLICATION_TABLES).await?;
         let mut install = system.command(&database)?;
         let status = timeout(INSTALL_TIMEOUT, install.arg("install").status()).await??;
@@ -70,9 +80,15 @@ impl Server {
     }
 
     /// Replaces the previous run's database with a copy of the system's template.
-    pub async fn fresh_database(&mut self, system: &System, subscribers: u32) -> Result<Database> {
-        let template = self.install(system, subscribers).await?;
-        let database = self.replace("run", &template, subscribers).await?;
+    pub async fn fresh_database(
+        &mut self,
+        system: &System,
+        subscribers: u32,
+        settings: Settings,
+    ) -> Result<Database> {
+        let template = self.install(system, subscribers, settings).await?;
+        let database =
+            Database { url: self.replace("run", &template).await?, subscribers, settings };
         self.execute("checkpoint".to_owned()).await?;
         Ok(database)
     }
@@ -87,10 +103,11 @@ impl Server {
         Ok(self.server.stop().await?)
     }
 
-    async fn replace(&mut self, name: &str, template: &str, subscribers: u32) -> Result<Database> {
+    /// Creates a database anew, and returns its URL.
+    async fn replace(&mut self, name: &str, template: &str) -> Result<String> {
         self.execute(format!("drop database if exists \"{name}\" with (force)")).await?;
         self.execute(format!("create database \"{name}\" template \"{template}\"")).await?;
-        Ok(Database { url: self.url(name), subscribers })
+        Ok(self.url(name))
     }
 
     async fn execute(&mut self, sql: String) -> Result<()> {

@@ -31,6 +31,8 @@ enum Program {
     Rust(&'static str, &'static [&'static str]),
     Node(&'static str, &'static [&'static str]),
     Python(&'static str, &'static [&'static str]),
+    /// The program that is built from `go`.
+    Go(&'static str),
 }
 
 #[derive(Debug)]
@@ -46,11 +48,30 @@ pub struct System {
     pub unfinished: Option<&'static str>,
 }
 
+/// How an adapter configures its system.
+#[derive(Debug, Clone, Copy)]
+pub enum Settings {
+    /// As the system advises for throughput.
+    Tuned,
+    Default,
+}
+
+impl Settings {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Tuned => "tuned",
+            Self::Default => "default",
+        }
+    }
+}
+
 /// The database of an adapter.
+#[derive(Clone)]
 pub struct Database {
     pub url: String,
     /// The subscribers that the system itself knows of.
     pub subscribers: u32,
+    pub settings: Settings,
 }
 
 const POSTRIDER_UNFINISHED: &str =
@@ -79,7 +100,7 @@ const PGQ_UNFINISHED: &str = "
       offset 0) events";
 const GRAPHILE_UNFINISHED: &str = "select 1 from graphile_worker._private_jobs";
 
-pub const SYSTEMS: [&System; 20] = [
+pub const SYSTEMS: [&System; 22] = [
     &System {
         name: "postrider-batched",
         role: Role::Postrider,
@@ -194,6 +215,22 @@ pub const SYSTEMS: [&System; 20] = [
         unfinished: Some("select 1 from apalis.jobs where status <> 'Done'"),
     },
     &System {
+        name: "river",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Jobs,
+        program: Program::Go("river-adapter"),
+        unfinished: Some("select 1 from river_job where state <> 'completed'"),
+    },
+    &System {
+        name: "bullmq",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Jobs,
+        program: Program::Node("bullmq.mjs", &[]),
+        unfinished: Some("select 1 from bullmq.job where state <> 'completed'"),
+    },
+    &System {
         name: "pg-boss",
         role: Role::Peer,
         keeps_history: true,
@@ -250,6 +287,7 @@ impl System {
             Program::Rust(..) => None,
             Program::Node(..) => Some("Node"),
             Program::Python(..) => Some("Python"),
+            Program::Go(_) => Some("Go"),
         }
     }
 
@@ -292,6 +330,7 @@ impl System {
             (Program::Node(..), _) => vec!["node"],
             (Program::Python(..), Role::Postrider) => vec!["python", "program"],
             (Program::Python(..), _) => vec!["python"],
+            (Program::Go(_), _) => vec!["go"],
         }
     }
 
@@ -317,7 +356,7 @@ impl System {
     pub fn command(&self, database: &Database) -> Result<Command> {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let mut command = match self.program {
-            Program::Rust(name, _) => {
+            Program::Rust(name, _) | Program::Go(name) => {
                 let driver = std::env::current_exe().context("cannot find the adapters")?;
                 Command::new(driver.with_file_name(name))
             }
@@ -326,6 +365,7 @@ impl System {
         };
         match self.program {
             Program::Rust(_, arguments) => command.args(arguments),
+            Program::Go(_) => &mut command,
             Program::Node(file, arguments) => {
                 command.arg(root.join("node").join(file)).args(arguments)
             }
@@ -338,6 +378,7 @@ impl System {
         let package = package.unwrap_or_else(|| root.join("../clients/python/src").into());
         command.env("PYTHONPATH", package);
         command.env("SUBSCRIBERS", database.subscribers.to_string());
+        command.env("SETTINGS", database.settings.name());
         command.env("DATABASE_URL", &database.url).kill_on_drop(true);
         Ok(command)
     }

@@ -1,5 +1,7 @@
 //! The workloads. All timing but that of `write` is done here, so it is the same for every system.
 
+mod everyday;
+
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -8,10 +10,11 @@ use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::sleep;
 
 use crate::adapter::Adapter;
-use crate::cost::Cost;
-use crate::results::{Metric, Sample, quantile};
+use crate::cost::{Cost, Totals};
+use crate::metric::{Metric, Sample};
+use crate::results::quantile;
 use crate::server::Server;
-use crate::systems::{Database, Fanout, Role, System};
+use crate::systems::{Database, Fanout, Role, Settings, System};
 
 const BATCH: u32 = 1000;
 const WRITERS: u32 = 16;
@@ -46,6 +49,8 @@ pub enum Workload {
     Snapshot,
     /// From commit to handler, with an idle worker
     Latency,
+    /// The cost of a worker with default settings: idle, and with 20 and 200 single jobs a second
+    Everyday,
     /// Events for one subscriber and for ten, with their WAL and processor time
     Fanout,
     /// A drain of jobs with three stored steps
@@ -98,34 +103,43 @@ impl Workload {
         system: &System,
         server: &mut Server,
         size: Size,
+        phase: Duration,
     ) -> Result<Vec<Sample>> {
         // Autovacuum would add its cost to some runs by chance, and change their plans.
-        server.set_autovacuum(!matches!(self, Self::Fanout)).await?;
-        let run = Run::start(system, server, 1).await?;
+        server.set_autovacuum(!matches!(self, Self::Fanout | Self::Everyday)).await?;
+        let settings =
+            if matches!(self, Self::Everyday) { Settings::Default } else { Settings::Tuned };
+        let run = Run::start(system, server, 1, settings).await?;
+
         match self {
             Self::Write => run.write().await,
             Self::Drain => run.drain(size).await,
             Self::Stream => run.stream(size).await,
             Self::Snapshot => run.snapshot(Size { jobs: 2 * size.jobs, time: 2 * size.time }).await,
             Self::Latency => run.latency().await,
+            Self::Everyday => everyday::measure(run, server.port(), phase).await,
             Self::Steps => run.steps(Size { jobs: size.jobs / 10, time: 10 * size.time }).await,
             Self::Children => {
                 run.children(Size { jobs: size.jobs / 10 / CHILDREN, time: 10 * size.time }).await
             }
             Self::Fanout => {
                 let one = run.fan_out(size).await?;
-                let many =
-                    Run::start(system, server, MANY_SUBSCRIBERS).await?.fan_out(size).await?;
-                Ok(fanout_samples(one, many))
+                let many = Run::start(system, server, MANY_SUBSCRIBERS, settings).await?;
+                Ok(fanout_samples(one, many.fan_out(size).await?))
             }
         }
     }
 }
 
 impl<'a> Run<'a> {
-    async fn start(system: &'a System, server: &mut Server, subscribers: u32) -> Result<Self> {
+    async fn start(
+        system: &'a System,
+        server: &mut Server,
+        subscribers: u32,
+        settings: Settings,
+    ) -> Result<Self> {
         let known = if system.fanout == Fanout::Jobs { 1 } else { subscribers };
-        let database = server.fresh_database(system, known).await?;
+        let database = server.fresh_database(system, known, settings).await?;
         let producer = Adapter::start(system, &database).await?;
         let mut observer = PgConnection::open(&database.url).await?;
         observer.run(OBSERVER_SETTINGS).await?;
@@ -211,7 +225,7 @@ impl<'a> Run<'a> {
         let mut worker = self.worker().await?;
         sleep(WORKER_START).await;
         let wanted = f64::from(size.jobs * self.subscribers);
-        let before = Cost::total(self.postmaster, &mut self.observer).await?;
+        let before = Totals::read(self.postmaster, &mut self.observer).await?;
         let start = Instant::now();
         let mut sent = 0.0;
         let mut history = Progress::new();
@@ -224,9 +238,9 @@ impl<'a> Run<'a> {
             }
         }
         let (finished, per_second) = self.finish(&mut worker, sent, start, 4 * size.time).await?;
-        let after = Cost::total(self.postmaster, &mut self.observer).await?;
+        let after = Totals::read(self.postmaster, &mut self.observer).await?;
         let events = sent / f64::from(self.subscribers);
-        let cost = (finished >= sent).then(|| after.for_each(events, before));
+        let cost = (finished >= sent).then(|| after.since(&before).for_each(events));
         Ok(Delivered { per_second, is_cut: finished < wanted, cost })
     }
 
