@@ -37,11 +37,10 @@ from ._verdict import answer_line
 M = TypeVar("M", Job, Delivery)
 
 READ_BYTES = 256 * 1024
-# A reply that this many later requests have overtaken shows a backlog. Unless it has just read
-# `GATHER_BYTES`, the reader then pauses for a small part of the seconds that each request takes.
+# A reply that this many later requests have overtaken shows a backlog. The reader then pauses for
+# `GATHER_FOR` seconds, unless it has just read `GATHER_BYTES`.
 BACKLOG_MIN = 200
-PAUSE_PER_REQUEST = 0.000_005
-PAUSE_MAX = 0.005
+GATHER_FOR = 0.002
 GATHER_BYTES = 8 * 1024
 # The seconds that handlers get to end after the engine was killed.
 CLEANUP = 5
@@ -200,9 +199,8 @@ class Session:
         self._replies.clear()
 
         self._latest_call = max(self._latest_call, *calls)
-        backlog = self._latest_call - min(calls)
-        if may_pause and backlog >= BACKLOG_MIN:
-            time.sleep(min(backlog * PAUSE_PER_REQUEST, PAUSE_MAX))
+        if may_pause and self._latest_call - min(calls) >= BACKLOG_MIN:
+            time.sleep(GATHER_FOR)
 
     def _parse(self, line: bytes) -> Any:
         try:
