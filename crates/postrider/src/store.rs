@@ -65,6 +65,7 @@ mod moved;
 mod owed;
 mod periodic;
 mod pipeline;
+mod pool_demand;
 mod pool_limit;
 mod privileges;
 mod pull;
@@ -263,11 +264,6 @@ impl Store {
         size
     }
 
-    /// Closes connections that have been idle for `time`.
-    pub(crate) fn drop_unused(&self, time: Duration) {
-        self.source.pool.retain(|_, metrics| metrics.last_used() < time);
-    }
-
     /// Checks out a connection with the settings that the statements rely on.
     pub(crate) fn connection(&self) -> BoxFuture<'_, Result<PooledConnection, Error>> {
         Box::pin(self.check_out())
@@ -279,12 +275,14 @@ impl Store {
         let permit = OptionFuture::from(source.limit.as_ref().map(PoolLimit::acquire)).await;
         let permit = permit.transpose().map_err(|error| self.checkout_error(error))?;
 
+        source.demand.wait_for_turn().await;
         let object = loop {
             let result = source.pool.get().await;
             if !matches!(&result, Err(error) if is_full(error)) || !queue.again().await {
                 break result.map_err(|error| self.checkout_error(error))?;
             }
         };
+        source.demand.note_checkout();
 
         let is_new = Object::metrics(&object).recycle_count == 0;
         let is_shared = self.mode != StatementMode::Prepared;

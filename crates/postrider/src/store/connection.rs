@@ -24,6 +24,7 @@ use tokio_postgres::{CancelToken, Client, GenericClient, Statement};
 
 use super::COMMIT;
 use super::guard::Guard;
+use super::pool_demand::PoolDemand;
 use super::pool_limit::PoolLimit;
 use crate::connect::{self, Object, Pool, Settings};
 use crate::record::call_on;
@@ -39,6 +40,7 @@ const PRESENT_UNTIL_DROP: &str = "the connection is present until drop";
 pub(super) struct ConnectionPool {
     pub(super) database: Database,
     pub(super) pool: Pool,
+    pub(super) demand: Arc<PoolDemand>,
     /// `None` outside a fleet.
     pub(super) limit: Option<PoolLimit>,
     /// The pool's generation, incremented whenever all connections are discarded.
@@ -166,6 +168,9 @@ impl Drop for PooledConnection {
         {
             drop(Object::take(object));
         }
+
+        drop(self.object.take());
+        self.checkout.source.demand.note_return();
     }
 }
 
@@ -237,7 +242,8 @@ impl ConnectionPool {
         let pool = database.pool()?;
         let database = database.clone();
         let limit = FleetDatabase::of(&database).map(|_| PoolLimit::new(database.pool_size_max()));
-        Ok(Self { database, pool, limit, generation: AtomicUsize::new(0) })
+        let demand = PoolDemand::new(pool.clone());
+        Ok(Self { database, pool, demand, limit, generation: AtomicUsize::new(0) })
     }
 
     /// Discards idle connections now, and the others when they are returned.

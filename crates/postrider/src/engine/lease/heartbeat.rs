@@ -70,8 +70,6 @@ impl Heartbeat {
                     Ok(Some(renewed)) => {
                         renewed_at = renewed_at.max(sent_at);
                         self.renewed(renewed, renewed_at.elapsed() < lease);
-                        // The second connection is needed only while the first is unresponsive.
-                        self.store.drop_unused(every * 2);
                     }
                     Ok(None) => {
                         tracing::warn!("the session was expired; opening a new session");
