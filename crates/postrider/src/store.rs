@@ -101,7 +101,7 @@ use futures_util::future::{BoxFuture, OptionFuture};
 use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::{GenericClient as _, Row};
 
-pub(crate) use alert_causes::{CONCERNS_MAX, Examined};
+pub(crate) use alert_causes::{AlertSurvey, CONCERNS_MAX, Examined};
 use connection::ConnectionPool;
 pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]
@@ -136,6 +136,7 @@ use pool_limit::PoolLimit;
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
 pub(crate) use pull::{PullOpening, Pullable, RetryState, WorkerLease};
+pub(crate) use sample::AfterSample;
 pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
 pub(crate) use tally::CountedAttempt;

@@ -1,6 +1,7 @@
 //! What needs attention: the one evaluation behind the overview, lists, alerts and the doctor.
 //!
-//! It reads the current state, so it needs no running engine. Every query is bounded.
+//! It reads the current state, so it needs no running engine. Every query is bounded, and runs
+//! only if a survey shows that it could find something.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use crate::model::count::{COUNT_MAX, Count};
 use crate::model::group::Stalls;
 use crate::model::source::WebhookSource;
 use crate::model::watch::{WatchReport, WatchState};
-use crate::store::{Backlog, CONCERNS_MAX, Examined, OldSnapshot, Outage, Store};
+use crate::store::{AlertSurvey, Backlog, CONCERNS_MAX, Examined, OldSnapshot, Outage, Store};
 
 /// How long a sink may be unreachable before an alert is raised.
 const OUTAGE_MAX_MS: i64 = 5 * 60 * 1_000;
@@ -40,9 +41,9 @@ impl Admin {
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn subscription_attention(&self, name: Option<&str>) -> Result<Attention, Error> {
-        let limits = self.store.alert_limits().await?;
+        let survey = self.store.alert_survey().await?;
         let examined = Examined { name, each_max: COUNT_MAX };
-        self.with_alerts(of_subscriptions(&self.store, examined, &limits).await?).await
+        self.with_alerts(of_subscriptions(&self.store, examined, &survey).await?).await
     }
 
     /// Adds to each concern when its alert was raised.
@@ -64,17 +65,20 @@ pub(crate) fn examine<'a>(
     backlog: &'a Backlog,
 ) -> BoxFuture<'a, Result<Attention, Error>> {
     Box::pin(async move {
-        let limits = store.alert_limits().await?;
-        let mut attention = of_subscriptions(store, Examined::SUMMARY, &limits).await?;
+        let survey = store.alert_survey().await?;
+        let limits = &survey.limits;
+        let mut attention = of_subscriptions(store, Examined::SUMMARY, &survey).await?;
 
         let concerns = &mut attention.items;
-        concerns.extend(of_backlog(backlog, &limits));
-        concerns.extend(of_features(store, &limits).await?);
-        concerns.extend(store.stalled_adoptions().await?);
-        concerns.extend(store.endpoint_concerns(None).await?);
-        concerns.extend(of_old_snapshots(&store.horizon_holders().await?, &limits));
-        concerns.extend(of_notification_queue(store.notification_queue_usage().await?, &limits));
-        concerns.extend(of_pinned(store.pinned().await?, &limits));
+        concerns.extend(of_backlog(backlog, limits));
+        concerns.extend(of_features(store, &survey).await?);
+        concerns.extend(of_notification_queue(survey.notification_queue_usage, limits));
+        if survey.snapshots {
+            concerns.extend(of_old_snapshots(&store.horizon_holders().await?, limits));
+        }
+        if survey.pinned {
+            concerns.extend(of_pinned(store.pinned().await?, limits));
+        }
 
         concerns.sort_by_key(|concern| concern.kind.rank());
         Ok(attention)
@@ -85,50 +89,62 @@ pub(crate) fn examine<'a>(
 async fn of_subscriptions(
     store: &Store,
     examined: Examined<'_>,
-    limits: &AlertLimits,
+    survey: &AlertSurvey,
 ) -> Result<Attention, Error> {
-    let items = store.stalled(examined, i64::from(limits.owed_age_max_s) * 1_000).await?;
-    let mut attention = Attention { items, ..Attention::default() };
+    let AlertLimits { owed_age_max_s, discarded_max, .. } = survey.limits;
+    let mut attention = Attention::default();
 
-    for (concern, discards) in store.discarded(examined).await? {
-        attention.discards.insert(concern.about.clone(), discards);
-        attention.items.extend(exceeds(discards.jobs, limits.discarded_max).then_some(concern));
+    if survey.stalls {
+        attention.items = store.stalled(examined, i64::from(owed_age_max_s) * 1_000).await?;
+    }
+    if survey.discards {
+        for (concern, discards) in store.discarded(examined).await? {
+            attention.discards.insert(concern.about.clone(), discards);
+            attention.items.extend(exceeds(discards.jobs, discarded_max).then_some(concern));
+        }
+    }
+    if survey.sinks {
+        attention.items.extend(of_outages(&store.outages(examined).await?));
     }
 
-    attention.items.extend(of_outages(&store.outages(examined).await?));
     attention.items.sort_by_key(|concern| concern.kind.rank());
     Ok(attention)
 }
 
-/// Finds the concerns about optional features. Unused ones are skipped, because their statements
-/// take long to plan even if there is nothing to read.
-async fn of_features(store: &Store, limits: &AlertLimits) -> Result<Vec<Concern>, Error> {
-    let in_use = store.features_in_use().await?;
+/// Finds the concerns about optional features.
+async fn of_features(store: &Store, survey: &AlertSurvey) -> Result<Vec<Concern>, Error> {
+    let limits = &survey.limits;
     let mut concerns = Vec::new();
 
-    if in_use.backlog_limits {
+    if survey.backlog_limits {
         concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
     }
-    if in_use.erasures {
+    if survey.erasures {
         concerns.extend(store.stalled_erasures().await?);
     }
-    if in_use.moves {
+    if survey.moves {
         concerns.extend(store.unfinished_move(i64::from(limits.owed_age_max_s) * 1_000).await?);
     }
-    if in_use.sources {
+    if survey.sources {
         let sources = store.sources(None).await?;
         concerns.extend(sources.iter().filter_map(of_source).take(CONCERNS_MAX as usize));
     }
-    if in_use.waits {
+    if survey.waits {
         concerns.extend(of_stalls(&store.stalls(false).await?));
     }
-    if in_use.fleet {
+    if survey.fleet {
         concerns.extend(super::fleet::concerns(&store.fleet_overview().await?));
     }
-    if in_use.watches {
+    if survey.watches {
         let watches = store.watches().await?;
         concerns.extend(of_watches(&watches));
         concerns.extend(watches.iter().filter_map(of_snapshot).take(CONCERNS_MAX as usize));
+    }
+    if survey.adoptions {
+        concerns.extend(store.stalled_adoptions().await?);
+    }
+    if survey.endpoints {
+        concerns.extend(store.endpoint_concerns(None).await?);
     }
 
     Ok(concerns)

@@ -26,15 +26,7 @@ pub(crate) struct Transition {
 impl Store {
     /// The alert thresholds.
     pub(crate) async fn alert_limits(&self) -> Result<AlertLimits, Error> {
-        let row = self.only_row(sql::AlertLimits).await?;
-        Ok(AlertLimits {
-            owed_max: row.try_get("alert_owed_max")?,
-            owed_age_max_s: row.try_get("alert_owed_age_max_s")?,
-            discarded_max: row.try_get("alert_discarded_max")?,
-            held_max_s: row.try_get("alert_held_max_s")?,
-            notifications_max_percent: row.try_get("alert_notifications_max_percent")?,
-            pinned_max: row.try_get("alert_pinned_max")?,
-        })
+        limits(&self.only_row(sql::AlertLimits).await?)
     }
 
     /// Sets the alert thresholds.
@@ -126,6 +118,17 @@ impl Store {
         let query = sql::AlertPage { includes_cleared: &cleared, before: &before, limit: &limit };
         self.query(query).await?.iter().map(alert).collect()
     }
+}
+
+pub(super) fn limits(row: &tokio_postgres::Row) -> Result<AlertLimits, Error> {
+    Ok(AlertLimits {
+        owed_max: row.try_get("alert_owed_max")?,
+        owed_age_max_s: row.try_get("alert_owed_age_max_s")?,
+        discarded_max: row.try_get("alert_discarded_max")?,
+        held_max_s: row.try_get("alert_held_max_s")?,
+        notifications_max_percent: row.try_get("alert_notifications_max_percent")?,
+        pinned_max: row.try_get("alert_pinned_max")?,
+    })
 }
 
 fn alert(row: &tokio_postgres::Row) -> Result<Alert, Error> {

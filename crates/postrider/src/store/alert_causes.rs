@@ -5,6 +5,7 @@ use tokio_postgres::Row;
 
 use super::Store;
 use crate::Error;
+use crate::model::alert::AlertLimits;
 use crate::model::attention::{Concern, ConcernKind, Discards};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::sql;
@@ -28,28 +29,47 @@ impl Examined<'_> {
     pub(crate) const SUMMARY: Self = Self { name: None, each_max: CONCERNS_MAX as i64 };
 }
 
-/// For each optional feature, whether it has any object that could need attention.
-pub(crate) struct FeaturesInUse {
+/// The thresholds of alerts, and for each place whether anything there could need attention.
+pub(crate) struct AlertSurvey {
+    pub(crate) limits: AlertLimits,
+    /// The used part of the server's notification queue, from 0 to 1.
+    pub(crate) notification_queue_usage: f64,
+    pub(crate) stalls: bool,
+    pub(crate) discards: bool,
+    pub(crate) sinks: bool,
+    pub(crate) adoptions: bool,
     pub(crate) backlog_limits: bool,
+    pub(crate) endpoints: bool,
     pub(crate) erasures: bool,
     pub(crate) fleet: bool,
     pub(crate) moves: bool,
     pub(crate) sources: bool,
     pub(crate) waits: bool,
     pub(crate) watches: bool,
+    pub(crate) snapshots: bool,
+    pub(crate) pinned: bool,
 }
 
 impl Store {
-    pub(crate) async fn features_in_use(&self) -> Result<FeaturesInUse, Error> {
-        let row = self.only_row(sql::AlertFeatures).await?;
-        Ok(FeaturesInUse {
+    pub(crate) async fn alert_survey(&self) -> Result<AlertSurvey, Error> {
+        let row = self.only_row(sql::AlertSurvey).await?;
+        Ok(AlertSurvey {
+            limits: super::alert::limits(&row)?,
+            notification_queue_usage: row.try_get("notification_queue_usage")?,
+            stalls: row.try_get("stalls")?,
+            discards: row.try_get("discards")?,
+            sinks: row.try_get("sinks")?,
+            adoptions: row.try_get("adoptions")?,
             backlog_limits: row.try_get("backlog_limits")?,
+            endpoints: row.try_get("endpoints")?,
             erasures: row.try_get("erasures")?,
             fleet: row.try_get("fleet")?,
             moves: row.try_get("moves")?,
             sources: row.try_get("sources")?,
             waits: row.try_get("waits")?,
             watches: row.try_get("watches")?,
+            snapshots: row.try_get("snapshots")?,
+            pinned: row.try_get("pinned")?,
         })
     }
 
@@ -137,11 +157,6 @@ impl Store {
         });
         let concern = Concern::new(ConcernKind::UnfinishedMove, "tenant move", details);
         Ok(Some(Concern { raises_alert: lasts_ms > alert_after_ms, ..concern }))
-    }
-
-    /// The used part of the server's notification queue, from 0 to 1.
-    pub(crate) async fn notification_queue_usage(&self) -> Result<f64, Error> {
-        Ok(self.only_row(sql::AlertNotifications).await?.try_get("usage")?)
     }
 
     /// The endpoints of one or all tenants that were disabled for failing, or are failing.

@@ -14,19 +14,31 @@ use crate::sql;
 /// The shortest time over which a rate is computed, because counts arrive seconds late.
 const RATE_SECONDS_MIN: f64 = 20.0;
 
+/// What the process that stored a sample has to do next.
+pub(crate) struct AfterSample {
+    /// Whether any stored alert may have to be cleared, sent or deleted.
+    pub(crate) has_alerts: bool,
+    /// Whether this minute lacks its sample of the subscriptions' lags.
+    pub(crate) lacks_lags: bool,
+}
+
 impl Store {
-    /// Stores the current ten-second sample. Returns `false` if another process already has.
+    /// Stores the current ten-second sample. Returns `None` if another process already has.
     pub(crate) async fn take_sample(
         &self,
         owed: Count,
         owed_age_ms: Option<i64>,
-    ) -> Result<bool, Error> {
+    ) -> Result<Option<AfterSample>, Error> {
         // Adds one to an inexact count, so that the stored number shows that there were more.
         let counted = owed.at_least + i64::from(!owed.exact);
         let most = COUNT_MAX + 1;
 
         let query = sql::SampleTake { owed: &counted, owed_age_ms: &owed_age_ms, count_max: &most };
-        Ok(!self.query(query).await?.is_empty())
+        let Some(row) = self.query(query).await?.pop() else { return Ok(None) };
+        Ok(Some(AfterSample {
+            has_alerts: row.try_get("has_alerts")?,
+            lacks_lags: row.try_get("lacks_lags")?,
+        }))
     }
 
     /// The last sample of each `step` since a moment, in order.

@@ -297,7 +297,7 @@ const SKIP_SCANS: [(&str, &str, &str); 1] =
 const NOT_HOT: &[&str] = &[
     "alert_discarded",
     "alert_endpoints",
-    "alert_features",
+    "alert_survey",
     "alert_limits",
     "alert_adoptions",
     "fleet_beat",
@@ -313,7 +313,6 @@ const NOT_HOT: &[&str] = &[
     "alert_list",
     "alert_move",
     "alert_note",
-    "alert_notifications",
     "alert_page",
     "applied_list",
     "applied_put",

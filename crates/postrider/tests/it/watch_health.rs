@@ -214,8 +214,10 @@ async fn a_slow_check_does_not_renew_an_alert_that_maintain_would_clear() {
     let fixture = watched().await;
     fixture.sql("alter table orders disable trigger all").await;
     let admin = fixture.admin().await;
+    // The engine's own check reads `adoption_row` after the watches, if there is an adoption.
+    let adoption = "insert into postrider.adoption select 1, 's', 't', '{}', 'copying', 0, now()";
+    fixture.sql(adoption).await;
     let engine = fixture.whole_engine().without_relay().start().await.unwrap();
-    // The engine's own check reads this table after the watches.
     let holder = fixture.database().connect().await.unwrap();
     holder.batch_execute("begin; lock table postrider.adoption_row").await.unwrap();
     let checks = "select count(*) from pg_stat_activity where datname = current_database()

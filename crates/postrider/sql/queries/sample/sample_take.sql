@@ -6,7 +6,8 @@
 --   :owed_age_ms  bigint  the age of the oldest
 --   :count_max    bigint  from this count on, `:owed` is only a lower bound
 --
--- No row: another process stored the sample.
+-- One row: whether any alert may have to be cleared, sent or deleted, and whether this minute lacks
+-- its sample of the lags. No row: another process stored the sample.
 with moment as materialized (
   select date_bin(
     '10 seconds', clock_timestamp() + :clock_shift * interval '1 microsecond', 'epoch') as at
@@ -41,4 +42,12 @@ select m.at, (select last_value from {schema}.event_seq),
 from moment m
 where not exists (select from {schema}.sample s where s.at = m.at)
 on conflict do nothing
-returning at
+returning
+  exists (
+    select from {schema}.alert a
+    where a.cleared_at is null or a.told = 'raised' or a.cleared_at < {now} - interval '30 days'
+  ) as has_alerts,
+  not exists (
+    select from {schema}.subscription_sample s
+    where s.subscription_id = 0 and s.at = date_bin('1 minute', {now}, 'epoch')
+  ) as lacks_lags

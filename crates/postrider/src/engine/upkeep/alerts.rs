@@ -16,7 +16,7 @@ use crate::admin::attention;
 use crate::engine::signals::{Part, Signals};
 use crate::jitter::jittered;
 use crate::model::pace::Pace;
-use crate::store::Store;
+use crate::store::{AfterSample, Store};
 
 /// The check interval, which equals the period of a sample.
 const CHECK_EVERY: Duration = Duration::from_secs(10);
@@ -67,27 +67,33 @@ impl Checks {
     /// Takes the samples and evaluates the alerts, as far as their paces allow. With `always`, it
     /// does so even if they were already taken for this time.
     pub(crate) async fn run(&mut self, store: &Store, always: bool) -> Result<(), Error> {
-        let has_evaluated = self.alerts.run_if_due(evaluate(store, always)).await?;
-        if has_evaluated == Some(true) {
+        let lacks_lags = self.alerts.run_if_due(evaluate(store, always)).await?;
+        if lacks_lags == Some(true) {
             self.lags.run_if_due(store.sample_subscriptions(always)).await?;
         }
         Ok(())
     }
 }
 
-/// Takes a sample. Evaluates the alerts if this process stored the sample or `always` is set, and
-/// returns whether it did.
+/// Takes a sample. Evaluates the alerts if this process stored the sample or `always` is set.
+/// Returns whether it should then sample the lags too.
 async fn evaluate(store: &Store, always: bool) -> Result<bool, Error> {
     // The clock is read first. If a test moves it during the check, the concerns that were found
     // before the move must not be stored with the later time.
     let shift = store.clock.shift();
     let backlog = store.backlog().await?;
     let taken = store.take_sample(backlog.owed, backlog.oldest_age_ms).await?;
-    if !taken && !always {
-        return Ok(false);
-    }
+    let AfterSample { has_alerts, lacks_lags } = match taken {
+        _ if always => AfterSample { has_alerts: true, lacks_lags: true },
+        Some(after) => after,
+        None => return Ok(false),
+    };
 
     let concerns = attention::examine(store, &backlog).await?.items;
+    if !has_alerts && !concerns.iter().any(|concern| concern.raises_alert) {
+        return Ok(lacks_lags);
+    }
+
     for change in store.note_alerts(&concerns, shift).await? {
         let cause = change.cause;
         let about = change.about;
@@ -103,7 +109,7 @@ async fn evaluate(store: &Store, always: bool) -> Result<bool, Error> {
         store.notify("due").await?;
     }
 
-    Ok(true)
+    Ok(lacks_lags)
 }
 
 #[cfg(test)]
