@@ -18,6 +18,9 @@ use crate::store::Store;
 const HOUSEKEEPING_EVERY: Duration = Duration::from_secs(300);
 /// The delay before the first round, which spares short-lived processes the work.
 const HOUSEKEEPING_FIRST: Duration = Duration::from_secs(2);
+/// That delay in a listed database of a fleet, which gets a new engine whenever it wakes. Its owner
+/// runs housekeeping too.
+const HOUSEKEEPING_FIRST_IF_LISTED: Duration = Duration::from_secs(60);
 /// The delay after a round that failed or left work undone.
 const HOUSEKEEPING_AGAIN: Duration = Duration::from_secs(10);
 /// The longest pause after a slow round.
@@ -25,7 +28,7 @@ const HOUSEKEEPING_PAUSE_MAX: Duration = Duration::from_secs(1_800);
 
 /// Runs housekeeping until `stop` turns true, which rolls back the step in progress.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
-    let mut wait = HOUSEKEEPING_FIRST;
+    let mut wait = store.listed().map_or(HOUSEKEEPING_FIRST, |_| HOUSEKEEPING_FIRST_IF_LISTED);
     while !*stop.borrow() {
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
