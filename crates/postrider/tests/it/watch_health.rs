@@ -215,7 +215,8 @@ async fn a_slow_check_does_not_renew_an_alert_that_maintain_would_clear() {
     fixture.sql("alter table orders disable trigger all").await;
     let admin = fixture.admin().await;
     // The engine's own check reads `adoption_row` after the watches, if there is an adoption.
-    let adoption = "insert into postrider.adoption select 1, 's', 't', '{}', 'copying', 0, now()";
+    let adoption = "insert into postrider.adoption
+        select nextval('postrider.adoption_id_seq'), 's', 't', '{}', 'copying', 0, now()";
     fixture.sql(adoption).await;
     let engine = fixture.whole_engine().without_relay().start().await.unwrap();
     let holder = fixture.database().connect().await.unwrap();
