@@ -316,18 +316,7 @@ CREATE TABLE job (
   headers jsonb,
   is_awaited boolean,
   CONSTRAINT job_pkey PRIMARY KEY (id),
-  CONSTRAINT a_delivery_has_an_event CHECK (origin = 'enqueue'::job_origin OR event_seq IS NOT NULL),
-  CONSTRAINT a_lease_iff_running CHECK ((state = 'running'::job_state) = (lease_token IS NOT NULL)),
-  CONSTRAINT a_place_is_in_a_lane CHECK (place IS NULL OR lane_id IS NOT NULL),
-  CONSTRAINT a_running_job_has_an_attempt CHECK (state <> 'running'::job_state OR attempt >= 1),
-  CONSTRAINT a_start_iff_running CHECK ((state = 'running'::job_state) = (started_at IS NOT NULL)),
-  CONSTRAINT an_event_is_named_whole CHECK ((event_seq IS NULL) = (event_occurred_at IS NULL)),
-  CONSTRAINT an_unfinished_job_is_pending_or_running CHECK (state = ANY (ARRAY['pending'::job_state, 'running'::job_state])),
-  CONSTRAINT arguments_are_an_enqueued_jobs CHECK (arguments IS NULL OR origin = 'enqueue'::job_origin AND event_seq IS NULL),
-  CONSTRAINT attempts_are_counted CHECK (attempt >= 0 AND extra_attempts >= '-1000'::integer),
-  CONSTRAINT key_fits CHECK (octet_length(key) >= 1 AND octet_length(key) <= 1024),
-  CONSTRAINT only_a_running_job_is_asked_to_stop CHECK (cancel_requested_at IS NULL OR state = 'running'::job_state),
-  CONSTRAINT priority_is_known CHECK (priority >= 1 AND priority <= 4)
+  CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
 CREATE INDEX job_due_in_lane ON job (lane_id, priority, due_at, id) WHERE lane_id IS NOT NULL AND place IS NULL;
 CREATE INDEX job_place_in_lane ON job (lane_id, place, id) WHERE place IS NOT NULL;
@@ -361,11 +350,7 @@ CREATE TABLE job_history (
   batch job_batch,
   idempotency_key uuid,
   headers jsonb,
-  CONSTRAINT a_finished_job_is_one PRIMARY KEY (id, state, finished_at),
-  CONSTRAINT a_completed_job_was_started CHECK (state <> 'completed'::job_state OR started_at IS NOT NULL),
-  CONSTRAINT a_discarded_job_has_a_reason CHECK (state <> 'discarded'::job_state OR last_error IS NOT NULL),
-  CONSTRAINT history_holds_final_states CHECK (state = ANY (ARRAY['completed'::job_state, 'discarded'::job_state, 'cancelled'::job_state])),
-  CONSTRAINT only_completed_jobs_have_output CHECK (output IS NULL OR state = 'completed'::job_state)
+  CONSTRAINT a_finished_job_is_one PRIMARY KEY (id, state, finished_at)
 ) PARTITION BY LIST (state);
 CREATE INDEX job_history_of_endpoint ON ONLY job_history (key, event_seq) WHERE key IS NOT NULL AND event_seq IS NOT NULL;
 CREATE INDEX job_history_batches ON ONLY job_history (id) WHERE batch_size IS NOT NULL;
@@ -1131,3 +1116,11 @@ CREATE TABLE tenant_move_claim (
   replaces boolean NOT NULL,
   CONSTRAINT tenant_move_claim_pkey PRIMARY KEY (job_id)
 );
+
+-- ALTER TABLE job_completed ADD CONSTRAINT a_completed_job_was_started CHECK (started_at IS NOT NULL) NOT VALID;
+
+-- ALTER TABLE job_discarded ADD CONSTRAINT a_discarded_job_has_a_reason CHECK (state <> 'discarded'::job_state OR last_error IS NOT NULL) NOT VALID;
+
+-- ALTER TABLE job_discarded ADD CONSTRAINT only_completed_jobs_have_output CHECK (output IS NULL) NOT VALID;
+
+-- CREATE TRIGGER a_job_is_well_formed AFTER INSERT OR UPDATE OF origin, event_seq, event_occurred_at, arguments, priority, extra_attempts, key, lane_id, place ON job FOR EACH ROW WHEN ( CASE WHEN new.event_seq IS NULL THEN new.event_occurred_at IS NOT NULL OR new.origin <> 'enqueue'::job_origin ELSE new.event_occurred_at IS NULL OR new.arguments IS NOT NULL END OR new.priority < 1 OR new.priority > 4 OR new.extra_attempts < '-1000'::integer OR octet_length(new.key) < 1 OR octet_length(new.key) > 1024 OR new.place IS NOT NULL AND new.lane_id IS NULL) EXECUTE FUNCTION refuse_malformed_job();

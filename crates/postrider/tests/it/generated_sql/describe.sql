@@ -49,5 +49,15 @@ with line as (
       where i.indrelid = c.oid and not exists (select from pg_constraint k where k.conindid = i.indexrelid)))
   from pg_class c
   where c.relnamespace = 'postrider'::regnamespace and c.relkind in ('r', 'p') and not c.relispartition
+  -- The rules that only a branch of a partitioned table has, and those that a trigger enforces.
+  -- They are comments, because the file has neither partitions nor functions.
+  union all
+  select 5, k.oid, format('-- ALTER TABLE %I ADD CONSTRAINT %I %s;', c.relname, k.conname, pg_get_constraintdef(k.oid, true))
+  from pg_constraint k join pg_class c on c.oid = k.conrelid
+  where c.relnamespace = 'postrider'::regnamespace and c.relkind = 'p' and c.relispartition
+    and k.contype = 'c' and k.coninhcount = 0
+  union all
+  select 6, g.oid, '-- ' || regexp_replace(pg_get_triggerdef(g.oid, true), '\s*\n\s*', ' ', 'g') || ';'
+  from pg_trigger g where g.tgfoid = 'postrider.refuse_malformed_job'::regproc
 )
 select replace(text, 'timestamp with time zone', 'timestamptz') from definition order by part, oid

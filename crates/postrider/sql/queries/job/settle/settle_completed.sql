@@ -1,4 +1,4 @@
--- Completes running jobs of which none returned a result. This saves the join of
+-- Completes running jobs of which none returned a result. This saves the lookups of
 -- `settle_with_output`.
 --
 -- Parameters:
