@@ -54,6 +54,7 @@ mod job_settle;
 mod job_step;
 mod job_step_children;
 mod job_step_failure;
+mod job_step_save;
 mod job_timeline;
 mod job_waiting;
 mod lane;
@@ -201,6 +202,7 @@ pub(crate) struct Store {
     /// The keys that encrypt secrets in sink settings.
     keys: Option<MasterKeys>,
     tally: Arc<tally::Tally>,
+    step_saves: Arc<job_step_save::StepSaves>,
 }
 
 const BEGIN: &str = include_str!("../sql/session/begin.sql");
@@ -219,6 +221,7 @@ impl Store {
             guard: Guard::Free,
             keys: None,
             tally: Arc::default(),
+            step_saves: Arc::default(),
         })
     }
 

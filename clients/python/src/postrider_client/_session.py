@@ -37,11 +37,6 @@ from ._verdict import answer_line
 M = TypeVar("M", Job, Delivery)
 
 READ_BYTES = 256 * 1024
-# A reply that this many later requests have overtaken shows a backlog. The reader then pauses for
-# `GATHER_FOR` seconds, unless it has just read `GATHER_BYTES`.
-BACKLOG_MIN = 200
-GATHER_FOR = 0.002
-GATHER_BYTES = 8 * 1024
 # The seconds that handlers get to end after the engine was killed.
 CLEANUP = 5
 # How often a call that goes on after its timeout is checked, in seconds.
@@ -83,7 +78,6 @@ class Session:
         self._tasks: set[asyncio.Task[None]] = set()
         self._unstarted: dict[Call, bool] = {}
         self._replies: list[tuple[Waiter, Reply]] = []
-        self._latest_call = 0
         self._is_over = self._is_retiring = False
         self._ended, self._idle = asyncio.Event(), threading.Event()
         self.ready = asyncio.Event()
@@ -187,20 +181,8 @@ class Session:
             if coroutines:
                 self._on_loop(self._start, coroutines)
             if self._replies:
-                self._pass_replies(may_pause=len(chunk) < GATHER_BYTES)
-
-    def _pass_replies(self, *, may_pause: bool) -> None:
-        """Lets the next replies gather while requests queue for the database anyway.
-
-        Each read wakes three threads and the engine, which costs more than a step does.
-        """
-        calls = [reply["call"] for _, reply in self._replies]
-        wake(self._replies)
-        self._replies.clear()
-
-        self._latest_call = max(self._latest_call, *calls)
-        if may_pause and self._latest_call - min(calls) >= BACKLOG_MIN:
-            time.sleep(GATHER_FOR)
+                wake(self._replies)
+                self._replies.clear()
 
     def _parse(self, line: bytes) -> Any:
         try:

@@ -87,23 +87,6 @@ impl Store {
         rows.iter().map(FinishedStep::of).collect()
     }
 
-    pub(crate) async fn save_step(
-        &self,
-        job: JobLease,
-        name: &str,
-        output: &RawValue,
-        took: Duration,
-    ) -> Result<(), Error> {
-        let query = sql::StepSave {
-            job_id: &job.job_id,
-            token: &job.token,
-            name: &name,
-            output: &output.get(),
-            duration_us: &micros(took),
-        };
-        self.query(query).await.map(drop)
-    }
-
     pub(crate) async fn report_progress(
         &self,
         job: JobLease,

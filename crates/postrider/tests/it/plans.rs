@@ -559,6 +559,7 @@ const CALLS: &[&str] = &[
     "step_load",
     "step_progress",
     "step_save",
+    "steps_save",
     "wait_begin",
     "waits_wake",
 ];

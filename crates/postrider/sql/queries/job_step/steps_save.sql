@@ -1,0 +1,16 @@
+-- Stores steps of several jobs, all or none. It hardly waits for a locked job, because it has the
+-- locks of the others meanwhile. Each array has one element per step.
+--
+-- Parameters:
+--   :job_ids       bigint[]
+--   :tokens        bigint[]  of each job's lease
+--   :names         text[]
+--   :outputs       text[]    the results, as JSON text
+--   :durations_us  bigint[]
+--
+-- Always one row.
+select count({schema}.save_step_text(
+  s.job_id, s.token, s.name, s.output, s.duration_us * interval '1 microsecond'))
+from unnest((select :job_ids), :tokens, :names, :outputs, :durations_us)
+  s(job_id, token, name, output, duration_us)
+where (select set_config('lock_timeout', '10ms', true)) is not null
