@@ -112,7 +112,7 @@ impl Database {
         }
     }
 
-    /// Sets the maximum number of pooled connections, not counting the two dedicated to listening
+    /// Sets the maximum number of pooled connections, not counting the one dedicated to listening
     /// and locking. An engine reserves one for renewing its lease. Defaults to 8.
     #[must_use]
     pub fn pool_size(mut self, connections: usize) -> Self {

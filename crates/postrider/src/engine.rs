@@ -2,8 +2,9 @@
 //!
 //! [`relay`] turns owed events into jobs, [`claim`] takes the due ones, [`consume`] runs them, and
 //! [`settle`] writes their outcomes. [`lease`] keeps the session alive and rescues the jobs of dead
-//! ones, [`upkeep`] does the periodic work, and [`signals`] lets idle loops sleep. While the
-//! database is down, every loop waits and retries; a loop exits only at shutdown.
+//! ones, and [`upkeep`] does the periodic work. An idle loop sleeps until one of the [`signals`] or
+//! the [`poll`] wakes it. While the database is down, every loop waits and retries; a loop exits
+//! only at shutdown.
 //! [`fleet`] starts and stops such engines for many databases. [`worker`] lists the steps of a
 //! job from its claim to its settle.
 //!
@@ -19,6 +20,7 @@ mod lifecycle;
 pub(crate) mod loops;
 mod observer;
 mod pipe;
+mod poll;
 mod relay;
 mod session;
 mod settle;

@@ -103,6 +103,18 @@ pub fn loops() -> Vec<(&'static str, &'static [&'static str])> {
     Loop::VARIANTS.into_iter().map(|one| (one.as_str(), conditions(one))).collect()
 }
 
+/// Returns the name of every loop with each condition on which the poll wakes it.
+#[must_use]
+pub fn polled_conditions() -> Vec<(&'static str, &'static str)> {
+    let pairs = |one: Loop| one.while_idle().map(move |condition| (one.as_str(), condition));
+    Loop::VARIANTS.into_iter().flat_map(pairs).collect()
+}
+
+/// Makes every loop of an engine look for work.
+pub fn wake_loops(engine: &Handle) {
+    engine.wake_loops();
+}
+
 /// Returns the names of an engine's tasks.
 #[must_use]
 pub fn task_names(engine: &Handle) -> Vec<&'static str> {

@@ -69,7 +69,8 @@ const ALLOWED: [(&str, &[&str]); 19] = [
 
 /// Extra dev-dependencies allowed for every listed crate except the core: the test kit and the
 /// crates it depends on.
-const FOR_TESTS: [&str; 3] = ["postrider", "postrider-testkit", "postrider-embedded"];
+const FOR_TESTS: [&str; 4] =
+    ["postrider", "postrider-testkit", "postrider-embedded", "postrider-harness"];
 
 /// Checks the output of `cargo metadata --no-deps`.
 pub(super) fn check(metadata: &Value) -> Vec<Problem> {

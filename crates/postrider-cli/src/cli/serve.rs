@@ -66,7 +66,7 @@ pub(super) struct Args {
 /// Options of the commands that run an engine.
 #[derive(Debug, clap::Args)]
 pub(super) struct EngineArgs {
-    /// The connection pool size, excluding the two connections for LISTEN and session locks.
+    /// The connection pool size, excluding the connection for LISTEN and session locks.
     #[arg(long, env = "POSTRIDER_POOL_SIZE", hide_env_values = true)]
     #[arg(value_name = "N", default_value_t = 8)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..))]

@@ -413,7 +413,8 @@ impl EngineBuilder {
         self
     }
 
-    /// Sets how often the relay and the worker scan without being notified. Defaults to 1 second.
+    /// Sets how often the engine looks for events and due jobs without being notified, and so the
+    /// longest delay after a lost notification. Defaults to 1 second.
     #[must_use]
     pub fn poll_interval(mut self, every: Duration) -> Self {
         self.poll = every.max(Duration::from_millis(1));
@@ -433,7 +434,7 @@ impl EngineBuilder {
         self
     }
 
-    /// Uses up to two direct connections to `database` for `LISTEN` and session locks. All other
+    /// Uses one direct connection to `database` for `LISTEN` and session locks. All other
     /// traffic uses the engine's main database, which may then be behind a pooler in transaction
     /// mode. Both must refer to the same database.
     #[must_use]

@@ -7,9 +7,9 @@
 use std::future::Future;
 use std::ops::Deref;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use postrider_core::SinkKind;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
 use tracing::{Instrument as _, Span};
@@ -18,6 +18,7 @@ use super::claim::Handover;
 use super::lease::{Connectivity, Heartbeat, LEASE, rescue};
 use super::loops::Loop;
 use super::observer::Observer;
+use super::poll::Poll;
 use super::relay::{Relay, RelayConfig};
 use super::session::{Config, Sessions};
 use super::signals::{Counters, Signals, listener};
@@ -45,6 +46,14 @@ pub(super) struct EngineParts {
     pub(super) counters: Arc<Counters>,
     /// The id of the delivery job kind, if this process turns events into deliveries to endpoints.
     pub(super) delivery_kind: Option<i32>,
+}
+
+impl EngineParts {
+    /// The names of the sinks whose jobs the engine takes without a handler.
+    pub(super) fn sinks(&self) -> Vec<&'static str> {
+        let sinks = self.config.sinks.iter().map(|sink| sink.kind);
+        sinks.chain(self.delivery_kind.map(|_| SinkKind::Webhook)).map(SinkKind::as_str).collect()
+    }
 }
 
 /// A running engine. Dropping the handle aborts the loops, and other processes rescue the running
@@ -113,10 +122,10 @@ impl Drop for Stage {
 
 /// Opens the session and starts every task.
 pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
+    let sinks = parts.sinks();
     let signals = Arc::new(Signals { counters: parts.counters, ..Signals::default() });
     let handover = Arc::new(Handover::default());
     let connectivity = Arc::new(Connectivity::new(parts.lease));
-    let is_leader = Arc::new(AtomicBool::new(false));
     let store = || parts.store.clone();
     let drain_limit = parts.config.drain_limit;
 
@@ -135,6 +144,8 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     let mut worker = Stage::new(span.clone());
     let mut background = Stage::new(span);
 
+    let poll = Poll::new(store(), signals.clone(), handover.clone(), sinks, sessions.config.poll);
+    background.spawn(Loop::Poll, |stop| poll.run(stop));
     background.spawn(Loop::Rescue, |stop| {
         rescue::run(store(), connectivity.clone(), signals.clone(), stop)
     });
@@ -143,7 +154,8 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     if parts.maintains {
         background
             .spawn(Loop::Housekeeping, |stop| housekeeping::run(store(), signals.clone(), stop));
-        background.spawn(Loop::Backpressure, |stop| backpressure::run(store(), stop));
+        background
+            .spawn(Loop::Backpressure, |stop| backpressure::run(store(), signals.clone(), stop));
         background.spawn(Loop::Alerts, |stop| alerts::run(store(), signals.clone(), stop));
     }
 
@@ -151,21 +163,19 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     if let Some(kind) = parts.delivery_kind {
         use super::relay::endpoints::Expander;
         let expander = Expander::new(store(), signals.clone(), handover.clone(), kind);
-        fan_outs.spawn(Loop::Endpoints, |stop| expander.run(sessions.config.poll, stop));
+        fan_outs.spawn(Loop::Endpoints, |stop| expander.run(stop));
     }
 
     if parts.listens {
         let direct = parts.direct.clone();
-        let is_leader = Arc::clone(&is_leader);
-        background.spawn(Loop::Listener, |stop| {
-            listener::run(direct, store(), signals.clone(), is_leader, stop)
-        });
+        background
+            .spawn(Loop::Listener, |stop| listener::run(direct, store(), signals.clone(), stop));
     }
 
     if let Some(config) = parts.relay {
         background.spawn(Loop::Periodic, |stop| periodic::run(store(), signals.clone(), stop));
         background.spawn(Loop::Replay, |stop| replay::run(store(), signals.clone(), stop));
-        let relay = Relay::new(store(), config, signals.clone(), handover, parts.direct, is_leader);
+        let relay = Relay::new(store(), config, signals.clone(), handover, parts.direct);
         fan_outs.spawn(Loop::Relay, |stop| relay.run(session.id, parts.lease, stop));
     }
 
@@ -247,6 +257,11 @@ impl Handle {
         (self.stages.tasks().map(|(name, _)| name.as_str()).collect(), &self.observer.store)
     }
 
+    /// Makes every loop look for work.
+    pub(crate) fn wake_loops(&self) {
+        Loop::VARIANTS.into_iter().for_each(|one| self.signals.wakes.wake(one));
+    }
+
     /// Resolves with the name of a task that exited unexpectedly.
     async fn task_ended(&mut self) -> &'static str {
         loop {
@@ -290,7 +305,7 @@ impl Handle {
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`] if a step fails. Earlier
     /// steps stay committed, and the engine retries in its next round.
     pub async fn maintain(&self) -> Result<(), Error> {
-        rescue::rescue(&self.store, &self.connectivity, true).await?;
+        rescue::rescue(&self.store, &self.connectivity, rescue::EVER).await?;
         periodic::check(&self.store, &self.signals).await?;
         self.store.write_tally().await;
 

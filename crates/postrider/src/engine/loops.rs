@@ -1,10 +1,10 @@
-//! The engine's loops, and how each gets to its work in a database of a fleet that is asleep.
+//! The engine's loops, and the conditions on which each has work.
 //!
-//! A sleeping database has no engine. Its owner starts one only when `fleet_visit.sql` finds work,
-//! so a loop whose work that statement does not know would never run there. Every loop is therefore
-//! started under a [`Loop`], and a new one does not compile until [`Loop::while_asleep`] covers it.
-//! `tests/it/fleet/visits.rs` creates work for each condition that is named there, and checks
-//! that a visit finds it.
+//! An idle loop sleeps until `engine_poll.sql` finds its work. A sleeping database of a fleet has
+//! no engine, until `fleet_visit.sql` finds work. Both include the part `due_work`, and a loop
+//! whose work they do not know would never run. Every loop is therefore started under a [`Loop`],
+//! and a new one compiles only once [`Loop::while_asleep`] covers it. `tests/it/fleet/visits.rs`
+//! creates work for each condition that is named here, and checks that the statements find it.
 
 /// A task of the engine that runs until shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,6 +20,7 @@ pub(crate) enum Loop {
     Alerts,
     Housekeeping,
     Listener,
+    Poll,
     Fleet,
 }
 
@@ -35,13 +36,14 @@ postrider_core::names!(pub(crate) Loop {
     Alerts = "alerts",
     Housekeeping = "housekeeping",
     Listener = "listener",
+    Poll = "poll",
     Fleet = "fleet",
 });
 
 /// How the work of a loop gets done in a database that has no engine.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum WhileAsleep {
-    /// A visit starts an engine on any of these conditions of `work` in `fleet_visit.sql`.
+    /// A visit starts an engine on any of these conditions.
     WakesOn(&'static [&'static str]),
     /// The owner does the work without an engine, in the rounds of `fleet/upkeep.rs`.
     RunsInUpkeep,
@@ -50,6 +52,19 @@ pub(crate) enum WhileAsleep {
 }
 
 impl Loop {
+    /// The conditions on which the poll wakes this loop. They include work that is not worth an
+    /// engine in a sleeping database.
+    pub(crate) fn while_idle(self) -> impl Iterator<Item = &'static str> {
+        let conditions = match (self, self.while_asleep()) {
+            (Self::Rescue, _) => &["late_session", "silent_client"][..],
+            (Self::Periodic, _) => &["periodic_tick", "unnoted_job"],
+            (Self::Backpressure, _) => &["backlog_limit"],
+            (_, WhileAsleep::WakesOn(conditions)) => conditions,
+            (_, WhileAsleep::RunsInUpkeep | WhileAsleep::HasNoWork) => &[],
+        };
+        conditions.iter().copied()
+    }
+
     pub(crate) fn while_asleep(self) -> WhileAsleep {
         use WhileAsleep::{HasNoWork, RunsInUpkeep, WakesOn};
 
@@ -65,8 +80,8 @@ impl Loop {
             // writers must be lifted sooner.
             Self::Backpressure => WakesOn(&["refusing_limit"]),
             Self::Alerts | Self::Housekeeping => RunsInUpkeep,
-            // It only wakes the other loops of its engine.
-            Self::Listener => HasNoWork,
+            // They only wake the other loops of their engine.
+            Self::Listener | Self::Poll => HasNoWork,
             // It runs in the engine of the main database, which never sleeps.
             Self::Fleet => HasNoWork,
         }

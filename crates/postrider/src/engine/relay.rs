@@ -2,7 +2,7 @@
 //!
 //! Work is found by scanning owed rows, never by a cursor. The bounds in [`watermark`] only save
 //! time: the whole table is still read periodically, and the relay sleeps only after a full scan
-//! that found nothing.
+//! that found nothing. [`sleep`] decides how it is woken.
 //!
 //! A failed pass is retried after 2 s, doubling up to 60 s. The retry goes event by event, so that
 //! one bad event blocks no others ([`recovery`]).
@@ -11,11 +11,11 @@
 pub(super) mod endpoints;
 mod recovery;
 mod single;
+mod sleep;
 mod wake_lock;
 mod watermark;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -23,6 +23,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use self::recovery::{Cause, RetrySearch};
+use self::sleep::{Arrivals, Woken};
 use self::wake_lock::WakeLock;
 use self::watermark::{Claim, Watermark};
 use super::claim::Handover;
@@ -32,9 +33,6 @@ use crate::jitter::jittered;
 use crate::store::{Fanned, Store};
 use crate::{Database, Error, EventType};
 
-/// How long the relay stays awake after the last event. Sleeping makes writers notify, which costs
-/// them more than a few extra scans cost the relay.
-const LINGER: Duration = Duration::from_millis(10);
 /// The minimum interval after a pass that was not full. A pass costs the server nearly as much for
 /// one event as for ten, at the writers' expense. An idle relay still reacts immediately.
 const PACE_MIN: Duration = Duration::from_millis(10);
@@ -43,8 +41,8 @@ const PACE_MAX: Duration = Duration::from_millis(40);
 /// The interval for a follower that was not asked for help. The leader finds the events anyway, and
 /// a follower's scans cost the writers just as much.
 const PACE_FOLLOWER: Duration = Duration::from_millis(200);
-/// The delay before retrying the wake lock while a silent writer's transaction is open.
-const WAKE_LOCK_AGAIN: Duration = Duration::from_millis(50);
+/// The most notifications that the relay answers without a scan, which also moves the watermark.
+const UNSCANNED_MAX: u32 = 100;
 /// The minimum interval between requests for help from other relays.
 const HELP_EVERY: Duration = Duration::from_millis(50);
 /// How long the relay fans out continuously before it attends to failed events.
@@ -64,7 +62,7 @@ pub(crate) struct RelayConfig {
     pub(crate) events_max: i32,
     /// Replaces `events_max` while events go to a batched subscription, so that its batches fill.
     pub(crate) events_max_if_batched: i32,
-    /// How often a sleeping relay scans without being notified.
+    /// The poll interval. A sleeping relay scans this often while its watermark has to catch up.
     pub(crate) sweep: Duration,
     /// Whether `LISTEN` and session locks are available; otherwise the relay only polls.
     pub(crate) uses_sessions: bool,
@@ -97,12 +95,14 @@ pub(crate) struct Relay {
     /// succeed, a failure is blamed on its event.
     succeeded: usize,
     last_help: Instant,
+    last_announcement: Instant,
     /// For how many more passes the relay expects events for a special subscription.
     special_for: u32,
     /// For how many more passes the relay expects events for a batched subscription.
     batched_for: u32,
-    /// Whether a notification woke the relay and no pass has run since.
-    was_notified: bool,
+    arrivals: Arrivals,
+    /// The number of notifications answered since the last scan.
+    unscanned: u32,
 }
 
 impl Relay {
@@ -112,10 +112,8 @@ impl Relay {
         signals: Arc<Signals>,
         handover: Arc<Handover>,
         database: Database,
-        is_leader: Arc<AtomicBool>,
     ) -> Self {
-        let wake_lock = WakeLock::new(database, &store.schema, Arc::clone(&store.texts), is_leader);
-        let last_help = Instant::now();
+        let wake_lock = WakeLock::new(database, store.clone(), Arc::clone(&signals));
         Self {
             store,
             config,
@@ -130,10 +128,12 @@ impl Relay {
             retry_search: RetrySearch::new(),
             rests_until: None,
             succeeded: 0,
-            last_help,
+            last_help: Instant::now(),
+            last_announcement: Instant::now(),
             special_for: 0,
             batched_for: 0,
-            was_notified: false,
+            arrivals: Arrivals::default(),
+            unscanned: 0,
         }
     }
 
@@ -150,15 +150,21 @@ impl Relay {
         }
 
         let mut backoff = BACKOFF_MIN;
+        let mut woken = Woken::ForScan;
         while !*stop.borrow() {
-            match self.scan(&stop).await {
+            let worked = match std::mem::replace(&mut woken, Woken::ForScan) {
+                Woken::ForScan => self.scan(&stop).await,
+                Woken::ByEvent => self.answer_notification().await,
+            };
+
+            match worked {
                 Ok(has_more) => {
                     backoff = BACKOFF_MIN;
                     self.signals.health.set_ok(Part::Relay);
 
                     if !has_more {
                         tokio::select! {
-                            () = self.idle() => {}
+                            cause = self.idle() => woken = cause,
                             _ = stop.wait_for(|stop| *stop) => {}
                         }
                     }
@@ -178,8 +184,6 @@ impl Relay {
                 }
             }
         }
-
-        self.wake_lock.forget();
     }
 
     /// Reports a failed pass, releases the wake lock, and forgets what the failure may have made
@@ -194,7 +198,7 @@ impl Relay {
 
         if error.is_server_outage() {
             // After a failover, the locks may be on the old primary.
-            self.wake_lock.forget();
+            self.wake_lock.give_up();
         }
         self.wake_lock.release().await;
         self.watermark.forget();
@@ -207,22 +211,47 @@ impl Relay {
         Ok(died || neighbours::may_have_died(&neighbours))
     }
 
+    /// Fans out what a writer has announced, and keeps the wake lock unless more is coming. Returns
+    /// whether a scan must follow.
+    async fn answer_notification(&mut self) -> Result<bool, Error> {
+        self.watermark.force_full_scan();
+        let claim = self.watermark.claim(1);
+        let single = if claim.is_late { None } else { self.fan_out_single(claim.above).await? };
+        let has_more = match single {
+            Some(has_more) => has_more,
+            None => self.pass().await? > 0 && self.store.is_owed(claim.above).await?,
+        };
+
+        if !has_more {
+            self.watermark.reset_position();
+        }
+
+        // Releasing the lock only now avoids delaying the event that woke the relay.
+        if has_more || self.arrivals.are_dense() {
+            self.wake_lock.release().await;
+        }
+
+        self.unscanned += 1;
+        Ok(has_more || self.watermark.has_exceptions() || self.unscanned >= UNSCANNED_MAX)
+    }
+
     /// Fans out owed events for a limited time, then retries due failures, so that sustained load
     /// starves neither retries nor shutdown. Returns whether more events are owed.
     async fn scan(&mut self, stop: &watch::Receiver<bool>) -> Result<bool, Error> {
+        self.unscanned = 0;
         self.flush_refunds().await?;
         while self.suspects > 0 && !*stop.borrow() {
             self.try_suspects(stop).await?;
         }
 
         let until = Instant::now() + SCAN_MAX;
-        let mut more = true;
+        let mut more = self.may_be_owed().await?;
         while more && Instant::now() < until && !*stop.borrow() {
             self.keep_pace().await;
             more = self.pass().await? > 0;
-            // Writers can stop notifying now. Releasing after the pass avoids delaying the event
-            // that woke the relay.
-            self.wake_lock.release().await;
+            if more {
+                self.wake_lock.release().await;
+            }
         }
 
         self.retry_if_due(stop).await?;
@@ -233,15 +262,25 @@ impl Relay {
     async fn keep_pace(&mut self) {
         let Some(until) = self.rests_until.take() else { return };
         tokio::time::sleep_until(until).await;
-        if self.may_lead() && !self.wake_lock.try_lead().await {
+        if self.signals.wakes.is_listening() && !self.wake_lock.try_lead().await {
             let _ = tokio::time::timeout(PACE_FOLLOWER, self.signals.wakes.relay.notified()).await;
         }
     }
 
-    /// Whether this relay may lead. Session locks need a real session, which a working listener
-    /// proves.
-    fn may_lead(&self) -> bool {
-        self.config.uses_sessions && self.signals.wakes.is_listening()
+    /// Makes a full scan without a fan-out. Returns whether a pass is needed, and otherwise moves
+    /// the watermark as a pass would.
+    async fn may_be_owed(&mut self) -> Result<bool, Error> {
+        self.watermark.begin(&self.store).await?;
+        if self.watermark.leaves_some() {
+            return Ok(true);
+        }
+        if self.store.is_owed(self.watermark.claim(1).above).await? {
+            return Ok(true);
+        }
+
+        self.rests_until = None;
+        self.watermark.advance(&self.store, self.handover.session(), self.special_for > 0).await?;
+        Ok(self.watermark.leaves_some())
     }
 
     /// Runs one fan-out. Returns the number of events that were fanned out or deferred.
@@ -255,14 +294,6 @@ impl Relay {
 
         let claim = self.watermark.claim(self.events_max());
         let started = Instant::now();
-        if std::mem::take(&mut self.was_notified)
-            && !claim.is_late
-            && self.fan_out_single(claim.above).await?
-        {
-            // Other events may have committed along with this one.
-            return Ok(1);
-        }
-
         let mut fanned = self.fan_out(claim).await?;
         while !fanned.undeclared.is_empty() {
             self.declare_unknown(std::mem::take(&mut fanned.undeclared)).await?;
@@ -285,7 +316,9 @@ impl Relay {
         let found = fanned.events + fanned.deferred;
         if found == 0 && self.watermark.leaves_some() {
             self.watermark.reset_position();
-            return Box::pin(self.pass()).await;
+            if self.may_be_owed().await? {
+                return Box::pin(self.pass()).await;
+            }
         }
         Ok(found)
     }
@@ -365,83 +398,5 @@ impl Relay {
         }
         self.last_help = Instant::now();
         self.store.notify("help").await
-    }
-
-    /// Waits until the next scan is needed. Cancel-safe: the next scan releases the wake lock.
-    async fn idle(&mut self) {
-        self.wake_lock.release().await;
-
-        let search = self.watermark.until_search().unwrap_or(Duration::MAX);
-        let sweep = jittered(self.config.sweep).min(search).min(self.retry_search.sleep_max());
-        if !self.config.uses_sessions {
-            tokio::time::sleep(sweep).await;
-            return;
-        }
-        if !self.may_lead() || !self.wake_lock.try_lead().await {
-            let _ = tokio::time::timeout(sweep, self.signals.wakes.relay.notified()).await;
-            return;
-        }
-
-        // Lingering is skipped while a silent writer's transaction is open, because each try for
-        // the wake lock is followed by a scan anyway.
-        if !self.wake_lock_refused && !self.linger().await {
-            return;
-        }
-
-        match self.wake_lock.acquire().await {
-            Ok(true) => {
-                self.wake_lock_refused = false;
-                self.sleep_with_wake_lock(sweep).await;
-            }
-            // A silent writer's transaction is open. A notification that came meanwhile is not
-            // lost: it ends this wait at once.
-            Ok(false) => {
-                self.wake_lock_refused = true;
-                let _ = tokio::time::timeout(WAKE_LOCK_AGAIN, self.signals.wakes.relay.notified())
-                    .await;
-            }
-            // The lock connection failed. Waits, because reconnecting immediately would spin.
-            Err(error) => {
-                tracing::debug!(%error, "could not acquire the wake lock");
-                let wait = sweep.min(BACKOFF_MIN);
-                let _ = tokio::time::timeout(wait, self.signals.wakes.relay.notified()).await;
-            }
-        }
-    }
-
-    /// Stays awake briefly. Returns whether no event arrived.
-    async fn linger(&mut self) -> bool {
-        let until = Instant::now() + LINGER;
-        while Instant::now() < until {
-            let woken =
-                tokio::time::timeout(PACE_MIN, self.signals.wakes.relay.notified()).await.is_ok();
-            if woken || !self.is_quiet().await {
-                return false;
-            }
-        }
-        true
-    }
-
-    /// Scans once and returns whether nothing was owed. An error resets the watermark, and the
-    /// caller of [`Relay::idle`] scans again.
-    async fn is_quiet(&mut self) -> bool {
-        match self.pass().await {
-            Ok(fanned) => fanned == 0,
-            Err(error) => {
-                tracing::debug!(%error, "the scan before sleeping failed");
-                self.watermark.forget();
-                false
-            }
-        }
-    }
-
-    /// Runs a last full scan under the wake lock, then sleeps until notified or the next poll.
-    async fn sleep_with_wake_lock(&mut self, sweep: Duration) {
-        self.watermark.force_full_scan();
-        if self.is_quiet().await && self.signals.wakes.is_listening() {
-            let sweep = sweep.min(self.watermark.until_search().unwrap_or(Duration::MAX));
-            let woken = tokio::time::timeout(sweep, self.signals.wakes.relay.notified()).await;
-            self.was_notified = woken.is_ok();
-        }
     }
 }

@@ -5,18 +5,29 @@ mod health;
 pub(super) mod listener;
 mod wake;
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, Notify, watch};
+use tokio_postgres::Client;
 
 pub(super) use counts::Counters;
 pub use counts::{ATTEMPT_BUCKETS_MS, Counts};
 pub use health::{Health, Part, Trouble};
 
+/// The connection on which the engine listens, and on which its relay holds session locks.
+#[derive(Debug)]
+pub(super) struct ListeningConnection {
+    pub(super) client: Client,
+    /// Makes the listener replace the connection, which releases the locks.
+    pub(super) close: Notify,
+}
+
 /// The signals of one engine.
 #[derive(Debug, Default)]
 pub(super) struct Signals {
     pub(super) wakes: wake::Wakes,
+    /// The listener owns the connection, so that no lock outlasts its listening.
+    pub(super) connection: watch::Sender<Weak<ListeningConnection>>,
     pub(super) health: health::HealthRegistry,
     pub(super) counters: Arc<Counters>,
     /// Whether the engine stops while its process goes on, so that attempts may take their time.

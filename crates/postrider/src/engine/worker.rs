@@ -30,7 +30,6 @@ use super::consume::{STOP_GRACE, Sinks, SupervisorContext};
 use super::lease::Phase;
 use super::signals::Part;
 use crate::Error;
-use crate::jitter::jittered;
 
 /// How long to wait after a claim that failed.
 const CLAIM_AGAIN: Duration = Duration::from_millis(500);
@@ -64,7 +63,7 @@ impl Worker {
         }
     }
 
-    /// Claims whenever the worker is woken, and at least every `poll`.
+    /// Claims whenever the worker is woken, or expects a job. `poll` is the poll interval.
     async fn claim_while_working(&mut self, poll: Duration) {
         let status = self.context.status.clone();
         let signals = Arc::clone(&self.context.signals);
@@ -80,8 +79,13 @@ impl Worker {
                 continue;
             }
 
+            // A handler may have enqueued the next job. If nothing announces that, its end is the
+            // best time to look.
+            let follows_settles =
+                self.scheduler.lacks_slots() || !signals.wakes.are_jobs_announced();
             tokio::select! {
                 () = signals.wakes.work.notified() => {}
+                () = signals.wakes.slots.notified(), if follows_settles => {}
                 () = tokio::time::sleep(wait) => {}
                 () = status.until(|status| status.phase != Phase::Working) => {}
             }
@@ -98,7 +102,10 @@ impl Worker {
         let claimed = self.claim(poll).await;
         self.context.signals.health.note(Part::Claims, &claimed);
         match claimed {
-            Ok(again_in) => jittered(poll).min(again_in),
+            Ok(again_in) => {
+                let upkeep_in = self.scheduler.until_upkeep().min(self.sinks.until_retry());
+                again_in.min(upkeep_in.max(poll))
+            }
             Err(error) => {
                 tracing::warn!(error = &error as &dyn std::error::Error, "a claim failed");
                 CLAIM_AGAIN
@@ -108,8 +115,15 @@ impl Worker {
 
     /// Brings the sinks up to date, and claims. Returns when more jobs may be due.
     async fn claim(&mut self, poll: Duration) -> Result<Duration, Error> {
-        let has_changed = self.context.signals.wakes.has_changed();
-        let every = if has_changed { Duration::ZERO } else { poll };
+        let wakes = &self.context.signals.wakes;
+        let is_polled = wakes.is_polled();
+        let has_changed = wakes.take_change();
+        let every = match (has_changed, is_polled) {
+            (true, _) => Duration::ZERO,
+            (false, true) => Duration::MAX,
+            (false, false) => poll,
+        };
+
         let followed =
             self.sinks.follow(&mut self.dispatchers, self.scheduler.queues(), every).await;
         if has_changed || !matches!(followed, Ok(false)) {
@@ -120,7 +134,7 @@ impl Worker {
         // that the round is about to bring.
         let _round = (!self.isolation.is_reserved()).then(|| self.isolation.enter());
         // An error about the sinks is returned only after the round, so that it delays no handler.
-        let again_in = self.scheduler.round(&self.dispatchers).await?;
+        let again_in = self.scheduler.round(&self.dispatchers, is_polled).await?;
         followed.map(|_| again_in)
     }
 

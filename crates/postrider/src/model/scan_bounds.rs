@@ -11,8 +11,9 @@
 //! lane that is called late gets its turn at the bound.
 //!
 //! A bound can hide a job that committed late or was resumed, so a full scan follows within ten
-//! times the duration of the last full scan (50 ms to 10 s). After an empty bounded claim, the
-//! caller must not sleep past the next full scan.
+//! times the duration of the last full scan (50 ms to 10 s). After a bounded claim that left
+//! nothing, the caller must not sleep past the next full scan. To spare a single job that second
+//! claim, quick full scans are repeated sooner while each claim drains the queue.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -37,6 +38,8 @@ const FULL_SCAN_MIN: Duration = Duration::from_millis(50);
 /// The minimum delay between an empty bounded scan and the following full scan.
 const SCAN_AGAIN: Duration = Duration::from_millis(1);
 
+/// A claim that takes no longer than this has spent most of it on its round trip and its commit.
+const QUICK_SCAN: Duration = Duration::from_millis(10);
 /// The duration from which an empty full scan sets bounds. A faster one is due again by the next
 /// poll anyway.
 const SLOW_SCAN: Duration = Duration::from_millis(100);
@@ -54,6 +57,8 @@ pub(crate) const FROM_THE_BEGINNING: Since = [OffsetDateTime::UNIX_EPOCH; PRIORI
 pub(crate) struct Bounds {
     from: Since,
     full_scan: Option<FullScan>,
+    /// Whether the last claim left no due job.
+    is_drained: bool,
 }
 
 /// The end time and duration of the last full scan.
@@ -65,14 +70,22 @@ struct FullScan {
 
 impl Default for Bounds {
     fn default() -> Self {
-        Self { from: FROM_THE_BEGINNING, full_scan: None }
+        Self { from: FROM_THE_BEGINNING, full_scan: None, is_drained: false }
     }
 }
 
 impl Bounds {
     /// The bounds for the next claim.
     pub(crate) fn next(&self) -> Since {
-        if self.until_full_scan().is_zero() { FROM_THE_BEGINNING } else { self.from }
+        let is_rested =
+            |last: FullScan| last.took <= QUICK_SCAN && last.at.elapsed() >= last.took * 3;
+        let is_early = self.is_drained && self.full_scan.is_some_and(is_rested);
+        if is_early || self.until_full_scan().is_zero() { FROM_THE_BEGINNING } else { self.from }
+    }
+
+    /// Notes whether the last claim left no due job.
+    pub(crate) fn set_drained(&mut self, is_drained: bool) {
+        self.is_drained = is_drained;
     }
 
     /// The time until a full scan is due.
@@ -146,6 +159,7 @@ impl ScanBounds {
                 (Some(one), Some(other)) => Some(if one.at <= other.at { one } else { other }),
                 _ => None,
             },
+            is_drained: one.is_drained && other.is_drained,
         };
 
         scope.subscriptions.iter().map(known).reduce(earlier).unwrap_or_default()
@@ -207,6 +221,24 @@ mod tests {
         assert_eq!(scan_in_vain(Duration::ZERO), [at(0); PRIORITIES]);
         tokio::time::advance(Duration::from_millis(1)).await;
         assert_eq!(scan_in_vain(Duration::ZERO), FROM_THE_BEGINNING);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_quick_full_scan_that_drained_the_queue_is_repeated_early() {
+        for (took_ms, is_drained, is_early) in
+            [(8, true, true), (8, false, false), (11, true, false)]
+        {
+            let mut bounds = Bounds::default();
+            bounds.record_scan(
+                FROM_THE_BEGINNING,
+                Duration::from_millis(took_ms),
+                Some((1, at(0))),
+            );
+            bounds.set_drained(is_drained);
+
+            tokio::time::advance(Duration::from_millis(40)).await;
+            assert_eq!(bounds.next() == FROM_THE_BEGINNING, is_early);
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -49,6 +49,8 @@ pub(crate) struct ClaimedLease {
     pub(super) on_failure: Option<OnFailure>,
     /// Without lanes: the earliest due time at the claim's priority, in any of its subscriptions.
     pub(crate) first_due_at: Option<OffsetDateTime>,
+    /// Whether the claim may have left due jobs.
+    pub(crate) has_more: bool,
     /// The only job, if it came with the lease.
     lone: Option<Box<ClaimedJob>>,
 }
@@ -59,10 +61,11 @@ impl ClaimedLease {
         let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
         let first_due_at = row.try_get("first_due_at")?;
         let is_kind = row.try_get("is_kind")?;
+        let has_more = row.try_get("has_more")?;
 
         let read = || claimed_with(row, &lease.policy, found(row, row)).map(Box::new);
         let lone = has(row, "id")?.then(read).transpose()?;
-        Ok(Some(Self { first_due_at, is_kind, lone, ..lease }))
+        Ok(Some(Self { first_due_at, is_kind, has_more, lone, ..lease }))
     }
 
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
@@ -87,6 +90,7 @@ impl ClaimedLease {
             is_kind: false,
             on_failure: None,
             first_due_at: None,
+            has_more: true,
             lone: None,
         }))
     }

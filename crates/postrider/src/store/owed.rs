@@ -33,6 +33,11 @@ impl Store {
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("seq")?))
     }
 
+    /// Whether any event is owed `above` a number.
+    pub(crate) async fn is_owed(&self, above: i64) -> Result<bool, Error> {
+        Ok(self.only_row(sql::OwedAny { above: &above }).await?.try_get("is_owed")?)
+    }
+
     /// The running transactions and the oldest owed event above `watermark`.
     pub(crate) async fn watermark_snapshot(&self, watermark: i64) -> Result<Snapshot, Error> {
         let connection = self.connection().await?;

@@ -71,7 +71,8 @@ impl PoolDemand {
     fn may_wait(&self) -> bool {
         let (since, count) = &mut *self.waits.lock().unwrap_or_else(PoisonError::into_inner);
         if since.elapsed() >= Duration::from_secs(1) {
-            (*since, *count) = (Instant::now(), 0);
+            *since = Instant::now();
+            *count = 0;
         }
 
         *count += 1;

@@ -66,6 +66,7 @@ impl Running {
                 // Of all that a worker does, only a claim waits for this lock.
                 let lock = "lock table postrider.job in exclusive mode";
                 other.batch_execute(lock).await.unwrap();
+                postrider::for_tests::wake_loops(&self.engine);
                 self.wait_blocked("claim_jobs").await;
             }
             Moment::Settling => {

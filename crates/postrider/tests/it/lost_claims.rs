@@ -37,6 +37,7 @@ async fn jobs_of_a_claim_whose_answer_was_lost_go_back_and_run_with_no_attempt_u
         ))
         .await
         .unwrap();
+    postrider::for_tests::wake_loops(&engine);
     let blocked = format!(
         "select pid from pg_stat_activity
          where datname = current_database() and wait_event_type = 'Lock' and {}",

@@ -110,6 +110,13 @@ const CASES: &[Case] = &[
     ("endpoint_recovered", "id => 1, kind_id => 1", &[]),
     ("lease_release", "tokens => '{1,2,3}'", &["job_pkey"]),
     ("unreached_since", "ids => '{1,2,3}'", &["job_pkey"]),
+    ("owed_any", "above => 100000", &["owed_pkey"]),
+    ("fanout_announce", "payload => 'fanned', above => 100000", &["owed_pkey"]),
+    (
+        "engine_poll",
+        "subscriptions => '{1,2,8}', sinks => '{}', ended_within_us => 120000000",
+        &["job_next", "owed_pkey", "lane_turn", "lane_call_due"],
+    ),
     ("rescue_check", "ended_within_us => 120000000", &[]),
     ("rescue_jobs", "leases_max => 50, ended_within_us => 120000000", &["job_pkey"]),
     ("session_renew", "session => '{S}', lease_us => 15000000", &["job_to_stop"]),

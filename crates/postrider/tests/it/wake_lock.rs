@@ -55,7 +55,7 @@ async fn record_while_asleep(fixture: &mut Fixture) -> (i64, Vec<(String, i32)>)
         let mut words = Vec::new();
         wait_until("others are told", PATIENCE, async || {
             words.extend(ear.heard_from().await);
-            words.iter().any(|(word, _)| word == "fanned").then_some(()).ok_or(format!("{words:?}"))
+            words.iter().any(|(word, _)| word != "owed").then_some(()).ok_or(format!("{words:?}"))
         })
         .await;
         if words[0].0 == "owed" {
@@ -83,7 +83,7 @@ async fn a_single_event_wakes_the_relay_that_sleeps() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_immediately_handled_event_is_announced_and_the_wake_lock_is_released() {
+async fn an_immediately_handled_event_is_announced_as_started() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let (told, mut handled) = tokio::sync::mpsc::unbounded_channel();
@@ -97,9 +97,8 @@ async fn an_immediately_handled_event_is_announced_and_the_wake_lock_is_released
     for round in 0.. {
         let (wake_lock, words) = record_while_asleep(&mut fixture).await;
         handled.recv().await.unwrap();
-        assert_eq!(texts(&words), ["owed", "fanned"]);
-        assert_eq!(held(&fixture, "bell").await, wake_lock, "the same connection has it again");
-        if i64::from(words[1].1) == wake_lock {
+        if texts(&words) == ["owed", "started"] {
+            assert_eq!(i64::from(words[1].1), wake_lock);
             break;
         }
         assert!(round < 100, "the connection that holds the wake lock fanned nothing out");
@@ -216,7 +215,9 @@ async fn an_engine_that_idles_holds_no_transaction_and_keeps_no_snapshot() {
     held(&fixture, "bell").await;
     let ours = "select count(*) from pg_stat_activity
                 where datname = current_database() and application_name like 'postrider%'";
-    assert!(fixture.count(ours).await >= 4, "pools, listeners and a lock connection");
+    let leader = held(&fixture, "duty").await;
+    let listens = format!("{ours} and pid = {leader} and application_name like '% listen'");
+    assert_eq!(fixture.count(&listens).await, 1, "the locks need no connection of their own");
     // A statement of maintenance may run at any moment; none of them stays.
     let busy = format!(
         "{ours} and (state <> 'idle' or backend_xmin is not null or backend_xid is not null)"

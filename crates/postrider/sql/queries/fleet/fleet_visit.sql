@@ -9,11 +9,14 @@
 --   :late_us      bigint   how long before its expiry a session counts as late
 --   :count_max    bigint   where a count stops; it is one higher if there are more
 --
--- Indexes: job_next, lane_turn and lane_call_due for each subscription; owed_pkey from the
--- watermark. No row: the lease is lost.
-with {watermark_checkpoint},
-
-{ordered_types},
+-- Indexes: those of the part `due_work`. No row: the lease is lost.
+with {due_work(
+  sinks => :sinks,
+  is_registered => exists (
+    select from {schema}.registration r
+    where r.session_id = :session_id and r.subscription_id = s.id),
+  relays => :relays,
+  with_others => true)},
 
 -- The owner's session, if it still has the lease.
 owner as materialized (
@@ -47,49 +50,6 @@ abandoned as (
   )
 ),
 
--- The subscriptions that are not paused, and whether the owner runs their jobs.
-active as materialized (
-  select s.id,
-    s.lane_by is not null and s.lanes_change_up_to is null as has_lanes,
-    coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = any(:sinks)
-      or exists (
-        select from {schema}.registration r
-        where r.session_id = :session_id and r.subscription_id = s.id
-      ) as is_own
-  from {schema}.subscription s
-  left join {schema}.queue q on q.name = s.queue collate "C"
-  where s.deleted_at is null and s.paused_at is null and q.paused_at is null
-),
-
--- When each of these subscriptions next has a job to start.
-next_job as materialized (
-  select s.is_own,
-    case
-      when s.has_lanes
-        then least(
-          (
-            select min(l.turn_at)
-            from {schema}.lane l
-            where l.subscription_id = s.id and l.turn_at is not null
-          ),
-          (select min(c.due_at) from {schema}.lane_call c where c.subscription_id = s.id)
-        )
-      else (
-        select min(j.due_at)
-        from generate_series(1, 4) p(priority)
-        cross join lateral (
-          select j.due_at
-          from {schema}.job j
-          where j.subscription_id = s.id
-            and j.priority = p.priority
-            and j.state = 'pending'
-          order by j.due_at limit 1
-        ) j
-      )
-    end as at
-  from active s
-),
-
 owed as materialized (
   select count(*) as events, min(o.occurred_at) as at
   from (
@@ -121,71 +81,18 @@ rescue as materialized (
   ) + :clock_shift * interval '1 microsecond' as at
 ),
 
--- The conditions on which a sleeping database gets an engine, each with the time from which it
--- applies. `Loop::while_asleep` in `engine/loops.rs` names those that each loop relies on.
-work(condition, at) as (
-  select 'due_job', j.at
-  from next_job j
-  where j.is_own
-
-  union all
-
-  select 'late_session', r.at
-  from rescue r
-
-  union all
-
-  select 'owed_event', now()
-  where :relays and (select o.events > 0 from owed o)
-
-  union all
-
-  select 'failed_fanout', min(f.retry_at)
-  from {schema}.fanout_failure f
-  where :relays and f.poisoned_at is null
-
-  union all
-
-  select 'unblocked_event', now()
-  from ({unblocked_events(types => ordered_types, keys_max => 1)}) u
-  where :relays
-
-  union all
-
-  select 'periodic_tick', min(p.next_due_at)
-  from {schema}.periodic p
-  where :relays and p.paused_at is null
-
-  union all
-
-  select 'replay', min(r.due_at)
-  from {schema}.replay r
-  where :relays and r.finished_at is null and r.paused_at is null
-
-  union all
-
-  select 'refusing_limit', now()
-  from {schema}.backlog_limit b
-  where :maintains and b.is_refusing
-
-  union all
-
-  select 'wait_feed', now()
-  from {schema}.next_wait_feeds(1)
-
-  union all
-
-  select 'wait_call', now()
-  from {schema}.next_wait_calls(1, 'infinity')
-
-  union all
-
-  select 'group_call', now()
-  from {schema}.next_group_calls(1, 0)
-),
-
+-- The earliest condition on which a sleeping database gets an engine.
 first_work as (
-  select w.condition, w.at from work w where w.at is not null order by w.at limit 1
+  select w.condition, w.at
+  from (
+    select * from due_work
+    union all
+    select 'late_session', r.at from rescue r
+    union all
+    select 'refusing_limit', now() from {schema}.backlog_limit b where :maintains and b.is_refusing
+  ) w
+  where w.at is not null
+  order by w.at limit 1
 )
 
 select

@@ -1,5 +1,5 @@
--- Whether any schedule's latest job lacks a stored result. Runs every second instead of
--- periodic_note, which takes a hundred times as long to plan.
+-- Whether any schedule's latest job lacks a stored result. Runs before periodic_note, which takes
+-- a hundred times as long to plan.
 --
 -- No row: none does.
 select p.id

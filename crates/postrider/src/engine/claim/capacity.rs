@@ -141,6 +141,11 @@ impl Queues {
         self.by_name.iter().map(|(name, slots)| (Arc::clone(name), Arc::clone(slots))).unzip()
     }
 
+    /// Whether any queue is limited or paused.
+    pub(super) fn is_any_bounded(&self) -> bool {
+        self.by_name.values().any(|slots| slots.is_bounded())
+    }
+
     /// The queues that no handler or sink uses any more.
     pub(crate) fn unused(&self) -> Vec<Arc<str>> {
         let unused = self.by_name.iter().filter(|(_, slots)| Arc::strong_count(slots) == 1);
@@ -157,7 +162,7 @@ impl Queues {
 pub(crate) struct Capacity {
     own: Slots,
     queue: Arc<QueueSlots>,
-    /// Whether the last claim found nothing that was due.
+    /// Whether the last claim left nothing that was due.
     is_drained: AtomicBool,
     prefetch: Mutex<Prefetch>,
     /// `None` outside a fleet.
@@ -286,12 +291,12 @@ impl Capacity {
         self.queue.is_bounded().then(|| Arc::as_ptr(&self.queue).addr())
     }
 
-    /// Notes whether the last claim found nothing that was due.
+    /// Notes whether the last claim left nothing that was due.
     pub(crate) fn set_drained(&self, is_drained: bool) {
         self.is_drained.store(is_drained, Ordering::Release);
     }
 
-    /// Whether the last claim found nothing that was due.
+    /// Whether the last claim left nothing that was due.
     pub(super) fn is_drained(&self) -> bool {
         self.is_drained.load(Ordering::Acquire)
     }

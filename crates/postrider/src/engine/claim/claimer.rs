@@ -22,6 +22,8 @@ const TURN_WAIT_MIN: Duration = Duration::from_millis(1);
 pub(crate) struct Claim {
     /// The jobs, all of one subscription, in execution order.
     pub(crate) jobs: Vec<ClaimedJob>,
+    /// Whether the claim took every due job that it could.
+    pub(crate) is_drained: bool,
     /// When more jobs may be due without a notification: zero, later, or `Duration::MAX`.
     pub(crate) again_in: Duration,
     /// How many of the ordered lanes had further due jobs.
@@ -43,9 +45,15 @@ pub(crate) async fn claim(
     let sent_at = Instant::now();
     let answer = store.claim(request, &from).await.inspect_err(|_| scan_bounds.forget())?;
     let first_due_at = answer.lease.as_ref().and_then(|lease| lease.first_due_at);
+    let has_more = answer.lease.as_ref().is_some_and(|lease| lease.has_more);
     let jobs = store.read_claimed(answer.lease, request).await?;
     let lanes = answer.lanes;
     let took = sent_at.elapsed();
+
+    // Near the limit on bytes, some of the claimed jobs may have returned to pending.
+    let is_large =
+        || jobs.iter().map(ClaimedJob::payload_bytes).sum::<usize>() > request.bytes_max / 4;
+    let is_drained = jobs.is_empty() || !has_more && !is_large();
 
     // The next scan starts a little earlier, to find jobs that commit out of order. Under a
     // backlog it does not, because those jobs can wait for a full scan.
@@ -60,15 +68,16 @@ pub(crate) async fn claim(
     if first_due_at.is_none() && request.is_repeated && !request.scope.in_lanes {
         bounds.record_no_job(from, took, OffsetDateTime::now_utc());
     }
+    bounds.set_drained(is_drained && !request.scope.in_lanes);
     scan_bounds.keep(request.scope, bounds);
 
     let until_turn = |us: i64| Duration::from_micros(us.max(0).unsigned_abs()).max(TURN_WAIT_MIN);
     let waits = [
-        (!jobs.is_empty() || lanes.lanes > 0).then_some(Duration::ZERO),
+        (!is_drained || lanes.lanes > 0).then_some(Duration::ZERO),
         (lanes.left_alone > 0).then_some(CALL_AGAIN),
         lanes.next_turn_us.map(until_turn),
     ];
     let again_in = waits.into_iter().flatten().fold(bounds.rest_after(&from), Duration::min);
 
-    Ok(Claim { jobs, again_in, lanes_with_more: lanes.more, first: answer.first })
+    Ok(Claim { jobs, is_drained, again_in, lanes_with_more: lanes.more, first: answer.first })
 }

@@ -2,7 +2,7 @@
 //!
 //! If the local worker is idle, the fan-out of a single event inserts its jobs as already running,
 //! under a lease of the local session. That saves a wake-up and a claim between an event's commit
-//! and its handler. Only queues whose last claim found nothing take part, so no older job is
+//! and its handler. Only queues whose last claim left nothing take part, so no older job is
 //! overtaken. The fan-out to webhook endpoints makes an ordinary claim in its transaction instead.
 //!
 //! Slots are reserved before the fan-out. A lost response is recovered from like a lost claim.
@@ -55,6 +55,11 @@ impl Handover {
     /// The session of the worker that accepts jobs.
     pub(crate) fn session(&self) -> Option<Uuid> {
         self.worker().as_ref().map(|worker| worker.leases.session)
+    }
+
+    /// The subscriptions for which that worker has handlers.
+    pub(crate) fn subscriptions(&self) -> Vec<i32> {
+        self.worker().iter().flat_map(|worker| worker.dispatchers.keys().copied()).collect()
     }
 
     /// Reserves slots for the jobs of one event, in the queues that are waiting for jobs. `None`

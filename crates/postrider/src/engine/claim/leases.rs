@@ -113,7 +113,6 @@ impl SessionLeases {
         Ok(())
     }
 
-    #[cfg(test)]
     pub(super) fn may_have_lost_claim(&self) -> bool {
         self.may_have_lost_claim.load(Ordering::Acquire)
     }

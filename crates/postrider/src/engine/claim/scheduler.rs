@@ -46,6 +46,8 @@ pub(crate) struct Scheduler {
     /// The interval between checks for lost claims.
     check_every: Duration,
     checked_at: Instant,
+    /// Whether some subscription had no room in the last round.
+    lacks_slots: bool,
 }
 
 /// What subscriptions must have in common to share a claim.
@@ -81,6 +83,7 @@ impl Scheduler {
             last_turns: BTreeMap::new(),
             check_every: poll.min(POLL_MAX) * POLLS_PER_CHECK,
             checked_at: Instant::now(),
+            lacks_slots: false,
         }
     }
 
@@ -95,17 +98,39 @@ impl Scheduler {
         self.leases.bounds.forget();
     }
 
-    /// Makes each shared claim once, if it has room. Returns when more jobs may be due.
-    pub(crate) async fn round(&mut self, dispatchers: &Dispatchers) -> Result<Duration, Error> {
+    /// Whether a freed slot is a reason for another round.
+    pub(crate) fn lacks_slots(&self) -> bool {
+        self.lacks_slots
+    }
+
+    /// The time until a round is needed even without a job: for the settings, or for lost claims.
+    pub(crate) fn until_upkeep(&self) -> Duration {
+        if self.leases.may_have_lost_claim() {
+            return Duration::ZERO;
+        }
+        self.check_every
+            .saturating_sub(self.checked_at.elapsed())
+            .min(self.settings.until_refresh())
+    }
+
+    /// Makes each shared claim once, if it has room. Returns when more jobs may be due. With
+    /// `is_polled`, the caller reports every change of the settings by [`Scheduler::invalidate`].
+    pub(crate) async fn round(
+        &mut self,
+        dispatchers: &Dispatchers,
+        is_polled: bool,
+    ) -> Result<Duration, Error> {
         if self.checked_at.elapsed() >= self.check_every {
             self.checked_at = Instant::now();
             self.leases.suspect_lost_claim();
         }
         self.recent.trim();
         self.leases.return_lost().await?;
-        self.settings.refresh(&self.leases, dispatchers).await?;
+        self.settings.refresh(&self.leases, dispatchers, is_polled).await?;
 
         let (claims, mut again_in) = shared_claims(dispatchers, &self.settings.with_lanes);
+        let with_room: usize = claims.values().map(|shared| shared.subscriptions.len()).sum();
+        self.lacks_slots = with_room < dispatchers.len();
         self.last_turns.retain(|shape, _| claims.contains_key(shape));
         let mut claims = Vec::from_iter(claims);
         claims.sort_by_key(|(shape, _)| self.last_turns.get(shape).map(|turn| turn.at));
@@ -139,6 +164,7 @@ impl Scheduler {
         if slots == 0 {
             // Older jobs may be waiting, and a handover must not overtake them.
             capacity.set_drained(false);
+            self.lacks_slots = true;
             return Ok(Duration::MAX);
         }
 
@@ -226,7 +252,7 @@ impl Scheduler {
             capacity.prefetch().claimed(stats);
         }
         if !shape.in_lanes {
-            capacity.set_drained(claim.jobs.is_empty());
+            capacity.set_drained(claim.is_drained);
         }
 
         if claim.jobs.is_empty() {

@@ -16,7 +16,7 @@ use super::leases::SessionLeases;
 use crate::Error;
 use crate::model::duration::pause_after;
 
-/// The reload interval when no change is notified.
+/// The reload interval while the session has shares, or the poll does not work.
 const REFRESH_EVERY: Duration = Duration::from_secs(5);
 /// The reload interval while shares are being rebalanced or jobs are moving between lanes.
 const REFRESH_SOON: Duration = Duration::from_secs(1);
@@ -29,24 +29,38 @@ pub(super) struct LiveSettings {
     pub(super) with_lanes: HashSet<i32>,
     /// When to reload; `None` for at once.
     pub(super) refresh_at: Option<Instant>,
+    /// Whether it has neither shares to renew nor jobs to move, so only a change needs a reload.
+    is_at_rest: bool,
     /// Whether the session has served a sink, and must keep that registration current.
     has_served_sinks: bool,
 }
 
 impl LiveSettings {
-    /// Reloads the settings if that is due.
+    /// The time until a reload that no change causes.
+    pub(super) fn until_refresh(&self) -> Duration {
+        match self.refresh_at {
+            None => Duration::ZERO,
+            Some(_) if self.is_at_rest => Duration::MAX,
+            Some(at) => at.saturating_duration_since(Instant::now()),
+        }
+    }
+
+    /// Reloads the settings if that is due. `is_polled` says whether the poll notices changes.
     pub(super) async fn refresh(
         &mut self,
         leases: &SessionLeases,
         dispatchers: &Dispatchers,
+        is_polled: bool,
     ) -> Result<(), Error> {
-        if self.refresh_at.is_some_and(|at| at > Instant::now()) {
+        if self.refresh_at.is_some_and(|at| at > Instant::now() || is_polled && self.is_at_rest) {
             return Ok(());
         }
 
         let are_lanes_stable = self.refresh_lanes(leases, dispatchers).await?;
         let began = Instant::now();
         let are_shares_stable = self.refresh_shares(leases, dispatchers).await?;
+
+        self.is_at_rest = are_lanes_stable && !self.queues.is_any_bounded();
 
         // Dividing spare slots reads the jobs as a claim's full scan does, so it is paced like one.
         let pause = pause_after(began.elapsed(), 10);

@@ -1,9 +1,9 @@
 //! Keeps one consumer open for each live subscription whose kind of sink the process serves.
 //!
 //! Consumers follow the stored settings: every change increments the routing version, which is
-//! checked when a change is notified and at least once per poll interval. If a sink cannot be
-//! opened, because its settings are invalid or a file is missing, its jobs wait and each new
-//! attempt to open it logs a warning.
+//! checked when a notification or the poll reports a change. If a sink cannot be opened, because
+//! its settings are invalid or a file is missing, its jobs wait and each new attempt to open it
+//! logs a warning.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -73,6 +73,11 @@ impl Sinks {
         }
     }
 
+    /// The time until the sinks that failed to open are tried again.
+    pub(crate) fn until_retry(&self) -> Duration {
+        self.retry_at.map_or(Duration::MAX, |at| at.saturating_duration_since(Instant::now()))
+    }
+
     /// Brings `dispatchers` up to date, unless that was done within `every`. Each sink takes its
     /// slots from one of `queues`. Returns whether the subscriptions were read anew.
     pub(crate) async fn follow(
@@ -81,14 +86,16 @@ impl Sinks {
         queues: &mut Queues,
         every: Duration,
     ) -> Result<bool, Error> {
-        if self.types.is_empty() || self.checked_at.is_some_and(|at| at.elapsed() < every) {
+        let must_retry = self.until_retry().is_zero();
+        let is_recent = self.checked_at.is_some_and(|at| at.elapsed() < every);
+        if self.types.is_empty() || is_recent && !must_retry {
             return Ok(false);
         }
+        self.checked_at = None;
 
         // Read the version first, so that a concurrent change triggers another round.
         let version = self.store.routing_version().await?;
-        let is_current =
-            self.version == Some(version) && self.retry_at.is_none_or(|at| at > Instant::now());
+        let is_current = self.version == Some(version) && !must_retry;
         if !is_current {
             let is_all_open = self.reload(dispatchers, queues).await?;
             self.version = Some(version);

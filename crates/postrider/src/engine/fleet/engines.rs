@@ -21,8 +21,8 @@ use crate::jitter::jittered;
 use crate::model::fleet::DatabaseState;
 use crate::store::fleet::Visit;
 
-/// The connections that an engine has outside its pool: for notifications and locks.
-const DEDICATED: usize = 2;
+/// The connections that an engine has outside its pool: one for notifications and locks.
+const DEDICATED: usize = 1;
 /// The pooled connections that a retired engine gives up: those of relay, claims and maintenance.
 const GIVEN_UP: usize = 3;
 /// The least time between a visit and the next one that a hint causes. Every insert into the

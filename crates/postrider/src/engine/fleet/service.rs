@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use postrider_core::{BoxFuture, SinkKind};
+use postrider_core::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -82,13 +82,8 @@ impl Service {
         prepare: PrepareEngine,
         pool_size: usize,
     ) -> Self {
-        let sinks = main.config.sinks.iter().map(|sink| sink.kind);
-        let sinks = sinks.chain(main.delivery_kind.map(|_| SinkKind::Webhook));
-        let duties = Duties {
-            sinks: sinks.map(SinkKind::as_str).collect(),
-            relays: main.relay.is_some(),
-            maintains: main.maintains,
-        };
+        let duties =
+            Duties { sinks: main.sinks(), relays: main.relay.is_some(), maintains: main.maintains };
 
         Self {
             id: service_id(&main, &duties),

@@ -70,6 +70,7 @@ impl Heartbeat {
                     Ok(Some(renewed)) => {
                         renewed_at = renewed_at.max(sent_at);
                         self.renewed(renewed, renewed_at.elapsed() < lease);
+                        self.signals.wakes.note_commit(sent_at.elapsed());
                     }
                     Ok(None) => {
                         tracing::warn!("the session was expired; opening a new session");

@@ -16,57 +16,72 @@ use crate::engine::signals::{Part, Signals};
 use crate::jitter::jittered;
 use crate::store::Store;
 
-/// The delay before the first rescue.
-const RESCUE_FIRST: Duration = Duration::from_millis(100);
-/// The interval between rescues.
-const RESCUE_EVERY: Duration = Duration::from_secs(2);
+/// The delay after a rescue that failed.
+const RESCUE_AGAIN: Duration = Duration::from_secs(2);
 /// Every rescue covers the sessions that ended within this time; older ones only occasionally.
 const ENDED_LATELY: Duration = Duration::from_secs(120);
 /// Longer than any session is remembered.
-const EVER: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+pub(crate) const EVER: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 /// The maximum number of leases per rescue statement.
 const RESCUE_LEASES_MAX: i32 = 50;
 
-/// Rescues jobs until `stop` turns true.
+/// Decides how far back each of a series of searches looks for ended sessions.
+pub(crate) struct RescueRange {
+    full_at: Instant,
+}
+
+impl RescueRange {
+    pub(crate) fn new() -> Self {
+        Self { full_at: Instant::now() }
+    }
+
+    /// Returns the longest time since its end for which the next search finds a session.
+    pub(crate) fn advance(&mut self) -> Duration {
+        if Instant::now() < self.full_at {
+            return ENDED_LATELY;
+        }
+        self.full_at = Instant::now() + ENDED_LATELY / 2;
+        EVER
+    }
+}
+
+/// Rescues jobs whenever the poll finds a reason, until `stop` turns true.
 pub(crate) async fn run(
     store: Store,
     connectivity: Arc<Connectivity>,
     signals: Arc<Signals>,
     mut stop: watch::Receiver<bool>,
 ) {
-    // Staggered, because loops that start together would each open a connection.
-    tokio::time::sleep(RESCUE_FIRST).await;
-
-    let mut full_rescue_at = Instant::now();
-    while !*stop.borrow() {
-        let is_full = full_rescue_at <= Instant::now();
-        if is_full {
-            full_rescue_at = Instant::now() + ENDED_LATELY / 2;
+    let mut range = RescueRange::new();
+    let mut has_failed = false;
+    loop {
+        tokio::select! {
+            biased;
+            _ = stop.wait_for(|stop| *stop) => return,
+            () = signals.wakes.rescue.notified(), if !has_failed => {}
+            () = tokio::time::sleep(jittered(RESCUE_AGAIN)), if has_failed => {}
         }
 
-        let rescued = rescue(&store, &connectivity, is_full).await;
+        // What the poll has found may be of any age.
+        let ended_within = if signals.wakes.is_polled() { EVER } else { range.advance() };
+        let rescued = rescue(&store, &connectivity, ended_within).await;
         signals.health.note(Part::Rescue, &rescued);
+        has_failed = rescued.is_err();
         if let Err(error) = rescued {
             tracing::warn!(%error, "could not rescue the jobs of dead processes");
-        }
-
-        tokio::select! {
-            () = tokio::time::sleep(jittered(RESCUE_EVERY)) => {}
-            _ = stop.wait_for(|stop| *stop) => {}
         }
     }
 }
 
 /// Expires sessions that missed heartbeats for a whole lease while this process was connected, and
-/// rescues their jobs. `for_all` includes sessions that ended long ago. Returns the number of jobs.
+/// rescues the jobs of all that have `ended_within` this time. Returns the number of jobs.
 pub(crate) async fn rescue(
     store: &Store,
     connectivity: &Connectivity,
-    for_all: bool,
+    ended_within: Duration,
 ) -> Result<i64, Error> {
     let has_expired = expire_dead_sessions(store, connectivity).await?;
 
-    let ended_within = if for_all { EVER } else { ENDED_LATELY };
     let mut rescued = 0;
     loop {
         let (leases, jobs) = store.rescue_jobs(RESCUE_LEASES_MAX, ended_within).await?;

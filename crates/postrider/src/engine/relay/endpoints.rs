@@ -16,12 +16,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::engine::claim::Handover;
 use crate::engine::signals::{Part, Signals};
-use crate::jitter::jittered;
 use crate::model::scan_bounds::{self, Bounds};
 use crate::store::{Expanded, Expansion, Store};
 use crate::{Error, ErrorKind};
@@ -39,7 +39,7 @@ const MANY: PassSize = PassSize { events_max: 200, endpoints_max: 50 };
 /// The size of a pass that claims too. It must be short, because it reserves the worker's slots,
 /// and because rate limits count from the start of its transaction.
 const FEW: PassSize = PassSize { events_max: 32, endpoints_max: 50 };
-/// Every fan-out wakes this loop. After this many wake-ups without a delivery it stops claiming,
+/// Most fan-outs wake this loop. After this many wake-ups without a delivery it stops claiming,
 /// until there is one again.
 const VAIN_CLAIMS_MAX: u32 = 8;
 /// The size of a pass for an event with more endpoints.
@@ -76,15 +76,15 @@ impl Expander {
     }
 
     /// Expands until `stop` turns true.
-    pub(crate) async fn run(mut self, poll: Duration, mut stop: watch::Receiver<bool>) {
-        let mut fanned = self.signals.wakes.on_fanned();
+    pub(crate) async fn run(mut self, mut stop: watch::Receiver<bool>) {
         let mut size = MANY;
         let mut wait = AGAIN_MIN;
         let mut is_woken = false;
         let mut claims_left = VAIN_CLAIMS_MAX;
 
         while !*stop.borrow() {
-            fanned.mark_unchanged();
+            // This pass serves every earlier wake-up.
+            let _ = self.signals.wakes.endpoints.notified().now_or_never();
             let pass = self.pass(size, is_woken && claims_left > 0).await;
             self.signals.health.note(Part::Endpoints, &pass);
 
@@ -96,7 +96,7 @@ impl Expander {
                         0 => claims_left.saturating_sub(is_woken.into()),
                         _ => VAIN_CLAIMS_MAX,
                     };
-                    if expanded.events > 0 { Duration::ZERO } else { jittered(poll).min(next_scan) }
+                    if expanded.events > 0 { Duration::ZERO } else { next_scan }
                 }
                 Err(error) => {
                     self.bounds = Bounds::default();
@@ -120,7 +120,7 @@ impl Expander {
             is_woken = !rest.is_zero()
                 && tokio::select! {
                     () = tokio::time::sleep(rest) => false,
-                    _ = fanned.changed(), if wait == AGAIN_MIN => true,
+                    () = self.signals.wakes.endpoints.notified(), if wait == AGAIN_MIN => true,
                     _ = stop.wait_for(|stop| *stop) => false,
                 };
         }

@@ -212,7 +212,10 @@ impl Relay {
                     self.retry_search.pace.record_scan(began);
                     break;
                 }
-                Ok(_) => self.signals.wakes.fanned(),
+                Ok(_) => {
+                    self.signals.wakes.fanned();
+                    self.wake_lock.release().await;
+                }
                 Err(error) if is_database_fault(&error) => return Err(error),
                 Err(error) => {
                     tracing::warn!(%error, "fanning out waiting events failed; retrying singly");
@@ -225,6 +228,7 @@ impl Relay {
 
     /// Tries one event whose attempt is already counted.
     async fn try_one(&mut self, failure: Failure, round: &mut Round) {
+        self.wake_lock.release().await;
         match self.fan_out_declaring(failure).await {
             Ok(fanned) => {
                 self.succeeded += usize::from(fanned.events > 0);
@@ -373,7 +377,7 @@ mod tests {
 
         let store = test.store.clone();
         let database = test.database.clone();
-        Relay::new(store, config, Arc::default(), Arc::default(), database, Arc::default())
+        Relay::new(store, config, Arc::default(), Arc::default(), database)
     }
 
     #[tokio::test]

@@ -6,252 +6,247 @@
 //! every silent writer has finished. The relay then scans one last time and sleeps.
 //!
 //! Only the leader, the relay that holds the schema's leadership lock, uses the wake lock: if every
-//! idle relay did, nearly every commit would notify. Followers try for leadership on each poll
-//! instead of queueing for the lock, because a waiting backend keeps its snapshot and holds back
-//! vacuum. A takeover therefore takes up to one poll interval.
+//! idle relay did, nearly every commit would notify. Followers try for leadership when the poll
+//! finds no leader. They do not queue for the lock, because a waiting backend keeps its snapshot
+//! and holds back vacuum. A takeover therefore takes up to a second.
 //!
-//! Losing the lock connection releases both locks and leaves the relay an awake follower. The wake
-//! lock is held only while the listener is up and the relay is asleep or in its last scan. The only
-//! transaction on the lock connection is the single-event fan-out.
+//! Both locks are held on the listener's connection, so they end when the listening does. That
+//! leaves the relay an awake follower.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 
-use tokio_postgres::{Client, Row};
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Row, Statement};
 use uuid::Uuid;
 
-use crate::connect::only_text;
-use crate::sql::{FanoutSingle, Query, QueryTexts};
-use crate::{Database, Error, ErrorKind, Schema};
+use crate::engine::signals::{ListeningConnection, Signals};
+use crate::sql::{FanoutAnnounce, FanoutSingle, Query};
+use crate::store::Store;
+use crate::{Database, Error, ErrorKind};
 
 /// The SQLSTATE of a lock that was not granted in time.
 const LOCK_NOT_AVAILABLE: &str = "55P03";
-/// The response timeout of the lock connection, so a half-open socket cannot block the relay.
+/// The response timeout, so that a half-open socket cannot block the relay.
 const ANSWER_LIMIT: Duration = Duration::from_secs(5);
 
-/// The wait before retrying a failed prepare of the single-event fan-out.
-const UNPREPARED: Duration = Duration::from_secs(60);
-/// Plans the single-event fan-out only once, because planning takes longer than executing.
-const PLANNED_ONCE: &str = "set plan_cache_mode = force_generic_plan";
+const SETTINGS: &str = include_str!("../../../sql/session/for_locks.sql");
+const LEAD: &str = include_str!("../../../sql/session/leadership_try.sql");
+const ACQUIRE: &str = include_str!("../../../sql/session/wake_lock_acquire.sql");
+const RELEASE: &str = include_str!("../../../sql/session/wake_lock_release.sql");
 
-/// The process's lock connection and the locks that it holds.
+/// The locks that a relay holds on the listener's connection.
 pub(crate) struct WakeLock {
     database: Database,
-    texts: Arc<QueryTexts>,
-    leadership_try: String,
-    acquire: String,
-    release: String,
-    notify: String,
-    client: Option<Client>,
-    /// The fan-out of a single event, prepared on the connection.
-    single: Option<tokio_postgres::Statement>,
-    /// When preparing `single` was last attempted.
-    prepared_at: Instant,
-    is_leader: Arc<AtomicBool>,
+    store: Store,
+    signals: Arc<Signals>,
+    /// The connection that the fields below describe.
+    connection: Weak<ListeningConnection>,
+    /// Its prepared statements, by name or unrendered text.
+    prepared: HashMap<&'static str, Statement>,
+    is_leader: bool,
     is_acquired: bool,
-    /// Whether an event was fanned out here and other processes have yet to be notified.
-    has_fanned: bool,
 }
 
 impl WakeLock {
-    pub(crate) fn new(
-        database: Database,
-        schema: &Schema,
-        texts: Arc<QueryTexts>,
-        is_leader: Arc<AtomicBool>,
-    ) -> Self {
+    pub(super) fn new(database: Database, store: Store, signals: Arc<Signals>) -> Self {
         Self {
             database,
-            texts,
-            leadership_try: schema.render(include_str!("../../../sql/session/leadership_try.sql")),
-            acquire: schema.render(include_str!("../../../sql/session/wake_lock_acquire.sql")),
-            release: schema.render(include_str!("../../../sql/session/wake_lock_release.sql")),
-            notify: schema.render(include_str!("../../../sql/session/notify_fanned.sql")),
-            client: None,
-            single: None,
-            prepared_at: Instant::now(),
-            is_leader,
+            store,
+            signals,
+            connection: Weak::new(),
+            prepared: HashMap::new(),
+            is_leader: false,
             is_acquired: false,
-            has_fanned: false,
         }
     }
 
-    /// Tries to become the leader if necessary. Returns whether this relay leads.
+    /// Tries to become the leader if necessary. Returns whether this relay leads. Session locks
+    /// need a real session, which a working listener proves.
     pub(crate) async fn try_lead(&mut self) -> bool {
-        if self.client.as_ref().is_some_and(Client::is_closed) {
-            self.forget();
+        let current = self.signals.connection.borrow().clone();
+        if !current.ptr_eq(&self.connection) {
+            self.give_up();
+            self.connection = current;
         }
-        if self.is_leader.load(Ordering::Acquire) {
-            return true;
+        if !self.signals.wakes.is_listening() {
+            return false;
         }
 
-        match in_time(self.request_leadership()).await {
-            Ok(granted) => {
-                self.is_leader.store(granted, Ordering::Release);
-                granted
-            }
-            Err(error) => {
-                tracing::debug!(%error, "the lock connection is down");
-                self.forget();
-                false
-            }
+        if !self.is_leader
+            && let Err(error) = self.request_leadership().await
+        {
+            tracing::debug!(%error, "could not try for leadership");
+            self.give_up();
         }
+        self.is_leader
     }
 
-    async fn request_leadership(&mut self) -> Result<bool, Error> {
-        if self.client.is_none() {
-            let database = self.database.clone().with_purpose("locks");
-            let client = database.connect().await?;
-            database.set_up(&client).await?;
-            client.batch_execute(PLANNED_ONCE).await?;
-            self.prepare(&client).await?;
-            self.client = Some(client);
+    async fn request_leadership(&mut self) -> Result<(), Error> {
+        // If the relay stops before the answer comes, the lock may have been granted.
+        self.is_leader = true;
+        self.is_leader = self.command(LEAD).await?.try_get(0)?;
+        if !self.is_leader {
+            return Ok(());
         }
 
-        let client = self.client.as_ref().ok_or_else(gone)?;
-        let rows = client.simple_query(&self.leadership_try).await?;
-        let granted = rows.iter().any(|message| match message {
-            tokio_postgres::SimpleQueryMessage::Row(row) => row.get(0) == Some("t"),
-            _ => false,
-        });
-        Ok(granted)
-    }
+        self.signals.wakes.set_has_leader(true);
+        let connection = self.connection.upgrade().ok_or_else(gone)?;
+        in_time(connection.client.batch_execute(SETTINGS)).await?;
 
-    /// Prepares the single-event fan-out and caches its plan with a run that matches no event. If
-    /// the server rejects the statement, only normal passes are used until the next attempt.
-    async fn prepare(&mut self, client: &Client) -> Result<(), Error> {
-        self.prepared_at = Instant::now();
-
-        let session = Uuid::nil();
-        let subscriptions = Vec::<i32>::new();
-        let query = Query::from(FanoutSingle {
-            above: &i64::MAX,
-            session: &session,
-            subscriptions: &subscriptions,
-        });
-
-        let prepared = async {
-            let single =
-                client.prepare_typed(self.texts.of(query.statement), query.statement.types).await?;
-            client.query(&single, &query.params(&0)).await?;
-            Ok::<_, Error>(single)
-        };
-
-        self.single = match prepared.await {
-            Err(error) if error.sqlstate().is_none() => return Err(error),
-            Err(error) => {
-                tracing::debug!(%error, "could not prepare the single-event fan-out");
-                None
-            }
-            Ok(single) => Some(single),
-        };
+        // A run that matches no event plans the fan-out, so that the first event need not wait.
+        let subscriptions = &Vec::<i32>::new();
+        self.fan_out(FanoutSingle { above: &i64::MAX, session: &Uuid::nil(), subscriptions })
+            .await?;
         Ok(())
+    }
+
+    /// Whether this relay holds the wake lock, so that every writer notifies.
+    pub(crate) fn is_acquired(&self) -> bool {
+        self.is_acquired
     }
 
     /// Acquires the wake lock. Returns `false` if a silent writer's transaction is still open.
     pub(crate) async fn acquire(&mut self) -> Result<bool, Error> {
-        let client = self.client.as_ref().ok_or_else(gone)?;
-        match in_time(only_text(client, &self.acquire)).await {
-            Ok(Some(read_only)) if read_only == "on" => {
-                self.forget();
-                let message = "the server of the lock connection is read-only";
-                Err(Error::new(ErrorKind::Unreachable, message))
-            }
-            Ok(_) => {
+        let answer = self.command(ACQUIRE).await;
+        let error = match answer.and_then(|row| Ok(row.try_get("is_read_only")?)) {
+            Ok(false) => {
                 self.is_acquired = true;
-                Ok(true)
+                return Ok(true);
             }
-            Err(error) if error.sqlstate() == Some(LOCK_NOT_AVAILABLE) => Ok(false),
-            Err(error) => {
-                self.forget();
-                Err(error)
-            }
-        }
+            Err(error) if error.sqlstate() == Some(LOCK_NOT_AVAILABLE) => return Ok(false),
+            Ok(true) => Error::new(ErrorKind::Unreachable, "the server is read-only"),
+            Err(error) => error,
+        };
+
+        self.give_up();
+        Err(error)
     }
 
-    /// Runs `fanout_single` on the lock connection. Returns no rows if the event is left to a
-    /// normal pass, as after an error that the server reported and rolled back.
+    /// Runs `fanout_single`. Returns no rows if the event is left to a normal pass, as after an
+    /// error that the server reported and rolled back.
     ///
     /// # Errors
     /// Fails if it is unknown whether the fan-out committed.
-    pub(crate) async fn fan_out(
-        &mut self,
-        query: FanoutSingle<'_>,
-        clock_shift: i64,
-    ) -> Result<Vec<Row>, Error> {
-        let (Some(client), Some(single), true) = (&self.client, &self.single, self.is_acquired)
-        else {
-            if self.single.is_none() && self.prepared_at.elapsed() >= UNPREPARED {
-                // The cause of the failed prepare may have passed: reconnect and prepare again.
-                self.forget();
-            }
-            return Ok(Vec::new());
-        };
+    pub(crate) async fn fan_out(&mut self, query: FanoutSingle<'_>) -> Result<Vec<Row>, Error> {
+        let Some(connection) = self.connection.upgrade() else { return Ok(Vec::new()) };
 
-        let query = Query::from(query);
-        let request = async { Ok(client.query(single, &query.params(&clock_shift)).await?) };
-        match in_time(request).await {
+        match self.query(query.into()).await {
             Err(error) if error.sqlstate().is_some() && !error.is_server_outage() => {
                 tracing::debug!(%error, "the single-event fan-out failed; using a normal pass");
                 if error.is_stale_statement() {
-                    self.forget();
+                    self.prepared.clear();
                 }
                 Ok(Vec::new())
             }
             Err(error) => {
                 // Cancels the statement, which may still be running and must not start jobs later.
                 let database = self.database.clone();
-                let token = client.cancel_token();
+                let token = connection.client.cancel_token();
                 tokio::spawn(async move { database.cancel(token).await });
-                self.forget();
+                self.give_up();
                 Err(error)
             }
-            Ok(rows) => {
-                self.has_fanned = !rows.is_empty();
-                Ok(rows)
-            }
+            rows => rows,
         }
     }
 
-    /// Releases the wake lock, so writers stop notifying, and announces any single-event fan-out.
+    /// Tells all processes of a single-event fan-out. Returns whether more events may be owed.
+    pub(crate) async fn announce(&mut self, query: FanoutAnnounce<'_>) -> bool {
+        let answer = self.query(query.into()).await.and_then(only);
+        answer.and_then(|row| Ok(row.try_get("is_owed")?)).unwrap_or_else(|error| {
+            tracing::debug!(%error, "could not announce a fan-out");
+            true
+        })
+    }
+
+    /// Releases the wake lock, so that writers stop notifying.
     pub(crate) async fn release(&mut self) {
-        if !std::mem::take(&mut self.is_acquired) {
-            return;
-        }
-        let Some(client) = self.client.as_ref() else { return };
-
-        let mut commands = self.release.clone();
-        if std::mem::take(&mut self.has_fanned) {
-            commands = format!("{commands};\n{}", self.notify);
-        }
-
-        let request = async { Ok(client.batch_execute(&commands).await?) };
-        if let Err(error) = in_time(request).await {
-            tracing::debug!(%error, "the lock connection broke while the wake lock was held");
-            self.forget();
+        if std::mem::take(&mut self.is_acquired)
+            && let Err(error) = self.command(RELEASE).await
+        {
+            tracing::debug!(%error, "the connection broke while the wake lock was held");
+            self.give_up();
         }
     }
 
-    /// Drops the connection, which releases both locks.
-    pub(crate) fn forget(&mut self) {
-        self.client = None;
-        self.single = None;
+    /// Releases both locks, even if the server does not answer: the listener replaces its
+    /// connection.
+    pub(crate) fn give_up(&mut self) {
+        let connection = std::mem::take(&mut self.connection);
+        if let Some(open) = connection.upgrade() {
+            // Until then, the old connection must not be taken for a new one.
+            self.signals.connection.send_modify(|current| {
+                if current.ptr_eq(&connection) {
+                    *current = Weak::new();
+                }
+            });
+            open.close.notify_one();
+        }
+
+        self.prepared.clear();
+        self.is_leader = false;
         self.is_acquired = false;
-        self.is_leader.store(false, Ordering::Release);
+    }
+
+    /// Runs a statement of `sql/session` that returns one row.
+    async fn command(&mut self, template: &'static str) -> Result<Row, Error> {
+        self.run(template, |store| store.schema.render(template), &[], &[]).await.and_then(only)
+    }
+
+    async fn query(&mut self, query: Query<'_>) -> Result<Vec<Row>, Error> {
+        let statement = query.statement;
+        let clock_shift = self.store.clock.shift();
+        let text = |store: &Store| store.texts.of(statement).to_owned();
+        self.run(statement.name, text, statement.types, &query.params(&clock_shift)).await
+    }
+
+    /// Runs a statement, which is prepared at its first use on the connection.
+    async fn run(
+        &mut self,
+        key: &'static str,
+        text: impl FnOnce(&Store) -> String,
+        types: &[Type],
+        values: &[&(dyn ToSql + Sync)],
+    ) -> Result<Vec<Row>, Error> {
+        let connection = self.connection.upgrade().ok_or_else(gone)?;
+        let client = &connection.client;
+
+        if !self.prepared.contains_key(key) {
+            let statement = in_time(client.prepare_typed(&text(&self.store), types)).await?;
+            self.prepared.insert(key, statement);
+        }
+        in_time(client.query(&self.prepared[key], values)).await
+    }
+}
+
+impl Drop for WakeLock {
+    fn drop(&mut self) {
+        if self.is_leader {
+            self.give_up();
+        }
     }
 }
 
 /// Awaits `request` with the response timeout.
-async fn in_time<T>(request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-    tokio::time::timeout(ANSWER_LIMIT, request).await.unwrap_or_else(|_| {
-        let message = "the lock connection is unresponsive; its socket is half open";
-        Err(Error::new(ErrorKind::Unreachable, message))
-    })
+async fn in_time<T>(
+    request: impl Future<Output = Result<T, tokio_postgres::Error>>,
+) -> Result<T, Error> {
+    let Ok(answer) = tokio::time::timeout(ANSWER_LIMIT, request).await else {
+        let message = "the listening connection is unresponsive; its socket is half open";
+        return Err(Error::new(ErrorKind::Unreachable, message));
+    };
+    Ok(answer?)
+}
+
+fn only(mut rows: Vec<Row>) -> Result<Row, Error> {
+    rows.pop()
+        .ok_or_else(|| Error::new(ErrorKind::Bug, "a statement of the leader returned no row"))
 }
 
 fn gone() -> Error {
-    Error::new(ErrorKind::Unreachable, "the lock connection is down")
+    Error::new(ErrorKind::Unreachable, "the listening connection is down")
 }
 
 #[cfg(test)]

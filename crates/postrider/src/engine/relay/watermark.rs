@@ -70,6 +70,8 @@ pub(super) struct Watermark {
     last_full_scan: Instant,
     full_scan_took: Duration,
     next_refresh: Instant,
+    /// Whether the last advance saw the watermark at the newest number, with no open transaction.
+    is_current: bool,
     next_search: Instant,
     chunk_size: i64,
     table_scan: TableScan,
@@ -118,6 +120,7 @@ impl Default for Watermark {
             last_full_scan: now,
             full_scan_took: Duration::ZERO,
             next_refresh: now + REFRESH_EVERY,
+            is_current: false,
             next_search: now,
             chunk_size: CHUNK_MIN,
             table_scan: TableScan::default(),
@@ -171,6 +174,26 @@ impl Watermark {
     /// Whether the last claim may have missed rows below the scan position or the watermark.
     pub(super) fn leaves_some(&self) -> bool {
         self.position.is_some() || self.late.is_some()
+    }
+
+    /// Whether rows may still appear below the watermark.
+    pub(super) fn has_exceptions(&self) -> bool {
+        let has_any =
+            |checkpoint: &Checkpoint| checkpoint.search.is_some() || !checkpoint.open.is_empty();
+        self.checkpoint.as_ref().is_none_or(has_any)
+    }
+
+    /// The time until [`Watermark::advance`] has something to do, if no further number is drawn.
+    pub(super) fn until_step(&self) -> Duration {
+        let Some(checkpoint) = self.checkpoint.as_ref().filter(|_| self.is_current) else {
+            return Duration::ZERO;
+        };
+
+        let table_scan = self.table_scan.until_step(checkpoint.watermark);
+        if checkpoint.saved() == self.saved {
+            return table_scan;
+        }
+        table_scan.min(SAVE_EVERY.saturating_sub(self.saved_at.elapsed()))
     }
 
     /// Makes the next claim a full scan, unless late rows are claimed first.
@@ -243,6 +266,7 @@ impl Watermark {
         session: Option<Uuid>,
         in_order: bool,
     ) -> Result<(), Error> {
+        self.is_current = false;
         if self.checkpoint.is_none() || self.late.is_some() {
             return Ok(());
         }
@@ -292,6 +316,7 @@ impl Watermark {
             return Ok(());
         }
         if newest == checkpoint.watermark && checkpoint.open.is_empty() {
+            self.is_current = true;
             return Ok(());
         }
 

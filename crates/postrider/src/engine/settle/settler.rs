@@ -19,6 +19,7 @@ use super::end::{AttemptEnd, AttemptResult, SlotAction};
 use super::rule::Outage;
 use super::write::write;
 use crate::engine::signals::{Part, Signals};
+use crate::model::attempt::AttemptOutcome;
 use crate::store::Store;
 use crate::{Error, ErrorKind};
 
@@ -207,6 +208,11 @@ impl Settler {
     /// Releases or passes on the slots of a chunk's jobs, and wakes whoever waits for them. A job
     /// whose outcome was rejected keeps its slot, and is deferred.
     fn release_slots(&mut self, attempts: Vec<AttemptResult>, unsettled: &UnsettledJobs) {
+        // A lane may have its next job ready, and a job that did not complete may be due again.
+        let may_be_due = attempts.iter().any(|attempt| {
+            attempt.terms.lane.is_some() || attempt.end.outcome() != AttemptOutcome::Completed
+        });
+
         let mut has_freed = false;
         for mut attempt in attempts {
             // An isolated job does not wait for a deferred outcome, which may be rejected for long.
@@ -230,8 +236,10 @@ impl Settler {
         }
 
         self.signals.wakes.settled();
-        if has_freed {
+        if has_freed && may_be_due {
             self.signals.wakes.work.notify_one();
+        } else if has_freed {
+            self.signals.wakes.slots.notify_one();
         }
     }
 

@@ -1,23 +1,21 @@
-//! The process's single `LISTEN` connection.
+//! The process's single `LISTEN` connection, which the relay also uses for its locks.
 //!
 //! Behind a pooler in transaction mode, `LISTEN` succeeds but delivers nothing. The process
 //! therefore notifies itself and treats the listener as up only when that notification arrives. The
-//! catch-up scan always follows `LISTEN`, and the connection never opens a transaction.
+//! catch-up scan always follows `LISTEN`, and the connection never leaves a transaction open.
 //!
 //! The connection is replaced if it closes, misses a heartbeat, or leads to a read-only server,
-//! such as the old primary after a failover. Meanwhile the relay polls and does not use the wake
-//! lock.
+//! such as the old primary after a failover. Meanwhile the poll finds the work.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_postgres::Client;
 
-use super::{Part, Signals};
+use super::{ListeningConnection, Part, Signals};
 use crate::connect::{Notice, TOO_MANY_CONNECTIONS, only_text};
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind};
@@ -38,14 +36,15 @@ pub(crate) async fn run(
     database: Database,
     store: Store,
     signals: Arc<Signals>,
-    is_leader: Arc<AtomicBool>,
     mut stop: watch::Receiver<bool>,
 ) {
     let wakes = &signals.wakes;
     let mut wait = RECONNECT_MIN;
     while !*stop.borrow() {
+        let began = Instant::now();
+        let wait_before = wait;
         let ended = tokio::select! {
-            ended = listen(&database, &store, &signals, &is_leader, &mut wait) => ended,
+            ended = listen(&database, &store, &signals, &mut wait) => ended,
             _ = stop.wait_for(|stop| *stop) => break,
         };
 
@@ -58,6 +57,9 @@ pub(crate) async fn run(
                 store.close_idle();
                 wait = RECONNECT_MIN;
             }
+        } else if began.elapsed() < HEARTBEAT {
+            // The relay may fail on every new connection.
+            wait = wait_before;
         }
 
         tokio::select! {
@@ -68,19 +70,16 @@ pub(crate) async fn run(
     wakes.set_listening(false);
 }
 
-/// Listens on one connection until that connection fails.
+/// Listens on one connection until that connection fails, or the relay closes it.
 async fn listen(
     database: &Database,
     store: &Store,
     signals: &Arc<Signals>,
-    is_leader: &Arc<AtomicBool>,
     wait: &mut Duration,
 ) -> Result<(), Error> {
     let shared = Arc::clone(signals);
-    let leader = Arc::clone(is_leader);
     let database = database.clone().with_purpose("listen");
-    let connect =
-        database.connect_with(move |notice: Notice| on_notification(&notice, &shared, &leader));
+    let connect = database.connect_with(move |notice: Notice| on_notification(&notice, &shared));
     let (client, driver) = connect.await?;
     let mut driver = tokio::spawn(driver);
 
@@ -96,6 +95,9 @@ async fn listen(
     answered(&driver, set_up).await?;
     *wait = RECONNECT_MIN;
 
+    let connection = Arc::new(ListeningConnection { client, close: Notify::new() });
+    signals.connection.send_replace(Arc::downgrade(&connection));
+
     let wakes = &signals.wakes;
     // Notifications sent before LISTEN took effect are lost, so wake every loop once.
     wakes.everything();
@@ -107,17 +109,24 @@ async fn listen(
         }
         tokio::select! {
             () = tokio::time::sleep(HEARTBEAT) => {}
+            () = connection.close.notified() => break,
             _ = &mut driver => {
                 return Err(Error::new(ErrorKind::Unreachable, "the connection ended"));
             }
         }
 
-        answered(&driver, takes_writes(&client)).await?;
+        answered(&driver, takes_writes(&connection.client)).await?;
         if !wakes.is_listening() {
             tracing::warn!("{NO_NOTIFICATIONS}");
             signals.health.set_failing(Part::Listener, NO_NOTIFICATIONS.to_owned());
         }
     }
+
+    // The driver takes its leave, unless it still waits for an answer.
+    drop(connection);
+    let _ = timeout(RECONNECT_MIN, &mut driver).await;
+    driver.abort();
+    Ok(())
 }
 
 /// Checks that the connection is alive and the server is writable. A read-only server does not
@@ -151,33 +160,29 @@ fn silent() -> Error {
 }
 
 /// Acts on one notification.
-fn on_notification(notice: &Notice, signals: &Signals, is_leader: &AtomicBool) {
+fn on_notification(notice: &Notice, signals: &Signals) {
     let wakes = &signals.wakes;
     match Notification::parse(&notice.payload) {
-        // Wake only the leader; followers would just compete with it.
-        Some(Notification::Owed) if is_leader.load(Ordering::Acquire) => wakes.relay.notify_one(),
-        // The relay wakes too, because writers do not notify while it is awake. Letting the worker
-        // go first would save only a tenth of the idle latency, and writers would notify longer.
+        Some(Notification::Owed) => wakes.owed.notify_one(),
         Some(Notification::Enqueued) => {
+            wakes.enqueued.notify_one();
             wakes.due();
-            if is_leader.load(Ordering::Acquire) {
-                wakes.relay.notify_one();
-            }
         }
         Some(Notification::Due) => wakes.due(),
         Some(Notification::Fanned) => wakes.fanned(),
+        Some(Notification::Started) => wakes.fanned_and_started(),
         Some(Notification::Replay) => wakes.replay.notify_one(),
         Some(Notification::Help) => wakes.relay.notify_one(),
         Some(Notification::Changed) => wakes.everything(),
         Some(Notification::Hello) => {
-            // A polling relay can now use the wake lock.
+            // The relay can now use the wake lock.
             if !wakes.is_listening() {
                 wakes.set_listening(true);
                 wakes.relay.notify_one();
             }
             signals.health.set_ok(Part::Listener);
         }
-        Some(Notification::Owed) | None => {}
+        None => {}
     }
 }
 
@@ -192,6 +197,8 @@ enum Notification {
     Due,
     /// A relay committed a fan-out.
     Fanned,
+    /// A relay committed a fan-out, and its own worker has started all the jobs.
+    Started,
     /// A relay has a backlog and wants the followers to help.
     Help,
     /// Types, subscriptions or routes changed, or an operator requeued an event.
@@ -210,6 +217,7 @@ impl Notification {
             "enqueued" => Some(Self::Enqueued),
             "due" => Some(Self::Due),
             "fanned" => Some(Self::Fanned),
+            "started" => Some(Self::Started),
             "help" => Some(Self::Help),
             "changed" => Some(Self::Changed),
             "replay" => Some(Self::Replay),

@@ -1,23 +1,40 @@
 //! The wake-ups of one engine.
 //!
-//! Notifications carry no data. An early wake-up is remembered, and polling makes up for a lost
+//! Notifications carry no data. An early wake-up is remembered, and the poll makes up for a lost
 //! one.
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use tokio::sync::{Notify, watch};
+
+use crate::engine::loops::Loop;
 
 /// The wake-ups of one engine.
 #[derive(Debug, Default)]
 pub(crate) struct Wakes {
-    /// Wakes the relay: events may be owed.
+    /// Wakes the relay for a whole scan.
     pub(crate) relay: Notify,
-    /// Wakes the worker: jobs may be due, or slots are free.
+    /// Tells the leader that a writer has announced events.
+    pub(crate) owed: Notify,
+    /// Tells the leader that a writer has announced jobs. It only counts those.
+    pub(crate) enqueued: Notify,
+    /// Wakes the worker: jobs may be due.
     pub(crate) work: Notify,
+    /// Wakes a worker that has run out of slots.
+    pub(crate) slots: Notify,
     /// Wakes the pulls that wait in this process.
     pub(crate) pulls: watch::Sender<()>,
-    /// Wakes the replay loop: a replay was started or resumed.
+
+    // Each of these wakes the loop of its name.
+    pub(crate) backpressure: Notify,
+    pub(crate) endpoints: Notify,
+    pub(crate) periodic: Notify,
     pub(crate) replay: Notify,
+    pub(crate) rescue: Notify,
+    pub(crate) waits: Notify,
+
     /// Counts the fan-outs seen by this process; waiters check again on each.
     fanned: watch::Sender<u64>,
     /// Counts the settles of this process.
@@ -26,9 +43,33 @@ pub(crate) struct Wakes {
     listening: watch::Sender<bool>,
     /// Whether types, subscriptions or queues may have changed.
     changed: AtomicBool,
+    /// Whether the last poll was answered in time.
+    is_polled: AtomicBool,
+    /// Whether some relay was the leader at that poll.
+    has_leader: AtomicBool,
+    /// Whether jobs could wait for events at that poll.
+    has_awaited_types: AtomicBool,
+    /// How long the last two renewals of the lease took.
+    commits: Mutex<[Duration; 2]>,
 }
 
 impl Wakes {
+    /// Makes a loop look for work, unless it keeps its own time.
+    pub(crate) fn wake(&self, one: Loop) {
+        let signal = match one {
+            Loop::Relay => &self.relay,
+            Loop::Endpoints => &self.endpoints,
+            Loop::Worker => &self.work,
+            Loop::Rescue => &self.rescue,
+            Loop::Waits => &self.waits,
+            Loop::Periodic => &self.periodic,
+            Loop::Replay => &self.replay,
+            Loop::Backpressure => &self.backpressure,
+            Loop::Alerts | Loop::Housekeeping | Loop::Listener | Loop::Poll | Loop::Fleet => return,
+        };
+        signal.notify_one();
+    }
+
     /// Signals that jobs may be due.
     pub(crate) fn due(&self) {
         self.work.notify_one();
@@ -38,10 +79,11 @@ impl Wakes {
     /// Signals that some process committed a fan-out.
     pub(crate) fn fanned(&self) {
         self.fanned_and_started();
+        self.endpoints.notify_one();
         self.due();
     }
 
-    /// Signals a fan-out whose jobs all started here, leaving nothing to claim.
+    /// Signals a fan-out whose jobs have all started, leaving nothing to claim.
     pub(crate) fn fanned_and_started(&self) {
         self.fanned.send_modify(|count| *count = count.wrapping_add(1));
     }
@@ -51,14 +93,24 @@ impl Wakes {
         self.settled.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    /// Returns and clears the flag that types, subscriptions or queues may have changed.
-    pub(crate) fn has_changed(&self) -> bool {
+    /// Notes that types, subscriptions or queues may have changed.
+    pub(crate) fn note_change(&self) {
+        self.changed.store(true, Ordering::Release);
+    }
+
+    /// Whether a change is noted that the worker has not taken.
+    pub(crate) fn has_change(&self) -> bool {
+        self.changed.load(Ordering::Acquire)
+    }
+
+    /// Returns whether a change is noted, and clears the note.
+    pub(crate) fn take_change(&self) -> bool {
         self.changed.swap(false, Ordering::AcqRel)
     }
 
-    /// Wakes every loop and marks all cached settings as stale.
+    /// Wakes the loops that move events and jobs, and marks all cached settings as stale.
     pub(crate) fn everything(&self) {
-        self.changed.store(true, Ordering::Release);
+        self.note_change();
         self.relay.notify_one();
         self.fanned();
         self.settled();
@@ -92,5 +144,47 @@ impl Wakes {
     /// Whether the listening connection is up.
     pub(crate) fn is_listening(&self) -> bool {
         *self.listening.borrow()
+    }
+
+    pub(crate) fn set_polled(&self, is_polled: bool) {
+        self.is_polled.store(is_polled, Ordering::Release);
+    }
+
+    /// Whether the poll works, and so notes every change of the settings.
+    pub(crate) fn is_polled(&self) -> bool {
+        self.is_polled.load(Ordering::Acquire)
+    }
+
+    /// Notes whether some relay leads. If none does, this process's relay tries.
+    pub(crate) fn set_has_leader(&self, has_leader: bool) {
+        self.has_leader.store(has_leader, Ordering::Release);
+        if !has_leader && self.is_listening() {
+            self.relay.notify_one();
+        }
+    }
+
+    /// Whether this process hears of new jobs, from their writers or from the leader.
+    pub(crate) fn are_jobs_announced(&self) -> bool {
+        self.is_listening() && self.has_leader.load(Ordering::Acquire)
+    }
+
+    /// Notes whether jobs can wait for events. Their loop is woken when that changes.
+    pub(crate) fn set_has_awaited_types(&self, has_any: bool) {
+        if self.has_awaited_types.swap(has_any, Ordering::AcqRel) != has_any {
+            self.waits.notify_one();
+        }
+    }
+
+    /// Notes how long it took to open or renew the lease, which is mostly a durable commit.
+    pub(crate) fn note_commit(&self, took: Duration) {
+        let mut commits = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
+        let earlier = if commits[1].is_zero() { took } else { commits[1] };
+        *commits = [earlier, took];
+    }
+
+    /// Estimates how long a durable commit takes. A single slow one does not count.
+    pub(crate) fn commit_time(&self) -> Duration {
+        let [earlier, later] = *self.commits.lock().unwrap_or_else(PoisonError::into_inner);
+        earlier.min(later)
     }
 }

@@ -15,34 +15,28 @@ use tokio::sync::watch;
 
 use crate::Error;
 use crate::engine::signals::Signals;
-use crate::jitter::jittered;
 use crate::model::pace::Pace;
 use crate::periodic::schedule::Schedule;
 use crate::store::{DuePeriodic, Fired, Store};
 
-/// The delay before the first check.
-const CHECK_FIRST: Duration = Duration::from_millis(200);
-/// The check interval, which bounds how late a tick's job is enqueued.
-const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// How far back a check between full scans looks. A schedule is overdue for longer only after a
 /// time without checks.
 const RECENT: Duration = Duration::from_secs(60);
 /// The longest pause between full scans, and so the longest delay of such a schedule.
 const FULL_SCAN_PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// Checks periodically until `stop` turns true.
+/// Checks whenever the poll finds a reason, until `stop` turns true.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
-    // Starts later than the rescue, because loops that start together would each open a connection.
-    tokio::time::sleep(CHECK_FIRST).await;
-
     let mut full_scans = Pace::new(FULL_SCAN_PAUSE_MAX);
-    while !*stop.borrow() {
+    loop {
+        tokio::select! {
+            biased;
+            _ = stop.wait_for(|stop| *stop) => return,
+            () = signals.wakes.periodic.notified() => {}
+        }
+
         if let Err(error) = check_at_pace(&store, &signals, &mut full_scans).await {
             tracing::warn!(error = &error as &dyn std::error::Error, "checking schedules failed");
-        }
-        tokio::select! {
-            () = tokio::time::sleep(jittered(CHECK_EVERY)) => {}
-            _ = stop.wait_for(|stop| *stop) => {}
         }
     }
 }

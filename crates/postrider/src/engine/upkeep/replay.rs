@@ -12,16 +12,12 @@ use crate::Error;
 use crate::engine::signals::Signals;
 use crate::store::Store;
 
-/// The delay before the first check, because loops that start together each open a connection.
-const CHECK_FIRST: Duration = Duration::from_millis(400);
-/// How often an idle loop looks for new replays.
-const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// How long after a fan-out replays still yield to live traffic.
 const YIELD_FOR: Duration = Duration::from_millis(100);
 
-/// Advances replays until `stop` turns true.
+/// Advances replays until `stop` turns true. The poll wakes it for a new one, and after a failure.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
-    let mut pause = CHECK_FIRST;
+    let mut pause = Duration::MAX;
     let mut is_failing = false;
     let mut fanouts = signals.wakes.on_fanned();
     let mut yields_until = Instant::now();
@@ -44,7 +40,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
             tracing::warn!(%error, "cannot advance replays; will retry");
         }
         is_failing = outcome.is_err();
-        pause = outcome.unwrap_or(CHECK_EVERY);
+        pause = outcome.unwrap_or(Duration::MAX);
     }
 }
 
@@ -59,5 +55,5 @@ pub(crate) async fn advance(
         signals.wakes.due();
         store.notify("due").await?;
     }
-    Ok(advanced.wait.unwrap_or(CHECK_EVERY).min(CHECK_EVERY))
+    Ok(advanced.wait.unwrap_or(Duration::MAX))
 }

@@ -1,6 +1,6 @@
 //! The loop that wakes the jobs whose event has come, and finishes groups. Every engine runs it.
 //!
-//! It follows fan-outs and settles only while waits or groups are in use, and otherwise polls.
+//! It follows fan-outs and settles only while waits or groups are in use. The poll finds the rest.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,9 +12,8 @@ use crate::Error;
 use crate::engine::signals::{Part, Signals};
 use crate::store::{NextRound, Store, Woken};
 
-/// The delay before the first round, because loops that start together each open a connection.
-const CHECK_FIRST: Duration = Duration::from_millis(650);
-const CHECK_EVERY: Duration = Duration::from_secs(1);
+/// The delay after a round that failed.
+const ROUND_AGAIN: Duration = Duration::from_secs(1);
 /// The shortest pause after a round that left no backlog.
 const PACE: Duration = Duration::from_millis(50);
 /// How long the loop keeps following settles after a group last needed a check.
@@ -28,7 +27,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
         let mut is_failing = false;
         let mut follows_until = Instant::now();
 
-        tokio::time::sleep(CHECK_FIRST).await;
+        signals.wakes.waits.notified().await;
         loop {
             let mut fanned = signals.wakes.on_fanned();
             let mut settled = signals.wakes.on_settled();
@@ -58,10 +57,11 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
                     tokio::select! {
                         _ = fanned.changed() => {}
                         _ = settled.changed() => {}
-                        () = tokio::time::sleep(CHECK_EVERY) => {}
+                        () = signals.wakes.waits.notified() => {}
                     }
                 }
-                NextRound::Unused => tokio::time::sleep(CHECK_EVERY).await,
+                NextRound::Unused if is_failing => tokio::time::sleep(ROUND_AGAIN).await,
+                NextRound::Unused => signals.wakes.waits.notified().await,
             }
         }
     };

@@ -1,5 +1,5 @@
-//! Each loop names the conditions on which a visit wakes a sleeping database for it, and a visit
-//! does find the loop's work by each of them.
+//! Each loop names the conditions on which a visit wakes a sleeping database for it, and those on
+//! which the poll wakes it. Both statements do find the loop's work by each of them.
 
 use postrider::admin::{NewReplay, ReplayAction, Since};
 use postrider::webhook::{EndpointSettings, Signing};
@@ -72,7 +72,8 @@ fn work_for(name: &str, condition: &str) -> &'static str {
         ("endpoints", "due_job") => {
             "select postrider.enqueue('report', run_at => now());
             update postrider.job set subscription_id = s.id
-            from postrider.subscription s where s.name = 'webhook.fanout'"
+            from postrider.subscription s where s.name = 'webhook.fanout';
+            insert into postrider.queue (name, paused_at) values ('default', now())"
         }
         ("worker", "due_job") => "select postrider.enqueue('report', run_at => now())",
         ("rescue", "late_session") => {
@@ -85,8 +86,9 @@ fn work_for(name: &str, condition: &str) -> &'static str {
         ("waits", "wait_call") => "insert into postrider.wait_call (subject_hash) values (1)",
         ("waits", "group_call") => "select postrider.close_group('empty', 'order.placed')",
         ("periodic", "periodic_tick") => "update postrider.periodic set next_due_at = now()",
+        ("periodic", "unnoted_job") => "update postrider.periodic set last_job_id = 1",
         ("replay", "replay") => "update postrider.replay set paused_at = null",
-        ("backpressure", "refusing_limit") => {
+        ("backpressure", "refusing_limit" | "backlog_limit") => {
             "insert into postrider.backlog_limit (scope, name, backlog_max, is_refusing)
             values ('tenant', 'acme', 1, true)"
         }
@@ -106,5 +108,32 @@ async fn a_visit_finds_the_work_of_every_loop_by_the_conditions_that_the_loop_na
             assert_eq!(wake_condition(&database).await.as_deref(), Some(*condition), "{name}");
             database.sql("rollback").await;
         }
+    }
+}
+
+#[tokio::test]
+async fn the_poll_finds_the_work_of_every_loop_by_the_conditions_that_the_loop_names() {
+    let database = idle_owned_database().await;
+    let kind =
+        database.count("select id::bigint from postrider.subscription where name = 'report'").await;
+    let arguments =
+        format!("subscriptions => '{{{kind}}}', sinks => '{{webhook}}', ended_within_us => 0");
+    let conditions = async || -> Vec<String> {
+        Statement::named("engine_poll")
+            .query_one(&database.client, &arguments)
+            .await
+            .get("conditions")
+    };
+
+    for (name, condition) in for_tests::polled_conditions() {
+        // A transaction cannot create this one; it needs a client that stops reading.
+        if condition == "silent_client" {
+            continue;
+        }
+        assert_eq!(conditions().await, [""; 0]);
+
+        database.sql(&format!("begin; {}", work_for(name, condition))).await;
+        assert_eq!(conditions().await, [condition], "{name}");
+        database.sql("rollback").await;
     }
 }

@@ -141,6 +141,7 @@ async fn busy_engine(fixture: &Fixture) -> Handle {
     fixture.sql("select postrider.enqueue('kind'), postrider.close_group('empty', 'done')").await;
     fixture.wait_finished().await;
     engine.maintain().await.unwrap();
+    for_tests::wake_loops(&engine);
     engine
 }
 

@@ -2,7 +2,7 @@
 //!
 //! A relay without a checkpoint does this before its first claim. Every relay repeats it as a
 //! safeguard: every ten seconds for a small table, or using a hundredth of its time for a bloated
-//! table.
+//! table. While nothing is recorded, it does so once a minute.
 
 use std::time::Duration;
 
@@ -17,6 +17,8 @@ use crate::store::Store;
 const PAGES: i64 = 2_000;
 /// The minimum interval between the starts of two table scans.
 const EVERY: Duration = Duration::from_secs(10);
+/// The interval while the watermark stands still and nothing else wakes the relay.
+const IDLE_EVERY: Duration = Duration::from_secs(60);
 /// Each chunk is followed by a pause of this many times its duration.
 const PAUSE_FACTOR: u32 = 99;
 
@@ -25,17 +27,26 @@ const PAUSE_FACTOR: u32 = 99;
 pub(super) struct TableScan {
     page: i64,
     began: Instant,
+    /// The watermark when the last scan began.
+    watermark: i64,
     next: Instant,
 }
 
 impl Default for TableScan {
     fn default() -> Self {
         let began = Instant::now();
-        Self { page: 0, began, next: began + EVERY }
+        Self { page: 0, began, watermark: 0, next: began + EVERY }
     }
 }
 
 impl TableScan {
+    /// The time until an idle relay must wake for the next chunk.
+    pub(super) fn until_step(&self, watermark: i64) -> Duration {
+        let is_idle = self.page == 0 && self.watermark == watermark;
+        let at = if is_idle { self.next.max(self.began + IDLE_EVERY) } else { self.next };
+        at.saturating_duration_since(Instant::now())
+    }
+
     /// Reads the next chunk if due. Returns its lowest sequence number up to `watermark`.
     pub(super) async fn step(
         &mut self,
@@ -49,6 +60,7 @@ impl TableScan {
 
         if self.page == 0 {
             self.began = began;
+            self.watermark = watermark;
         }
         let end = self.page + PAGES;
         let (found, pages) = store.scan_owed_pages(self.page..end, watermark).await?;

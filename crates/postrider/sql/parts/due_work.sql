@@ -1,0 +1,112 @@
+-- When each loop of an engine next has work, for the poll of an engine and the visit of a fleet.
+--
+-- Takes:
+--   {sinks}          the sinks that the process delivers to, a text[]
+--   {is_registered}  whether it has a handler for the subscription `s`
+--   {relays}         whether it runs a relay
+--   {with_others}    whether `active` and `next_job` include the subscriptions of other processes
+--
+-- Gives the CTE `due_work (condition, at)`, and its helpers `watermark`, `active` and `next_job`.
+--
+-- Indexes: job_next, lane_turn and lane_call_due for each subscription; owed_pkey from the
+-- watermark.
+{watermark_checkpoint},
+
+{ordered_types},
+
+-- The subscriptions that are not paused, and whether the process runs their jobs.
+active as materialized (
+  select s.id, s.lane_by is not null and s.lanes_change_up_to is null as has_lanes, o.is_own
+  from {schema}.subscription s
+  left join {schema}.queue q on q.name = s.queue collate "C"
+  cross join lateral (
+    select coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = any({sinks})
+      or {is_registered} as is_own) o
+  where s.deleted_at is null and s.paused_at is null
+    -- The fan-out to endpoints takes no slots, so it goes on in a paused queue.
+    and (q.paused_at is null or s.name = 'webhook.fanout')
+    and ({with_others} or o.is_own)
+),
+
+-- When each of these subscriptions next has a job to start.
+next_job as materialized (
+  select s.is_own,
+    case
+      when s.has_lanes
+        then least(
+          (
+            select min(l.turn_at)
+            from {schema}.lane l
+            where l.subscription_id = s.id and l.turn_at is not null
+          ),
+          (select min(c.due_at) from {schema}.lane_call c where c.subscription_id = s.id)
+        )
+      else (
+        select min(j.due_at)
+        from generate_series(1, 4) p(priority)
+        cross join lateral (
+          select j.due_at
+          from {schema}.job j
+          where j.subscription_id = s.id
+            and j.priority = p.priority
+            and j.state = 'pending'
+          order by j.due_at limit 1
+        ) j
+      )
+    end as at
+  from active s
+),
+
+-- Each condition with the time from which it applies. `engine/loops.rs` names those that each loop
+-- relies on.
+due_work(condition, at) as (
+  select 'due_job', min(j.at)
+  from next_job j
+  where j.is_own
+
+  union all
+
+  select 'owed_event', now()
+  from (
+    select from {schema}.owed o where o.seq > (select seq from watermark) order by o.seq limit 1) o
+  where {relays}
+
+  union all
+
+  select 'failed_fanout', min(f.retry_at)
+  from {schema}.fanout_failure f
+  where {relays} and f.poisoned_at is null
+
+  union all
+
+  select 'unblocked_event', now()
+  from ({unblocked_events(types => ordered_types, keys_max => 1)}) u
+  where {relays}
+
+  union all
+
+  select 'periodic_tick', min(p.next_due_at)
+  from {schema}.periodic p
+  where {relays} and p.paused_at is null
+
+  union all
+
+  select 'replay', min(r.due_at)
+  from {schema}.replay r
+  where {relays} and r.finished_at is null and r.paused_at is null
+
+  union all
+
+  select 'wait_feed', now()
+  from {schema}.next_wait_feeds(1)
+
+  union all
+
+  select 'wait_call', now()
+  from {schema}.next_wait_calls(1, 'infinity')
+
+  union all
+
+  select 'group_call', now()
+  from {schema}.next_group_calls(1, 0)
+)

@@ -1,0 +1,12 @@
+-- Announces a `fanout_single` to waiters and workers, and tells whether another event is owed. The
+-- other fan-outs notify in their own transaction. Commits that notify queue behind each other, so
+-- the short timeout of the leader's connection must not apply.
+--
+-- Parameters:
+--   :payload  text    a fixed word, never data
+--   :above    bigint  the watermark
+--
+-- Index: owed_pkey. Always one row.
+select (select min(o.seq) from {schema}.owed o where o.seq > :above) is not null as is_owed,
+  set_config('lock_timeout', '0', true),
+  case when pg_notification_queue_usage() < 0.5 then pg_notify({channel}, :payload) end

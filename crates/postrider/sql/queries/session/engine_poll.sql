@@ -1,0 +1,66 @@
+-- Tells which loops of an engine have work, so that the idle ones need not each look for it.
+--
+-- Parameters:
+--   :subscriptions    integer[]  those that the process has handlers for
+--   :sinks            text[]     the sinks that it delivers to
+--   :ended_within_us  bigint     how far back to look for ended sessions that still have jobs, or
+--                                null to look for nothing that concerns the rescue
+--
+-- Parameters are read through subqueries, which hide their values, so that this is planned once.
+--
+-- Indexes: those of the part `due_work`; session_live; lease_of_session. Always one row.
+with {due_work(
+  sinks => (select :sinks)::text[],
+  is_registered => s.id = any((select :subscriptions)::integer[]),
+  relays => true,
+  with_others => false)},
+
+rescue(condition) as (
+  select 'late_session'
+  where (select min(s.expires_at) from {schema}.session s where s.ended_at is null) <= now()
+    or exists ({abandoned_lease(ended_within_us => (select :ended_within_us))})
+
+  union all
+
+  -- `silent_end.sql` decides whether such a backend is ours, and in anybody's way.
+  select 'silent_client'
+  where exists (
+    select from pg_stat_get_activity(null) a
+    where a.wait_event = 'ClientWrite'
+      and a.query_start < now() - interval '30 seconds'
+      and a.datid = (select d.oid from pg_database d where d.datname = current_database()))
+)
+
+select
+  array(
+    select w.condition from due_work w where w.at <= {now}
+    union all
+    select r.condition from rescue r where (select :ended_within_us) is not null
+    union all
+    select 'unnoted_job'
+    where exists (
+      select from {schema}.periodic p where p.last_state is null and p.last_job_id is not null)
+    union all
+    select 'backlog_limit' where exists (select from {schema}.backlog_limit)
+  ) as conditions,
+
+  (select last_value - (not is_called)::integer from {schema}.event_seq) as newest_seq,
+  exists (select from {schema}.awaited_type) as has_awaited_types,
+  current_setting('transaction_read_only')::boolean as is_read_only,
+
+  -- Changes with anything that a worker keeps in memory: sinks, lanes, and the limits of queues.
+  concat(
+    (select r.version from {schema}.routing r),
+    array(
+      select (s.id, s.lanes_change_up_to)
+      from {schema}.subscription s
+      where s.lane_by is not null
+      order by s.id),
+    array(
+      select q.name
+      from {schema}.queue q
+      where q.running_max is not null or q.paused_at is not null
+      order by q.name)) as settings,
+
+  -- Comes last, because no relay can become the leader from here until the statement ends.
+  not pg_try_advisory_xact_lock_shared({duty_key}) as has_leader
