@@ -4,14 +4,13 @@
 --   {sinks}          the sinks that the process delivers to, a text[]
 --   {is_registered}  whether it has a handler for the subscription `s`
 --   {relays}         whether it runs a relay
+--   {watermark}      a query for the seq above which events may be owed
 --   {with_others}    whether `active` and `next_job` include the subscriptions of other processes
 --
--- Gives the CTE `due_work (condition, at)`, and its helpers `watermark`, `active` and `next_job`.
+-- Gives the CTE `due_work (condition, at)`, and its helpers `active` and `next_job`.
 --
 -- Indexes: job_next, lane_turn and lane_call_due for each subscription; owed_pkey from the
 -- watermark.
-{watermark_checkpoint},
-
 {ordered_types},
 
 -- The subscriptions that are not paused, and whether the process runs their jobs.
@@ -68,7 +67,7 @@ due_work(condition, at) as (
 
   select 'owed_event', now()
   from (
-    select from {schema}.owed o where o.seq > (select seq from watermark) order by o.seq limit 1) o
+    select from {schema}.owed o where o.seq > ({watermark}) order by o.seq limit 1) o
   where {relays}
 
   union all

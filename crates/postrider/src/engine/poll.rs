@@ -121,8 +121,12 @@ impl Poll {
     async fn ask(&mut self, loops: &[Loop]) -> Result<Polled, Error> {
         let subscriptions = self.handover.subscriptions();
         let ended_within = loops.contains(&Loop::Rescue).then(|| self.rescue_range.advance());
-        let request =
-            PollRequest { subscriptions: &subscriptions, sinks: &self.sinks, ended_within };
+        let request = PollRequest {
+            subscriptions: &subscriptions,
+            sinks: &self.sinks,
+            watermark: *self.signals.idle_watermark.borrow(),
+            ended_within,
+        };
 
         let mut answer = pin!(self.store.poll(request));
         let mut patience = LATE;

@@ -239,6 +239,7 @@ impl Relay {
     /// starves neither retries nor shutdown. Returns whether more events are owed.
     async fn scan(&mut self, stop: &watch::Receiver<bool>) -> Result<bool, Error> {
         self.unscanned = 0;
+        self.signals.idle_watermark.send_replace(None);
         self.flush_refunds().await?;
         while self.suspects > 0 && !*stop.borrow() {
             self.try_suspects(stop).await?;

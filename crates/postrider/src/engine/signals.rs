@@ -28,6 +28,8 @@ pub(super) struct Signals {
     pub(super) wakes: wake::Wakes,
     /// The listener owns the connection, so that no lock outlasts its listening.
     pub(super) connection: watch::Sender<Weak<ListeningConnection>>,
+    /// The relay's watermark while it is idle, for the poll. The saved one can be seconds older.
+    pub(super) idle_watermark: watch::Sender<Option<i64>>,
     pub(super) health: health::HealthRegistry,
     pub(super) counters: Arc<Counters>,
     /// Whether the engine stops while its process goes on, so that attempts may take their time.

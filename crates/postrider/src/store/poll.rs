@@ -10,6 +10,8 @@ pub(crate) struct PollRequest<'a> {
     /// The subscriptions that the process has handlers for.
     pub(crate) subscriptions: &'a [i32],
     pub(crate) sinks: &'a [&'static str],
+    /// The number above which to look for owed events; `None` for not at all.
+    pub(crate) watermark: Option<i64>,
     /// How far back to look for sessions to rescue; `None` for not at all.
     pub(crate) ended_within: Option<Duration>,
 }
@@ -33,6 +35,7 @@ impl Store {
         let query = sql::EnginePoll {
             subscriptions: &request.subscriptions,
             sinks: &request.sinks,
+            watermark: &request.watermark,
             ended_within_us: &request.ended_within.map(micros),
         };
 

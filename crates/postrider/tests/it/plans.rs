@@ -114,7 +114,8 @@ const CASES: &[Case] = &[
     ("fanout_announce", "payload => 'fanned', above => 100000", &["owed_pkey"]),
     (
         "engine_poll",
-        "subscriptions => '{1,2,8}', sinks => '{}', ended_within_us => 120000000",
+        "subscriptions => '{1,2,8}', sinks => '{}', watermark => 100000,
+         ended_within_us => 120000000",
         &["job_next", "owed_pkey", "lane_turn", "lane_call_due"],
     ),
     ("rescue_check", "ended_within_us => 120000000", &[]),

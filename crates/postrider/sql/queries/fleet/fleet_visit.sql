@@ -10,12 +10,15 @@
 --   :count_max    bigint   where a count stops; it is one higher if there are more
 --
 -- Indexes: those of the part `due_work`. No row: the lease is lost.
-with {due_work(
+with {watermark_checkpoint},
+
+{due_work(
   sinks => :sinks,
   is_registered => exists (
     select from {schema}.registration r
     where r.session_id = :session_id and r.subscription_id = s.id),
   relays => :relays,
+  watermark => select seq from watermark,
   with_others => true)},
 
 -- The owner's session, if it still has the lease.

@@ -3,6 +3,7 @@
 -- Parameters:
 --   :subscriptions    integer[]  those that the process has handlers for
 --   :sinks            text[]     the sinks that it delivers to
+--   :watermark        bigint     that of its idle relay, or null to look for no owed event
 --   :ended_within_us  bigint     how far back to look for ended sessions that still have jobs, or
 --                                null to look for nothing that concerns the rescue
 --
@@ -13,6 +14,7 @@ with {due_work(
   sinks => (select :sinks)::text[],
   is_registered => s.id = any((select :subscriptions)::integer[]),
   relays => true,
+  watermark => select :watermark,
   with_others => false)},
 
 rescue(condition) as (

@@ -57,6 +57,7 @@ impl Relay {
     pub(super) async fn idle(&mut self) -> Woken {
         let began = Instant::now();
         loop {
+            self.signals.idle_watermark.send_replace(self.watermark.seq());
             if !self.wake_lock.try_lead().await {
                 let _ = timeout(self.sleep_max(began), self.signals.wakes.relay.notified()).await;
                 return Woken::ForScan;

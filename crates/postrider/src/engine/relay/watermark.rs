@@ -161,6 +161,11 @@ impl Watermark {
         Claim { above, most: events_max, is_late: false }
     }
 
+    /// The watermark itself, once it is loaded.
+    pub(super) fn seq(&self) -> Option<i64> {
+        self.checkpoint.as_ref().map(|checkpoint| checkpoint.watermark)
+    }
+
     /// The checkpoint, encoded as a statement parameter.
     pub(super) fn numbers(&self) -> Vec<i64> {
         self.checkpoint.as_ref().map_or_else(|| vec![0], Checkpoint::numbers)
