@@ -117,7 +117,8 @@ async fn the_poll_finds_the_work_of_every_loop_by_the_conditions_that_the_loop_n
     let kind =
         database.count("select id::bigint from postrider.subscription where name = 'report'").await;
     let arguments = format!(
-        "subscriptions => '{{{kind}}}', sinks => '{{webhook}}', watermark => 0, ended_within_us => 0"
+        "subscriptions => '{{{kind}}}', sinks => '{{webhook}}', watermark => 0,
+        ended_within_us => 0"
     );
     let conditions = async || -> Vec<String> {
         Statement::named("engine_poll")
