@@ -5,6 +5,7 @@
 //! instead of being skipped.
 
 mod databases;
+mod kafka;
 mod moto;
 
 use anyhow::bail;
@@ -32,7 +33,7 @@ enum State {
     /// Running externally, and configured in the environment.
     Configured { location: String },
     /// Started by this run, and stopped at its end.
-    Started { version: String, variable: (&'static str, String), process: Process },
+    Started { version: String, variables: Vec<(&'static str, String)>, process: Process },
     /// Not installed. `how` holds the installation instructions.
     Missing { how: String },
 }
@@ -43,6 +44,7 @@ enum Process {
     // Boxed, because they are much larger than the other variants of `State`.
     PostgreSql(Box<PrivateServer>, JoinHandle<()>),
     Broker(Box<PrivateBroker>),
+    Kafka(Box<tokio::process::Child>),
     Moto(Box<tokio::process::Child>),
 }
 
@@ -62,7 +64,7 @@ pub(crate) async fn start(with_brokers: bool) -> anyhow::Result<Services> {
             return Ok(Vec::new());
         }
         let (kafka, nats, redis, mqtt, rabbitmq, moto) = tokio::try_join!(
-            broker(BrokerKind::Kafka, "POSTRIDER_TEST_KAFKA_URL"),
+            kafka::start(),
             broker(BrokerKind::Nats, "POSTRIDER_TEST_NATS_URL"),
             broker(BrokerKind::Redis, "POSTRIDER_TEST_REDIS_URL"),
             broker(BrokerKind::Mqtt, "POSTRIDER_TEST_MQTT_URL"),
@@ -97,7 +99,7 @@ async fn postgresql() -> anyhow::Result<Service> {
     match PrivateServer::start(server_options()).await {
         Ok(server) => Ok(service(State::Started {
             version: server.version().to_string(),
-            variable: (DATABASE_VARIABLE, server.url()),
+            variables: vec![(DATABASE_VARIABLE, server.url())],
             process: {
                 let cleanup = tokio::spawn(databases::tidy_up(server.url()));
                 Process::PostgreSql(Box::new(server), cleanup)
@@ -130,7 +132,7 @@ async fn broker(kind: BrokerKind, variable: &'static str) -> anyhow::Result<Serv
     match PrivateBroker::start(kind).await {
         Ok(broker) => Ok(service(State::Started {
             version: format!("at {}", broker.url()),
-            variable: (variable, broker.url()),
+            variables: vec![(variable, broker.url())],
             process: Process::Broker(Box::new(broker)),
         })),
         Err(BrokerError::Missing { how, .. }) => {
@@ -148,10 +150,11 @@ fn is_set(variable: &str) -> bool {
 impl Services {
     /// Returns the environment variables that point tests to the services that this run started.
     pub(crate) fn environment(&self) -> impl Iterator<Item = (&'static str, &str)> {
-        self.0.iter().filter_map(|service| match &service.state {
-            State::Started { variable: (name, value), .. } => Some((*name, value.as_str())),
-            State::Configured { .. } | State::Missing { .. } => None,
-        })
+        let variables = self.0.iter().flat_map(|service| match &service.state {
+            State::Started { variables, .. } => variables.as_slice(),
+            State::Configured { .. } | State::Missing { .. } => &[],
+        });
+        variables.map(|(name, value)| (*name, value.as_str()))
     }
 
     /// Stops the services that this run started.
@@ -167,6 +170,10 @@ impl Services {
                     server.stop().await?;
                 }
                 State::Started { process: Process::Broker(broker), .. } => broker.stop().await?,
+                State::Started { process: Process::Kafka(mut child), .. } => {
+                    // Waiting closes the broker's input, which stops it.
+                    child.wait().await?;
+                }
                 State::Started { process: Process::Moto(mut child), .. } => child.kill().await?,
                 State::Configured { .. } | State::Missing { .. } => {}
             }

@@ -5,29 +5,39 @@
 mod detect;
 mod download;
 mod install;
+mod jars;
 mod projects;
 mod requirements;
 
 use crate::process::announce;
 use anyhow::bail;
+pub(crate) use jars::{KAFKA, has_jars};
 use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::NODE_CLIENT;
 pub(crate) use requirements::PYTHON;
 use requirements::{REQUIREMENTS, Requirement, Scope, Source};
 
 /// The requirements of other scopes that `cargo xtask package` shares.
-const FOR_PACKAGING: [&str; 5] =
-    ["Python with venv", "Node.js with npm", "Python client tools", "Node client tools", "make"];
+const FOR_PACKAGING: [&str; 7] = [
+    "Python with venv",
+    "Node.js with npm",
+    "Python client tools",
+    "Node client tools",
+    "make",
+    "JDK",
+    "Maven",
+];
 /// The requirements of `cargo xtask test-install`.
-const FOR_INSTALL_TESTS: [&str; 10] = [
+const FOR_INSTALL_TESTS: [&str; 11] = [
     "PostgreSQL",
     "Python with venv",
     "pip",
     "Node.js with npm",
     "Git",
     "OpenSSL",
-    "tansu",
-    "confluent-kafka",
+    "JDK",
+    "Maven",
+    "Apache Kafka",
     "moto",
     "Flask-CORS",
 ];
@@ -46,12 +56,20 @@ const FOR_QUICK: [&str; 10] = [
 ];
 /// The requirements of `cargo xtask compare`: pairs of a need that its driver reports, and a
 /// requirement.
-const FOR_COMPARISON: [(&str, &str); 4] = [
+const FOR_COMPARISON: [(&str, &str); 10] = [
     ("python", "Python with venv"),
     ("node", "Python with venv"),
     ("node", "Node.js with npm"),
     ("node-client", "Node client tools"),
+    ("java", "JDK"),
+    ("java", "Maven"),
+    ("kafka", "JDK"),
+    ("kafka", "Maven"),
+    ("kafka", "OpenSSL"),
+    ("kafka", "Apache Kafka"),
 ];
+/// The requirements of fetching jars.
+const FOR_JARS: [&str; 2] = ["JDK", "Maven"];
 /// The requirements of `cargo xtask site`.
 const FOR_SITE: [&str; 2] = ["Python with venv", "Zensical"];
 
@@ -62,9 +80,11 @@ pub(crate) enum Purpose<'a> {
     BasicTier,
     /// The full tier of tests, of these packages or of all when none is named.
     FullTier(&'a [String]),
+    /// What the long tier needs besides the tools of the full tier.
+    LongTier,
     /// The lints and unit tests.
     Quick,
-    /// All tests and all checks.
+    /// The full tier and all checks.
     Everything,
     /// Building the manual's site.
     Site,
@@ -80,6 +100,7 @@ impl Purpose<'_> {
     fn needs(self, need: &Requirement) -> bool {
         match (self, &need.scope) {
             (Self::BasicTier, _) => need.name == "PostgreSQL",
+            (Self::LongTier, scope) => *scope == Scope::LongTier || FOR_JARS.contains(&need.name),
             (Self::Quick, _) => FOR_QUICK.contains(&need.name),
             (Self::Site, _) => FOR_SITE.contains(&need.name),
             (Self::Packaging, Scope::Packaging) => true,
@@ -88,7 +109,7 @@ impl Purpose<'_> {
             (Self::Comparison(needs), _) => {
                 needs.iter().any(|name| FOR_COMPARISON.contains(&(name.as_str(), need.name)))
             }
-            (_, Scope::Packaging) | (Self::FullTier(_), Scope::Checks) => false,
+            (_, Scope::Packaging | Scope::LongTier) | (Self::FullTier(_), Scope::Checks) => false,
             (Self::Everything, _) | (Self::FullTier(_), Scope::FullTier) => true,
             (Self::FullTier(named), Scope::Packages(packages)) => may_select(named, packages),
         }
@@ -189,6 +210,12 @@ mod tests {
             assert!(needed(Purpose::Comparison(&[need.to_owned()]), name));
             assert!(!needed(Purpose::Comparison(&["pgmq-adapter".to_owned()]), name));
         }
+    }
+
+    #[test]
+    fn only_the_long_tier_requires_debezium() {
+        assert!(needed(Purpose::LongTier, "Debezium") && needed(Purpose::LongTier, "Maven"));
+        assert!(!needed(Purpose::Everything, "Debezium"));
     }
 
     #[test]

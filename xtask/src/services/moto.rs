@@ -49,5 +49,5 @@ pub(super) async fn start() -> anyhow::Result<Service> {
     let url = format!("http://{address}");
     let version = format!("at {url}");
     let process = Process::Moto(Box::new(child));
-    Ok(service(State::Started { version, variable: (VARIABLE, url), process }))
+    Ok(service(State::Started { version, variables: vec![(VARIABLE, url)], process }))
 }

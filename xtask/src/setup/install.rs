@@ -3,6 +3,7 @@
 //! System packages are installed with apt-get when running as root; other users are shown the
 //! command. Everything else goes under `target` or `node_modules`, which needs no privileges.
 
+use super::jars;
 use super::requirements::{PYTHON, Requirement, Source, TOOLS};
 use crate::process::{command, run as run_command, run_quietly, search_path};
 use anyhow::{Context as _, bail};
@@ -96,7 +97,7 @@ fn instructions(names: &[&str], has_apt: bool, has_brew: bool, has_sudo: bool) -
     }
 }
 
-/// Installs the missing tools from PyPI, npm and rustup.
+/// Installs the missing tools from PyPI, npm, Maven and rustup.
 ///
 /// # Errors
 ///
@@ -106,6 +107,7 @@ pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
     let mut programs = Vec::new();
     let mut from_npm = Vec::new();
     let mut projects = Vec::new();
+    let mut from_maven = Vec::new();
 
     for need in missing {
         match need.source {
@@ -115,6 +117,7 @@ pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
             }
             Source::Npm(package) => from_npm.push(package),
             Source::NpmProject(directory) => projects.push(directory),
+            Source::Maven(project) => from_maven.push(project),
             Source::Rustup(component) => {
                 run_command(command("rustup", &["component", "add", component])).await?;
             }
@@ -138,6 +141,10 @@ pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
     }
     for directory in projects {
         npm_install(directory, &[]).await?;
+    }
+
+    for project in from_maven {
+        jars::fetch(project).await?;
     }
 
     Ok(())

@@ -21,9 +21,12 @@ const JUNIT: &str = "target/nextest/default/junit.xml";
 pub(super) async fn prepare(selection: &Selection, flags: Flags) -> anyhow::Result<()> {
     announce("all tests: install tools and build (minutes and gigabytes the first time), run");
     let packages = selection.tested_packages();
-    if let Err(error) = setup::run(Purpose::FullTier(&packages), flags.is_anyway).await {
-        ensure!(flags.is_anyway, "{error:#}\nTo continue anyway, add {ANYWAY} after `test`.");
-        announce(&format!("{error:#}\nTests that need it fail."));
+    let long = (flags.tier == Tier::Long && selection.needs_brokers()).then_some(Purpose::LongTier);
+    for purpose in std::iter::once(Purpose::FullTier(&packages)).chain(long) {
+        if let Err(error) = setup::run(purpose, flags.is_anyway).await {
+            ensure!(flags.is_anyway, "{error:#}\nTo continue anyway, add {ANYWAY} after `test`.");
+            announce(&format!("{error:#}\nTests that need it fail."));
+        }
     }
 
     if setup::may_select(&packages, &[RELEASED]) {
