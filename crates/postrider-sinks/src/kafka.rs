@@ -5,7 +5,9 @@
 //! topic are retried. An oversized record is discarded without affecting the rest of its batch.
 
 mod clients;
+mod debezium;
 mod diagnosis;
+mod layout;
 mod msk;
 mod oauth;
 mod records;
@@ -79,7 +81,7 @@ const RECORD_BYTES_MAX: Setting = Setting::with_default(
 /// Returns the Apache Kafka sink.
 #[must_use]
 pub fn kafka() -> SinkType {
-    let messages = [FORMAT_SETTING, SOURCE_SETTING];
+    let messages = [FORMAT_SETTING, SOURCE_SETTING, debezium::SETTING];
     let settings = [URL, TOPIC].into_iter().chain(messages);
     let settings = settings.chain([MECHANISM, PASSWORD, COMPRESSION, RECORD_BYTES_MAX, TIMEOUT_MS]);
     let settings = settings.chain([CA_FILE, CA_FILE_ONLY, CLIENT_CERT_FILE, CLIENT_KEY_FILE]);

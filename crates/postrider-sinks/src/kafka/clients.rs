@@ -22,7 +22,17 @@ const RENEWAL_RETRY: Duration = Duration::from_secs(5);
 
 type Cache = Mutex<Option<Producer>>;
 
+/// How a producer groups records. A broker refuses a group that is too large as a whole.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Grouping {
+    /// A partition's waiting records go together, even those of different batches.
+    Together,
+    /// Each record goes alone, so that a refusal concerns only that record.
+    Alone,
+}
+
 pub(super) struct Clients {
+    pub(super) grouping: Grouping,
     settings: Settings,
     certificate: ClientCertificate,
     tokens: Option<Arc<Tokens>>,
@@ -44,12 +54,25 @@ impl Clients {
         let brokers = server::brokers(settings)?;
         let uses_tls = server::uses_tls(&brokers);
         Ok(Self {
+            grouping: Grouping::Together,
             settings: settings.clone(),
             certificate: ClientCertificate::of(settings, uses_tls)?,
             tokens: Tokens::of(settings, &brokers, uses_tls)?.map(Arc::new),
             cache: Arc::default(),
             opening: tokio::sync::Mutex::new(()),
         })
+    }
+
+    /// Returns clients with the same login and tokens, whose producer sends each record alone.
+    pub(super) fn ungrouped(&self) -> Self {
+        Self {
+            grouping: Grouping::Alone,
+            settings: self.settings.clone(),
+            certificate: self.certificate.clone(),
+            tokens: self.tokens.clone(),
+            cache: Arc::default(),
+            opening: tokio::sync::Mutex::new(()),
+        }
     }
 
     /// Returns the shared client, creating it if necessary.
@@ -64,7 +87,12 @@ impl Clients {
             return Ok(Arc::clone(&producer.client));
         }
 
-        let client = Arc::new(self.open(server::config(&self.settings)?).await?);
+        let mut config = server::config(&self.settings)?;
+        if self.grouping == Grouping::Alone {
+            config.set("batch.num.messages", "1").set("max.in.flight", "1");
+        }
+
+        let client = Arc::new(self.open(config).await?);
         let mut cached = lock(&self.cache);
         let mut renewal = JoinSet::new();
         if let Some(tokens) = self.tokens.clone() {

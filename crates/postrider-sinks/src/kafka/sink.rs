@@ -2,22 +2,23 @@
 //!
 //! If no broker is reachable, every record times out, which counts as an outage. After a failed or
 //! cancelled batch the client is dropped, so that no queued record is sent later out of order and
-//! the producer's state on the broker is reset. An oversized record costs the others at most one
-//! resend.
+//! the producer's state on the broker is reset.
+//!
+//! An oversized record costs the others at most one resend. That goes through a second client,
+//! because the first would group the record with those of concurrent batches again.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use postrider_core::cloudevents::Envelope;
 use postrider_core::{
     Answers, BoxFuture, HandlerError, Invalid, Outcome, Outgoing, Settings, Sink, Template,
 };
 use rdkafka::error::RDKafkaErrorCode;
-use rdkafka::message::{Header, OwnedHeaders};
 use rdkafka::producer::{BaseRecord, Producer as _};
 use tokio::sync::mpsc;
 
-use super::clients::Clients;
+use super::clients::{Clients, Grouping};
+use super::layout::{Content, Layout};
 use super::records::{KafkaClient, Report};
 use super::topic;
 
@@ -30,22 +31,23 @@ const NO_TOKEN: &str =
 /// A sink that publishes to a Kafka topic.
 pub(super) struct Kafka {
     topic: Template,
-    envelope: Envelope,
+    layout: Layout,
     clients: Clients,
+    /// The clients for records that were refused as too large. They connect on first use.
+    resending: Clients,
 }
 
-/// Guards a batch in flight, and drops the client unless the batch succeeds.
+/// Guards records in flight, and drops the client if their attempt is cancelled.
 struct InFlight<'a> {
-    sink: &'a Kafka,
+    clients: &'a Clients,
     kafka: Arc<KafkaClient>,
     answers: &'a Answers,
-    succeeded: bool,
+    is_finished: bool,
 }
 
 /// The result of publishing a set of events.
+#[derive(Default)]
 struct Published {
-    /// Whether the client can be reused.
-    is_reusable: bool,
     /// Events rejected as too large, possibly only because they shared a request.
     rejected: Vec<usize>,
     /// The cause of an outage, if any. The affected events have no outcome yet.
@@ -54,13 +56,13 @@ struct Published {
 
 impl Drop for InFlight<'_> {
     fn drop(&mut self) {
-        if !self.succeeded {
+        if !self.is_finished {
             // The attempt may time out before the records do.
             let cause = self.kafka.diagnosis().text();
             if !cause.is_empty() {
                 self.answers.unreachable_all(cause);
             }
-            self.sink.clients.discard(&self.kafka);
+            self.clients.discard(&self.kafka);
         }
     }
 }
@@ -69,11 +71,10 @@ impl Kafka {
     pub(super) fn open(settings: &Settings) -> Result<Self, Invalid> {
         let template = Template::parse("topic", settings.text("topic"))?;
         topic::check(&template.sample()).map_err(|problem| Invalid::new("topic", problem))?;
-        Ok(Self {
-            topic: template,
-            envelope: Envelope::of(settings)?,
-            clients: Clients::of(settings)?,
-        })
+
+        let layout = Layout::of(settings)?;
+        let clients = Clients::of(settings)?;
+        Ok(Self { topic: template, layout, resending: clients.ungrouped(), clients })
     }
 
     /// Queues an event on the client, or returns the outcome if it cannot be queued.
@@ -88,25 +89,10 @@ impl Kafka {
         topic::check(&topic)
             .map_err(|problem| Outcome::Discard(format!("the topic `{topic}` {problem}")))?;
 
-        let message = self.envelope.message(event, outgoing.is_replay);
-        let headers = message.attributes.len() + message.headers.len() + 1;
-        let mut headers = OwnedHeaders::new_with_capacity(headers)
-            .insert(Header { key: "content-type", value: Some(message.content_type) });
-
-        for (name, value) in &message.attributes {
-            headers = headers.insert(Header { key: &format!("ce_{name}"), value: Some(value) });
-        }
-        for (name, value) in message.headers {
-            // Prefix headers that could be mistaken for CloudEvents attributes.
-            let prefix = if name.starts_with("ce_") { "header-" } else { "" };
-            headers =
-                headers.insert(Header { key: &format!("{prefix}{name}"), value: Some(value) });
-        }
-
-        let record = BaseRecord::with_opaque_to(&topic, Box::new(report))
-            .key(event.key.as_bytes())
-            .payload(&message.body)
-            .headers(headers);
+        let Content { key, headers, value } = self.layout.content(outgoing);
+        let mut record =
+            BaseRecord::with_opaque_to(&topic, Box::new(report)).key(&*key).headers(headers);
+        record.payload = value.as_deref();
 
         let Err((error, record)) = kafka.send(record) else { return Ok(()) };
         match error.rdkafka_error_code() {
@@ -121,17 +107,20 @@ impl Kafka {
         }
     }
 
-    /// Sends the events at `indexes` and records their outcomes.
+    /// Sends the events at `indexes` and records their outcomes. Returns `None` if there is no
+    /// client, which is reported as an outage.
     async fn publish(
         &self,
-        kafka: &KafkaClient,
+        clients: &Clients,
         batch: &[Outgoing],
-        indexes: impl ExactSizeIterator<Item = usize>,
+        indexes: impl Iterator<Item = usize>,
         answers: &Answers,
-    ) -> Published {
+    ) -> Option<Published> {
         use RDKafkaErrorCode::{TopicAuthorizationFailed, UnknownTopic, UnknownTopicOrPartition};
-        let are_several = indexes.len() > 1;
-        let mut published = Published { is_reusable: true, rejected: Vec::new(), outage: None };
+
+        let kafka = answers.connected(clients.producer()).await?;
+        let mut in_flight = InFlight { clients, kafka, answers, is_finished: false };
+        let kafka = &in_flight.kafka;
 
         let (to, mut reported) = mpsc::unbounded_channel();
         for index in indexes {
@@ -142,26 +131,29 @@ impl Kafka {
         }
         drop(to);
 
+        let is_grouped = clients.grouping == Grouping::Together;
+        let mut published = Published::default();
+        let mut is_reusable = true;
         while let Some((index, result)) = reported.recv().await {
             let topic = || self.topic.render(&batch[index].event, topic::ESCAPE);
             match result {
                 Ok(()) => answers.set(index, Outcome::Done(None)),
-                Err(code) if is_too_large(code) && are_several => published.rejected.push(index),
+                Err(code) if is_too_large(code) && is_grouped => published.rejected.push(index),
                 Err(code) if is_too_large(code) => answers.set(index, too_large(&topic(), code)),
                 Err(UnknownTopic | UnknownTopicOrPartition) => {
                     answers.unreachable(index, format!("the topic `{}` does not exist", topic()));
                 }
                 Err(TopicAuthorizationFailed) => {
-                    published.is_reusable = false;
+                    is_reusable = false;
                     let error = format!("not authorized to write to the topic `{}`", topic());
                     answers.unreachable(index, error);
                 }
                 Err(_) if may_not_produce(kafka) => {
-                    published.is_reusable = false;
+                    is_reusable = false;
                     published.outage = Some("not authorized to write to any topic".to_owned());
                 }
                 Err(code) => {
-                    published.is_reusable = false;
+                    is_reusable = false;
                     let last_error = kafka.diagnosis().text();
                     let text = match last_error.as_str() {
                         "" => code.to_string(),
@@ -176,31 +168,35 @@ impl Kafka {
             }
         }
 
+        if !is_reusable {
+            clients.discard(kafka);
+        }
+        in_flight.is_finished = true;
+
         published.rejected.sort_unstable();
-        published
+        Some(published)
     }
 }
 
 impl Sink for Kafka {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            let Some(kafka) = answers.connected(self.clients.producer()).await else { return };
-            let mut in_flight = InFlight { sink: self, kafka, answers, succeeded: false };
-            let kafka = &in_flight.kafka;
+            let all = self.publish(&self.clients, batch, 0..batch.len(), answers).await;
+            let Some(Published { rejected, mut outage }) = all else { return };
 
-            let Published { mut is_reusable, rejected, mut outage } =
-                self.publish(kafka, batch, 0..batch.len(), answers).await;
-            // Brokers reject a request as a whole, so resend its records individually.
             for index in rejected {
-                let alone = self.publish(kafka, batch, std::iter::once(index), answers).await;
-                is_reusable &= alone.is_reusable;
-                outage = outage.or(alone.outage);
+                let alone = self.publish(&self.resending, batch, index..=index, answers).await;
+                let Some(alone) = alone else { return };
+                // Each further record would wait for its own timeout, or overtake this one.
+                if alone.outage.is_some() {
+                    outage = alone.outage;
+                    break;
+                }
             }
 
             if let Some(error) = outage {
                 answers.unreachable_all(error);
             }
-            in_flight.succeeded = is_reusable;
         })
     }
 

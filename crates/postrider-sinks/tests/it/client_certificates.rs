@@ -54,10 +54,14 @@ pub(crate) async fn wait_for_answer(sink: &dyn Sink, expected: &str) -> String {
     .await
 }
 
+fn file(directory: &Path, name: &str) -> String {
+    directory.join(name).display().to_string()
+}
+
 /// Puts a client's certificate and key into `current.pem`, and returns its path.
-pub(crate) fn install(server: &Server, client: &str) -> String {
-    let read = |suffix| std::fs::read_to_string(server.file(&format!("{client}.{suffix}")));
-    let path = server.file("current.pem");
+pub(crate) fn install(directory: &Path, client: &str) -> String {
+    let read = |suffix| std::fs::read_to_string(file(directory, &format!("{client}.{suffix}")));
+    let path = file(directory, "current.pem");
     std::fs::write(&path, read("crt").unwrap() + &read("key").unwrap()).unwrap();
     path
 }
@@ -65,23 +69,23 @@ pub(crate) fn install(server: &Server, client: &str) -> String {
 /// Sends without a certificate, with unfit ones, and with a renewed one, which leads to `success`.
 pub(crate) async fn assert_needs_certificate(
     sink: &SinkType,
-    server: &Server,
+    directory: &Path,
     mut settings: Settings,
     success: &str,
 ) {
     wait_for_answer(&*sink.open(&settings).unwrap(), "set `client_cert_file`").await;
-    settings.set("client_cert_file", server.file("current.pem"));
+    settings.set("client_cert_file", file(directory, "current.pem"));
     let opened = sink.open(&settings).unwrap();
     wait_for_answer(&*opened, "current.pem cannot be read").await;
     for (client, expected) in
         [("untrusted", "trusts `client_cert_file`"), ("expired", "has expired"), ("app", success)]
     {
-        install(server, client);
+        install(directory, client);
         wait_for_answer(&*opened, expected).await;
     }
-    settings.set("client_cert_file", server.file("app.crt"));
+    settings.set("client_cert_file", file(directory, "app.crt"));
     for (key, expected) in [("stranger.key", "client_key_file: "), ("app.key", success)] {
-        settings.set("client_key_file", server.file(key));
+        settings.set("client_key_file", file(directory, key));
         wait_for_answer(&*sink.open(&settings).unwrap(), expected).await;
     }
 }
@@ -89,8 +93,8 @@ pub(crate) async fn assert_needs_certificate(
 /// Checks a broker that takes the certificate's name as the user.
 pub(crate) async fn assert_certificate_is_login(sink: &SinkType, server: &Server, success: &str) {
     let mut settings = over_tls(sink, server);
-    assert_needs_certificate(sink, server, settings.clone(), success).await;
-    settings.set("client_cert_file", install(server, "stranger"));
+    assert_needs_certificate(sink, server.directory(), settings.clone(), success).await;
+    settings.set("client_cert_file", install(server.directory(), "stranger"));
     wait_for_answer(&*sink.open(&settings).unwrap(), "has a user for its name").await;
 }
 
@@ -127,7 +131,7 @@ async fn redis_takes_a_certificate_under_either_version_of_tls() {
     for build in [redis::<2>, redis::<3>] {
         let sink = postrider_sinks::redis();
         let server = Server::start(build).await;
-        assert_needs_certificate(&sink, &server, over_tls(&sink, &server), "done").await;
+        assert_needs_certificate(&sink, server.directory(), over_tls(&sink, &server), "done").await;
     }
 }
 
@@ -146,7 +150,7 @@ async fn mqtt_takes_a_certificate() {
     })
     .await;
     let sink = postrider_sinks::mqtt();
-    assert_needs_certificate(&sink, &server, over_tls(&sink, &server), "done").await;
+    assert_needs_certificate(&sink, server.directory(), over_tls(&sink, &server), "done").await;
 }
 
 #[tokio::test]

@@ -141,7 +141,7 @@ async fn rabbitmq_takes_a_password_over_tls() {
     // A user in the URL takes the place of the certificate's name.
     let url = format!("amqps://app:{ESCAPED}@{}", server.address());
     let mut both = settings(&sink, &url, &server.file("tls.crt"));
-    both.set("client_cert_file", install(&server, "stranger"));
+    both.set("client_cert_file", install(server.directory(), "stranger"));
     wait_for_answer(&*sink.open(&both).unwrap(), success).await;
 }
 

@@ -1,91 +1,55 @@
-//! A mock of Kafka's logins, in front of a broker that has neither client certificates nor tokens.
+//! Servers between a sink and the shared Kafka broker: a mock of logins, and a proxy with faults.
+//!
+//! A client connects to the address that the broker advertises, so both put their own in its place.
 
 use std::io;
-use std::process::Command;
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
-use postrider_core::Settings;
+use postrider_testkit::Proxy;
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::server::WebPkiClientVerifier;
-use tokio_rustls::rustls::{RootCertStore, ServerConfig, crypto};
+use tokio_rustls::rustls::{ServerConfig, crypto};
 
-use crate::client_certificates::write_clients;
-use crate::connecting::write_certificate;
-use crate::server::Server;
+use crate::kafka_broker::{Topic, broker_file};
 
 /// The numbers of the Kafka requests that a login takes.
-const API_VERSIONS: u8 = 18;
 const SASL_HANDSHAKE: u8 = 17;
 const SASL_AUTHENTICATE: u8 = 36;
-/// Version 2 of the request that creates the topic `a`, with one partition and one replica.
-const CREATE_TOPIC: &[u8] =
-    b"\0\x13\0\x02\0\0\0\x01\0\x01t\0\0\0\x01\0\x01a\0\0\0\x01\0\x01\0\0\0\0\0\0\0\0\0\0\x7f\0\0";
 /// How long a login lasts, after which the client logs in again on the same connection.
 const SESSION_MS: u64 = 3_000;
 
-/// What a client must present.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Demand {
-    Certificate,
-    /// Any SASL message without the word `wrong`.
-    Sasl,
-}
+type Logins = Arc<Mutex<Vec<String>>>;
 
-/// A gateway with a broker of its own, which has the topic `a`.
+/// Accepts and records any login over TLS. Apache Kafka takes no token of Amazon MSK, and does not
+/// show what it was sent.
 pub(crate) struct Gateway {
-    pub(crate) broker: Server,
-    address: String,
-    logins: Arc<Mutex<Vec<String>>>,
+    pub(crate) url: String,
+    logins: Logins,
 }
 
 impl Gateway {
-    pub(crate) async fn start(demand: Demand) -> Self {
+    pub(crate) async fn start(topic: &Topic) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let broker = Server::start(move |directory, port| {
-            write_certificate(directory);
-            write_clients(directory);
-            let mut command = Command::new("tansu");
-            command.args(["broker", "--storage-engine", "memory://test/"]);
-            command.args(["--listener-url", &format!("tcp://127.0.0.1:{port}")]);
-            command.args(["--advertised-listener-url", &format!("tcp://{address}")]);
-            command
-        })
-        .await;
-        let acceptor = acceptor(&broker, demand);
-        let target = broker.address();
-        let mut direct = TcpStream::connect(&target).await.unwrap();
-        write_frame(&mut direct, CREATE_TOPIC).await.unwrap();
-        read_frame(&mut direct).await.unwrap();
-        let gateway = Self { broker, address: address.to_string(), logins: Arc::default() };
+        let gateway = Self { url: format!("kafkas://{address}"), logins: Logins::default() };
+
+        let acceptor = acceptor();
+        let target = topic.servers.parse().unwrap();
         let logins = Arc::clone(&gateway.logins);
         tokio::spawn(async move {
             while let Ok((socket, _)) = listener.accept().await {
                 let accepting = acceptor.accept(socket);
-                let target = target.clone();
                 let logins = Arc::clone(&logins);
                 tokio::spawn(async move {
-                    converse(Box::new(accepting.await?), &target, demand, &logins).await
+                    converse(Box::new(accepting.await?), target, address, logins).await
                 });
             }
         });
         gateway
-    }
-
-    /// Returns the settings of a sink without a login.
-    pub(crate) fn settings(&self) -> Settings {
-        Settings::from([
-            ("url", format!("kafkas://{}", self.address).as_str()),
-            ("topic", "a"),
-            // A refusal is reported only after this time.
-            ("timeout_ms", "2000"),
-            ("ca_file", &self.broker.file("tls.crt")),
-            ("ca_file_only", "true"),
-        ])
     }
 
     /// Returns the SASL messages so far.
@@ -94,54 +58,70 @@ impl Gateway {
     }
 }
 
-fn acceptor(broker: &Server, demand: Demand) -> TlsAcceptor {
-    let certificate = |name| CertificateDer::from_pem_file(broker.file(name)).unwrap();
-    let provider = Arc::new(crypto::ring::default_provider());
-    let mut roots = RootCertStore::empty();
-    roots.add(certificate("clients.crt")).unwrap();
-    let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider));
-    let config = ServerConfig::builder_with_provider(provider);
-    let config = config.with_safe_default_protocol_versions().unwrap();
-    let config = match demand {
-        Demand::Certificate => config.with_client_cert_verifier(verifier.build().unwrap()),
-        Demand::Sasl => config.with_no_client_auth(),
-    };
-    let key = PrivateKeyDer::from_pem_file(broker.file("tls.key")).unwrap();
-    Arc::new(config.with_single_cert(vec![certificate("tls.crt")], key).unwrap()).into()
+/// Starts a proxy to the topic's broker, which its clients take for the broker itself.
+pub(crate) async fn advertised_proxy(topic: &Topic) -> Proxy {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let proxy = Proxy::to(listener.local_addr().unwrap().to_string()).await;
+
+    let target = topic.servers.parse().unwrap();
+    let address = proxy.address();
+    tokio::spawn(async move {
+        while let Ok((socket, _)) = listener.accept().await {
+            tokio::spawn(converse(socket, target, address, Logins::default()));
+        }
+    });
+    proxy
 }
 
-/// Answers the requests of a login, and passes the others on once it has succeeded.
+fn acceptor() -> TlsAcceptor {
+    let certificate = CertificateDer::from_pem_file(broker_file("tls.crt")).unwrap();
+    let key = PrivateKeyDer::from_pem_file(broker_file("tls.key")).unwrap();
+
+    let config = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+    let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
+    Arc::new(config.with_single_cert(vec![certificate], key).unwrap()).into()
+}
+
+/// Answers the requests of a login, and passes the others on.
 async fn converse(
     mut client: impl AsyncRead + AsyncWrite + Unpin,
-    target: &str,
-    demand: Demand,
-    logins: &Mutex<Vec<String>>,
+    target: SocketAddr,
+    advertised: SocketAddr,
+    logins: Logins,
 ) -> io::Result<()> {
     let mut broker = TcpStream::connect(target).await?;
-    let mut is_admitted = demand == Demand::Certificate;
     loop {
         let request = read_frame(&mut client).await?;
         // The header ends with the client's name.
         let id = &request[4..8];
         let body = &request[10 + usize::from(request[9])..];
+
         let response = match request[1] {
             // No error, and a list with the mechanism that was asked for.
             SASL_HANDSHAKE => [id, b"\0\0\0\0\0\x01", body].concat(),
             SASL_AUTHENTICATE => {
-                let login = String::from_utf8_lossy(&body[4..]).into_owned();
-                is_admitted = !login.contains("wrong");
-                logins.lock().unwrap().push(login);
-                let error: &[u8] = if is_admitted { b"\0\0\0\0" } else { b"\0\x3a\0\x06denied" };
-                [id, error, &[0; 4], &SESSION_MS.to_be_bytes()].concat()
+                logins.lock().unwrap().push(String::from_utf8_lossy(&body[4..]).into_owned());
+                // No error, no message and no challenge.
+                [id, &[0; 8], &SESSION_MS.to_be_bytes()].concat()
             }
-            key if is_admitted || key == API_VERSIONS => {
+            _ => {
                 write_frame(&mut broker, &request).await?;
-                read_frame(&mut broker).await?
+                replace_address(read_frame(&mut broker).await?, target, advertised)
             }
-            _ => return client.shutdown().await,
         };
         write_frame(&mut client, &response).await?;
     }
+}
+
+/// Replaces a broker's address in a response, where the port follows the host.
+fn replace_address(mut response: Vec<u8>, old: SocketAddr, new: SocketAddr) -> Vec<u8> {
+    let [old, new] = [old, new].map(|address| {
+        [address.ip().to_string().as_bytes(), &u32::from(address.port()).to_be_bytes()].concat()
+    });
+    if let Some(start) = response.windows(old.len()).position(|bytes| bytes == old) {
+        response[start..start + old.len()].copy_from_slice(&new);
+    }
+    response
 }
 
 async fn read_frame(peer: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {

@@ -49,11 +49,16 @@ impl Server {
 
     /// Stops the broker and its children with a signal such as `KILL`.
     pub(crate) fn end(&mut self, signal: &str) {
+        self.signal(signal);
+        self.child.wait().unwrap();
+    }
+
+    /// Sends the broker and its children a signal such as `STOP`.
+    pub(crate) fn signal(&self, signal: &str) {
         let signal = format!("-{signal}");
         let group = format!("-{}", self.child.id());
         // This fails if the processes have already exited.
         let _ = Command::new("kill").args([&signal, "--", &group]).stderr(Stdio::null()).status();
-        self.child.wait().unwrap();
     }
 
     /// Restarts the broker with the same directory and port.
@@ -65,6 +70,10 @@ impl Server {
     /// Returns the broker's `host:port`.
     pub(crate) fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
+    }
+
+    pub(crate) fn directory(&self) -> &Path {
+        &self.directory
     }
 
     /// Returns the path of a file in the broker's directory.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use postrider_core::{
-    Answer, Answers, Event, Outcome, Outgoing, Payload, SettingKind, Sink, SinkType, Uuid,
+    Answer, Answers, Event, Outcome, Outgoing, Payload, SettingKind, Settings, Sink, SinkType, Uuid,
 };
 
 /// The timeout for waits, generous enough for a busy machine.
@@ -32,6 +32,11 @@ pub(crate) fn schemes(sink: &SinkType) -> Option<&'static [&'static str]> {
         SettingKind::Url(schemes) => Some(schemes),
         _ => None,
     })
+}
+
+/// Returns the settings with more of them, which replace those of the same name.
+pub(crate) fn with(settings: &Settings, more: &[(&str, &str)]) -> Settings {
+    settings.iter().chain(more.iter().copied()).collect()
 }
 
 /// Returns a unique name.

@@ -53,17 +53,29 @@ async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
 #[tokio::test]
 #[ignore = "full tier: needs a broker"]
 async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() {
-    use postrider_embedded::{BrokerKind, PrivateBroker};
+    use base64::prelude::{BASE64_STANDARD, Engine as _};
+    use serde_json::json;
 
     let served = crate::http::Served::start().await;
     let text = page("docs/start/migrating/debezium.md");
     let shell = super::old_queues::shell(&served);
     let [table, position, drop_slot] = blocks(&text, "sql");
     let [adopt, resume, finish] = blocks(&text, "sh");
-    let broker = PrivateBroker::start(BrokerKind::Kafka).await.unwrap();
-    let shell = shell.with("BROKER", &broker.url()).with("READER", include_str!("topic.py"));
-    let topic = Running::spawn(shell.command(r#"exec python3 -c "$READER""#));
-    topic.wait_for("topic created").await;
+
+    let broker = std::env::var("POSTRIDER_TEST_KAFKA").expect("`cargo xtask test --full` sets it");
+    let broker: Value = serde_json::from_str(&broker).unwrap();
+    let [url, clients] = ["url", "clients_url"].map(|name| broker[name].as_str().unwrap());
+    let topic = uuid::Uuid::new_v4().to_string();
+    let java = async |action: &str| {
+        let body =
+            json!({ "servers": url.replace("kafka://", ""), "topic": topic, "partitions": 1 });
+        let client = reqwest::Client::builder().no_proxy().build().unwrap();
+        let response = client.post(format!("{clients}/{action}")).json(&body).send().await.unwrap();
+        response.error_for_status().unwrap().json::<Value>().await.unwrap()
+    };
+    java("create").await;
+    let adopt = adopt.replace("kafka://localhost:9092", url).replace("outbox.event.order", &topic);
+
     let sql = async |sql: &str| served.program.client.batch_execute(sql).await.unwrap();
     let id = |n: u8| uuid::Uuid::from_u128(n.into());
     let insert = |n: u8| {
@@ -73,15 +85,21 @@ async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() 
         )
     };
     sql(&format!("{table} {}", insert(1))).await;
-    shell.ok(&adopt.replace("kafka://localhost:9092", &broker.url())).await.says("debezium");
+    shell.ok(&adopt).await.says("debezium");
     sql(&format!("{} delete from outboxevent; {position}", insert(2))).await;
     sql(&format!("begin; {} rollback", insert(3))).await;
     shell.ok(&format!("{resume}{finish}")).await;
     sql(&format!("{drop_slot} {}", insert(4))).await;
-    topic.wait_for("[4]").await;
-    assert_eq!(topic.out()[1..], [2, 4].map(|n| format!("7 {} [{n}]", id(n))));
+    let completed = "select count(*) from postrider.job_completed";
+    served.program.wait_for_count("the deliveries", completed, 2).await;
+
+    let expected = [2, 4].map(|n| {
+        let headers = json!([["id", id(n)], ["outbox-adoption", "1"]]);
+        let value = BASE64_STANDARD.encode(format!("[{n}]"));
+        json!({ "partition": 0, "key": "7", "headers": headers, "value": value })
+    });
+    assert_eq!(java("read").await, json!(expected));
     assert_eq!(served.program.count("select count(*) from outboxevent").await, 0);
-    broker.stop().await.unwrap();
 }
 
 #[tokio::test]

@@ -1,0 +1,193 @@
+//! Three Apache Kafka brokers whose leaders are killed and frozen under load.
+//!
+//! Only the long tier runs a module of this name.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use postrider::{Backoff, OnFailure, Policy, SinkKind, Subscription};
+use postrider_testkit::wait_until;
+use serde_json::{Value, json};
+
+use crate::engine::Outbox;
+use crate::kafka_broker::{Topic, java_options};
+use crate::server::Server;
+use crate::support::{TIMEOUT, free_port, with};
+
+const KEYS: i64 = 50;
+/// One in this many events is too large for the topic, so that the broker refuses its batch.
+const LARGE_EVERY: i64 = 331;
+/// The deliveries that must succeed before each fault, and again while it lasts.
+const PROGRESS: i64 = 500;
+/// The number of unfinished events at which the writer waits.
+const BACKLOG_MAX: i64 = 500;
+const COMPLETED: &str = "select count(*) from postrider.job_completed";
+const FAILED: &str =
+    "select count(*) from postrider.job_attempt where error not like '%too large%'";
+
+/// Configures a node that is both broker and controller, as the manual advises for durability.
+fn node(id: usize, controllers: [u16; 3], directory: &Path, port: u16) -> Command {
+    let voters = [0, 1, 2].map(|id| format!("{id}@127.0.0.1:{}", controllers[id])).join(",");
+    let controller = controllers[id];
+    let settings = format!(
+        "process.roles=broker,controller
+        node.id={id}
+        listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller}
+        controller.listener.names=CONTROLLER
+        controller.quorum.voters={voters}
+        initial.broker.registration.timeout.ms=600000
+        log.dirs=data
+        log.cleaner.dedupe.buffer.size=2097152
+        default.replication.factor=3
+        min.insync.replicas=2"
+    );
+    std::fs::write(directory.join("server.properties"), settings).unwrap();
+
+    let script = r#"[ -d data ] ||
+        java "$@" kafka.tools.StorageTool format -c server.properties -t cG9zdHJpZGVyLXRlc3RzIQ
+        exec java "$@" kafka.Kafka server.properties"#;
+    let mut command = Command::new("sh");
+    command.args(["-c", script, "sh"]).args(java_options("kafka"));
+    command
+}
+
+/// Waits until every replica is in sync, and returns the broker that leads the most partitions.
+async fn busiest_leader(topic: &Topic) -> usize {
+    let partitions = wait_until("every replica is in sync", TIMEOUT, async || {
+        let found = topic.java("describe", json!({})).await?;
+        let partitions: Vec<Value> = serde_json::from_value(found).unwrap();
+        let is_whole = partitions.iter().all(|partition| partition["inSync"] == 3);
+        if is_whole { Ok(partitions) } else { Err(format!("{partitions:?}")) }
+    })
+    .await;
+
+    let led = |id: &usize| partitions.iter().filter(|partition| partition["leader"] == *id).count();
+    (0..3).max_by_key(led).unwrap()
+}
+
+async fn count(outbox: &Outbox, sql: &str) -> i64 {
+    outbox.client.query_one(sql, &[]).await.unwrap().get(0)
+}
+
+/// Waits until a count has grown by `more`.
+async fn wait_for_more(outbox: &Outbox, sql: &str, more: i64) {
+    let goal = count(outbox, sql).await + more;
+    outbox.wait_count(&format!("select least(({sql}), {goal})"), goal).await;
+}
+
+/// Records numbered events until `is_over`, and returns their number.
+async fn write(outbox: &Outbox, is_over: &AtomicBool) -> i64 {
+    let record = "select count(postrider.record('a.b', 'x',
+          jsonb_build_array(n, repeat('x', case when n % $3 = 0 then 60000 else 0 end)),
+          key => (n % $2)::text))
+        from generate_series($1::bigint + 1, $1 + $2::bigint) n";
+
+    let mut written = 0_i64;
+    let mut pace = tokio::time::interval(Duration::from_millis(100));
+    while !is_over.load(Ordering::Relaxed) {
+        pace.tick().await;
+        if written - written / LARGE_EVERY - count(outbox, COMPLETED).await < BACKLOG_MAX {
+            outbox.client.execute(record, &[&written, &KEYS, &LARGE_EVERY]).await.unwrap();
+            written += KEYS;
+        }
+    }
+    written
+}
+
+async fn inject_faults(outbox: &Outbox, topic: &Topic, brokers: &mut [Server]) {
+    for _ in 0..2 {
+        wait_for_more(outbox, COMPLETED, PROGRESS).await;
+        let leader = &mut brokers[busiest_leader(topic).await];
+        leader.end("KILL");
+        wait_for_more(outbox, COMPLETED, BACKLOG_MAX + PROGRESS).await;
+        leader.start_again().await;
+
+        wait_for_more(outbox, COMPLETED, PROGRESS).await;
+        let leader = &brokers[busiest_leader(topic).await];
+        leader.signal("STOP");
+        wait_for_more(outbox, COMPLETED, BACKLOG_MAX + PROGRESS).await;
+        leader.signal("CONT");
+    }
+
+    // A leader that wakes before it is replaced stores requests that the sink has given up on.
+    let leader = &brokers[busiest_leader(topic).await];
+    leader.signal("STOP");
+    wait_for_more(outbox, FAILED, 1).await;
+    leader.signal("CONT");
+
+    // A leader without followers must acknowledge nothing, because its records die with it.
+    wait_for_more(outbox, COMPLETED, PROGRESS).await;
+    brokers.swap(0, busiest_leader(topic).await);
+    let (leader, followers) = brokers.split_first_mut().unwrap();
+    for follower in &*followers {
+        follower.signal("STOP");
+    }
+    wait_for_more(outbox, FAILED, 1).await;
+    leader.end("KILL");
+    for follower in &*followers {
+        follower.signal("CONT");
+    }
+    leader.start_again().await;
+    wait_for_more(outbox, COMPLETED, PROGRESS).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn kafka_s_leaders_fail_and_each_key_s_events_all_arrive_first_in_order() {
+    let controllers = [(); 3].map(|()| free_port());
+    let start = |id| Server::start(move |directory, port| node(id, controllers, directory, port));
+    let mut brokers = join_all((0..3).map(start)).await;
+    let servers = brokers.iter().map(Server::address).collect::<Vec<_>>().join(",");
+    let topic = Topic { name: "orders".to_owned(), servers };
+    topic.create(6, json!({ "max.message.bytes": "50000" })).await;
+
+    // With one attempt, a fault that the sink does not report as an outage loses an event.
+    let backoff = Backoff::list([Duration::from_millis(100)]).unwrap();
+    let policy = Policy { max_attempts: 1, backoff, ..Policy::default() };
+    // The sink gives up before the cluster replaces a leader, which takes nine seconds.
+    let settings = with(&topic.plain_settings(), &[("timeout_ms", "4000")]);
+    let subscription = Subscription::new("out", ["a.b"]).unwrap().policy(policy);
+    let subscription = subscription.sink(SinkKind::Kafka, settings).in_order(OnFailure::Skip);
+    let outbox = Outbox::new().await;
+    outbox.admin.create_subscription(&subscription).await.unwrap();
+
+    let engines = join_all((0..2).map(|_| outbox.engine().start())).await;
+    let is_over = AtomicBool::new(false);
+    let faults = async {
+        inject_faults(&outbox, &topic, &mut brokers).await;
+        is_over.store(true, Ordering::Relaxed);
+    };
+    let (written, ()) = tokio::join!(write(&outbox, &is_over), Box::pin(faults));
+    outbox.wait_finished().await;
+    for engine in engines {
+        engine.unwrap().shutdown().await;
+    }
+
+    let errors = "select left(error, 100), count(*) from postrider.job_attempt group by 1";
+    for row in outbox.client.query(errors, &[]).await.unwrap() {
+        println!("{} times: {:?}", row.get::<_, i64>(1), row.get::<_, Option<&str>>(0));
+    }
+    assert_eq!(outbox.ended("discarded").await, written / LARGE_EVERY);
+    assert_first_arrivals(&topic, written).await;
+}
+
+async fn assert_first_arrivals(topic: &Topic, written: i64) {
+    let records = topic.records().await;
+    let mut seen = BTreeSet::new();
+    let mut arrivals: BTreeMap<&str, Vec<i64>> = BTreeMap::new();
+    for record in &records {
+        let number = record.json()[0].as_i64().unwrap();
+        if seen.insert(number) {
+            arrivals.entry(&record.key).or_default().push(number);
+        }
+    }
+    println!("{written} events, and {} repeated records", records.len() - seen.len());
+
+    for key in 0..KEYS {
+        let expected = (1..=written).filter(|n| n % KEYS == key && n % LARGE_EVERY != 0);
+        assert_eq!(arrivals[&*key.to_string()], expected.collect::<Vec<_>>(), "the key {key}");
+    }
+}
