@@ -17,6 +17,8 @@ use crate::{Error, JobLease, sql};
 const ALONE_MAX: usize = 3;
 /// The most steps in one statement.
 const CHUNK_MAX: usize = 100;
+/// How long a chunk waits for the one before it, whose connection may have gone silent.
+const CHUNK_WAIT: Duration = Duration::from_millis(500);
 /// A larger result is always saved alone.
 const OUTPUT_BYTES_MAX: usize = 8 * 1024;
 
@@ -107,7 +109,9 @@ impl Store {
         let store = self.clone();
         tokio::spawn(async move {
             while let Some(chunk) = store.step_saves.next_chunk() {
-                store.save_chunk(chunk).await;
+                let store = store.clone();
+                let saving = tokio::spawn(async move { store.save_chunk(chunk).await });
+                let _ = tokio::time::timeout(CHUNK_WAIT, saving).await;
             }
         });
     }
