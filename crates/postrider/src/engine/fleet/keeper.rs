@@ -165,7 +165,11 @@ impl Keeper {
             return store.close_session(session).await.map(|()| None);
         };
 
-        store.close_idle();
+        // The first visit follows, and keeps this connection unless it has to wait for its turn.
+        if self.server.visits.available_permits() == 0 || self.report.is_failing() {
+            store.close_idle();
+        }
+
         tracing::info!("serving a database");
         let hints = self.server.hints(id, database.clone());
         Ok(Some(Box::new(DatabaseLease { session, parts, hints, _presence: presence })))

@@ -95,6 +95,11 @@ impl WakeLock {
         let connection = self.connection.upgrade().ok_or_else(gone)?;
         in_time(connection.client.batch_execute(SETTINGS)).await?;
 
+        // A listed database of a fleet often sleeps again before its next event.
+        if self.store.listed().is_some() {
+            return Ok(());
+        }
+
         // A run that matches no event plans the fan-out, so that the first event need not wait.
         let subscriptions = &Vec::<i32>::new();
         self.fan_out(FanoutSingle { above: &i64::MAX, session: &Uuid::nil(), subscriptions })

@@ -33,7 +33,8 @@ const LAGS_PAUSE_MAX: Duration = Duration::from_secs(600);
 /// Checks periodically until `stop` turns true.
 pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Receiver<bool>) {
     let mut checks = Checks::new();
-    let mut wait = CHECK_FIRST;
+    // A listed database of a fleet gets a new engine whenever it wakes, and its owner checks too.
+    let mut wait = store.listed().map_or(CHECK_FIRST, |_| CHECK_EVERY);
     while !*stop.borrow() {
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
