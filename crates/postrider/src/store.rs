@@ -43,6 +43,7 @@ mod fanout_failure;
 pub(crate) mod fleet;
 mod functions;
 mod guard;
+mod idle_check;
 mod job;
 mod job_bulk;
 mod job_claim;
@@ -121,6 +122,7 @@ pub(crate) use fanout::{Fanned, Started, fanned_single};
 pub(crate) use fanout_failure::{DueFailure, Failure};
 pub(crate) use functions::Callable;
 use guard::Guard;
+pub(crate) use idle_check::{IdleCheck, IdleSubscriptions};
 pub(crate) use job::FoundJob;
 pub(crate) use job_bulk::{IdRange, Jobs};
 pub(crate) use job_claim::{

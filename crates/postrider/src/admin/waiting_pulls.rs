@@ -1,17 +1,18 @@
 //! What the pulls of one process share while they wait for jobs.
 //!
 //! Of the pulls that wait for one subscription, only one looks for jobs: when it is woken, and
-//! otherwise by polling. A wake-up does not say whose jobs are due, so checks that find nothing are
-//! rationed, and take at most a quarter of one connection besides the polls.
+//! when the poll that all subscriptions share finds some. A wake-up does not say whose jobs are
+//! due, so checks that find nothing are rationed, and take at most a quarter of one connection.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::{OwnedMutexGuard, watch};
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use crate::model::scan_bounds::ScanBounds;
+use crate::store::{IdleCheck, IdleSubscriptions, Store};
 
 /// How often a waiting pull looks for jobs without being woken.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -24,6 +25,15 @@ pub(crate) struct WaitingPulls {
     pub(crate) bounds: ScanBounds,
     wakes: watch::Sender<()>,
     state: Mutex<State>,
+    poll: tokio::sync::Mutex<SharedPoll>,
+}
+
+/// The last poll, whose result serves all waiting pulls until the next is due.
+#[derive(Debug, Default)]
+struct SharedPoll {
+    check: IdleCheck,
+    idle: IdleSubscriptions,
+    next_at: Option<Instant>,
 }
 
 #[derive(Debug, Default)]
@@ -68,6 +78,27 @@ impl WaitingPulls {
         Waiter { pulls: self, name, deadline, wakes, turn: None, woken_at: None }
     }
 
+    /// Polls, unless another pull has just done so. Returns the time of the next poll if this one
+    /// found no job of the subscription.
+    async fn idle_until(&self, store: &Store, name: &str) -> Option<Instant> {
+        let (id, _) = self.last_seen(name)?;
+        // A poll on a silent connection must not hold up the other pulls.
+        let mut poll = timeout(POLL_INTERVAL, self.poll.lock()).await.ok()?;
+
+        if poll.next_at.is_none_or(|at| at <= Instant::now()) {
+            poll.idle = poll.check.run(store, &self.awaited()).await;
+            poll.next_at = Some(Instant::now() + POLL_INTERVAL);
+        }
+        poll.next_at.filter(|_| poll.idle.contains_key(&id))
+    }
+
+    /// The ids of the subscriptions for which a pull waits.
+    fn awaited(&self) -> Vec<i32> {
+        let state = self.state();
+        let awaited = state.known.values().filter(|known| known.turn.try_lock().is_err());
+        awaited.map(|known| known.seen.0).collect()
+    }
+
     /// Extends the shared pause for a check that took `took` and found nothing. Returns its end.
     fn pause(&self, took: Duration) -> Instant {
         let now = Instant::now();
@@ -93,6 +124,15 @@ pub(crate) struct Waiter<'a> {
     woken_at: Option<Instant>,
 }
 
+/// Why a pull has stopped waiting.
+#[derive(Debug, PartialEq, Eq)]
+enum WaitEnd {
+    /// It was woken, has taken over from another pull, or has its last chance.
+    Look,
+    Poll,
+    TimeUp,
+}
+
 impl Waiter<'_> {
     /// Lets the next pull of the subscription look for jobs, because some are due.
     pub(crate) fn step_aside(&mut self) {
@@ -101,13 +141,26 @@ impl Waiter<'_> {
 
     /// Waits until this pull should look again, which may be worthwhile after `again_in`. Returns
     /// `false` if its time is up.
-    pub(crate) async fn wait(&mut self, again_in: Duration) -> bool {
+    pub(crate) async fn wait(&mut self, store: &Store, again_in: Duration) -> bool {
+        let mut end = self.wait_until(Instant::now() + POLL_INTERVAL, again_in).await;
+        while end == WaitEnd::Poll
+            && let Some(poll_at) = self.pulls.idle_until(store, self.name).await
+            && Instant::now() < self.deadline
+        {
+            end = self.wait_until(poll_at, Duration::MAX).await;
+        }
+        end != WaitEnd::TimeUp
+    }
+
+    /// Waits for a wake-up, `again_in` or `poll_at`, and then for the subscription's turn.
+    async fn wait_until(&mut self, poll_at: Instant, again_in: Duration) -> WaitEnd {
         let now = Instant::now();
         if now >= self.deadline {
-            return false;
+            return WaitEnd::TimeUp;
         }
 
-        let poll_at = self.deadline.min(now + POLL_INTERVAL);
+        let poll_at = self.deadline.min(poll_at);
+        let wakes_before = self.wakes.clone();
         let paused_until = self.woken_at.map(|at| self.pulls.pause(now - at));
         let early = async {
             if let Some(until) = paused_until.filter(|until| *until > now) {
@@ -117,7 +170,8 @@ impl Waiter<'_> {
         };
         let _ = timeout_at(poll_at, early).await;
 
-        if self.turn.is_none() {
+        let had_turn = self.turn.is_some();
+        if !had_turn {
             let turn = self.pulls.state().known.get(self.name).map(|known| known.turn.clone());
             let turn = timeout_at(self.deadline, turn.unwrap_or_default().lock_owned()).await;
             self.turn = turn.ok();
@@ -125,7 +179,15 @@ impl Waiter<'_> {
 
         self.wakes.mark_unchanged();
         self.woken_at = Some(Instant::now()).filter(|now| *now < poll_at);
-        self.turn.is_some()
+
+        let was_woken = wakes_before.has_changed().unwrap_or(false) || again_in < POLL_INTERVAL;
+        if self.turn.is_none() {
+            WaitEnd::TimeUp
+        } else if was_woken || !had_turn || poll_at == self.deadline {
+            WaitEnd::Look
+        } else {
+            WaitEnd::Poll
+        }
     }
 }
 
@@ -145,7 +207,7 @@ mod tests {
 
     async fn waited(waiter: &mut Waiter<'_>) -> Duration {
         let began = Instant::now();
-        assert!(waiter.wait(Duration::MAX).await);
+        assert_ne!(waiter.wait_until(began + POLL_INTERVAL, Duration::MAX).await, WaitEnd::TimeUp);
         began.elapsed()
     }
 
@@ -177,9 +239,9 @@ mod tests {
         let mut second = waiter(&pulls, "s");
         pulls.wake();
         waited(&mut first).await;
-        let mut waiting = std::pin::pin!(second.wait(Duration::MAX));
+        let mut waiting = std::pin::pin!(second.wait_until(Instant::now(), Duration::MAX));
         assert!(tokio::time::timeout(LONG / 2, &mut waiting).await.is_err());
         first.step_aside();
-        assert_eq!(waiting.now_or_never(), Some(true));
+        assert_eq!(waiting.now_or_never(), Some(WaitEnd::Look));
     }
 }

@@ -5,7 +5,11 @@
 
 use std::time::Duration;
 
-use postrider::{Delivery, Engine, Handle, Job, Periodic, Subscription};
+use futures_util::future::select_all;
+use postrider::admin::{Admin, PullRequest};
+use postrider::{
+    Delivery, Engine, EngineBuilder, Handle, Job, OnFailure, Periodic, Policy, Schema, Subscription,
+};
 use postrider_testkit::wait_until;
 use serde_json::Value;
 
@@ -23,14 +27,27 @@ const BY_THE_CLOCK: [&str; 5] = [
     "alert_survey",
 ];
 
-/// Starts an engine with one kind, one subscription and one schedule, and waits until it sleeps.
-async fn idle_engine(fixture: &Fixture, log: &StatementLog) -> Handle {
-    let engine = Engine::builder(log.database.clone())
+/// Describes an engine with one kind, one subscription and one schedule.
+fn small(log: &StatementLog) -> EngineBuilder {
+    Engine::builder(log.database.clone())
         .poll_interval(Duration::from_millis(250))
         .declare(event_type("a.b"))
         .subscribe(Subscription::new("s", ["a.b"]).unwrap(), async |_: Delivery| ())
         .handle(kind("k"), async |_: Job<Value>| ())
-        .periodic(Periodic::new("leap", "k", "0 0 29 2 *").unwrap());
+        .periodic(Periodic::new("leap", "k", "0 0 29 2 *").unwrap())
+}
+
+/// Adds a second queue and an ordered subscription, which need claims of their own.
+fn varied(log: &StatementLog) -> EngineBuilder {
+    let ordered = Subscription::new("ordered", ["c.d"]).unwrap().in_order(OnFailure::Block);
+    small(log).declare(event_type("c.d")).subscribe(ordered, async |_: Delivery| ()).handle(
+        kind("other").policy(Policy { queue: "other".into(), ..Policy::default() }),
+        async |_: Job<Value>| (),
+    )
+}
+
+/// Starts an engine, and waits until it sleeps.
+async fn idle_engine(fixture: &Fixture, engine: EngineBuilder) -> Handle {
     let engine = engine.start().await.unwrap();
 
     held(fixture, "bell").await;
@@ -54,10 +71,15 @@ async fn until_polls(log: &StatementLog, polls: usize) -> Vec<String> {
 
 /// Repeats `work` until it has taken just the `expected` statements three times. Those that begin
 /// with one of `ignored` do not count.
-async fn assert_takes(work: &str, expected: &[&str], ignored: &[&str]) {
+async fn assert_takes(
+    engine: fn(&StatementLog) -> EngineBuilder,
+    work: &str,
+    expected: &[&str],
+    ignored: &[&str],
+) {
     let fixture = Fixture::new().await;
     let log = StatementLog::new(&fixture);
-    let engine = idle_engine(&fixture, &log).await;
+    let engine = idle_engine(&fixture, engine(&log)).await;
 
     let mut rounds = Vec::new();
     wait_until("the work takes only its own statements", PATIENCE, async || {
@@ -78,7 +100,8 @@ async fn assert_takes(work: &str, expected: &[&str], ignored: &[&str]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_job_takes_one_claim_and_one_settle() {
-    assert_takes("select postrider.enqueue('k')", &["claim_jobs", "settle_completed"], &[]).await;
+    assert_takes(small, "select postrider.enqueue('k')", &["claim_jobs", "settle_completed"], &[])
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -86,15 +109,15 @@ async fn a_single_event_takes_three_statements() {
     // One scan for each poll interval moves the watermark, however many events there were.
     let scan = ["owed_any", "watermark_", "failure_claim"];
     let expected = ["fanout_announce", "fanout_single", "settle_completed"];
-    assert_takes("select postrider.record('a.b', 'x')", &expected, &scan).await;
+    assert_takes(small, "select postrider.record('a.b', 'x')", &expected, &scan).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_idle_leader_and_an_idle_follower_only_poll() {
     let fixture = Fixture::new().await;
     let log = StatementLog::new(&fixture);
-    let leader = idle_engine(&fixture, &log).await;
-    let follower = idle_engine(&fixture, &log).await;
+    let leader = idle_engine(&fixture, small(&log)).await;
+    let follower = idle_engine(&fixture, small(&log)).await;
     fixture.wait_count("select least(count(*), 1) from postrider.subscription_sample", 1).await;
 
     let sent = until_polls(&log, 1).await;
@@ -130,4 +153,67 @@ async fn jobs_that_come_densely_make_the_leader_release_the_wake_lock_and_none_i
 
     fixture.wait_finished().await;
     engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn other_queues_and_lanes_add_one_statement_to_a_job() {
+    let expected = ["claim_jobs", "idle_check", "settle_completed"];
+    assert_takes(varied, "select postrider.enqueue('k')", &expected, &[]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: waits until spare connections close"]
+async fn an_idle_engine_keeps_three_connections() {
+    let fixture = Fixture::new().await;
+    let log = StatementLog::new(&fixture);
+    let engine = idle_engine(&fixture, varied(&log).poll_interval(Duration::from_secs(1))).await;
+    fixture.sql("select postrider.record('c.d', n::text) from generate_series(1, 500) n").await;
+    fixture.wait_finished().await;
+
+    wait_until("the heartbeat has its connection", PATIENCE, async || {
+        let has_renewed = log.take().iter().any(|name| name == "session_renew");
+        has_renewed.then_some(()).ok_or("no renewal".to_owned())
+    })
+    .await;
+
+    // On a busy machine, statements overlap and so keep a spare connection in use. With only the
+    // poll left, they rarely do.
+    wait_until("the spare connections close", PATIENCE * 3, async || {
+        let open = log.connections();
+        (open <= 3).then_some(()).ok_or(format!("{open} are open"))
+    })
+    .await;
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn waiting_pulls_share_one_poll_which_finds_their_jobs() {
+    let fixture = Fixture::new().await;
+    let log = StatementLog::new(&fixture);
+    let admin = Admin::connect(&log.database, &Schema::default()).await.unwrap();
+    let kinds = ["a", "b", "c", "d"];
+    for name in kinds {
+        admin.declare_kind(kind::<Value>(name).for_pull()).await.unwrap();
+    }
+
+    let request = PullRequest { wait: Duration::from_secs(20), ..PullRequest::default() };
+    let until_job = async |name| {
+        while admin.pull_jobs(name, &request).await.unwrap().is_empty() {}
+        name
+    };
+
+    let enqueue_when_quiet = async {
+        let mut sent = Vec::new();
+        wait_until("the pulls only poll", PATIENCE, async || {
+            sent.extend(log.take().into_iter().filter(|name| name.ends_with("_check")));
+            let is_quiet = sent.windows(3).any(|three| three == ["idle_check"; 3]);
+            is_quiet.then_some(()).ok_or(format!("{:?}", sent.last()))
+        })
+        .await;
+        fixture.sql("select postrider.enqueue('c')").await;
+    };
+
+    let pulls = select_all(kinds.map(|name| Box::pin(until_job(name))));
+    let ((first, ..), ()) = tokio::join!(pulls, enqueue_when_quiet);
+    assert_eq!(first, "c");
 }

@@ -118,6 +118,7 @@ const CASES: &[Case] = &[
          ended_within_us => 120000000",
         &["job_next", "owed_pkey", "lane_turn", "lane_call_due"],
     ),
+    ("idle_check", "subscriptions => '{1,2,8}'", &["job_next", "lane_turn", "lane_call_due"]),
     ("rescue_check", "ended_within_us => 120000000", &[]),
     ("rescue_jobs", "leases_max => 50, ended_within_us => 120000000", &["job_pkey"]),
     ("session_renew", "session => '{S}', lease_us => 15000000", &["job_to_stop"]),

@@ -33,6 +33,11 @@ impl StatementLog {
         Self { database: Database::new(&plain).unwrap(), sent, _proxy: proxy }
     }
 
+    /// Counts the open connections. The tap of each shares the list with this log and its proxy.
+    pub(crate) fn connections(&self) -> usize {
+        Arc::strong_count(&self.sent) - 2
+    }
+
     /// Returns the statements since the last call: their names, or else their last lines.
     pub(crate) fn take(&self) -> Vec<String> {
         std::mem::take(&mut self.sent.lock().unwrap())

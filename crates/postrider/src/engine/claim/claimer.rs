@@ -33,6 +33,13 @@ pub(crate) struct Claim {
     pub(crate) first: Vec<Row>,
 }
 
+impl Claim {
+    pub(super) fn empty(again_in: Duration) -> Self {
+        let again_in = again_in.max(TURN_WAIT_MIN);
+        Self { jobs: Vec::new(), is_drained: true, again_in, lanes_with_more: 0, first: Vec::new() }
+    }
+}
+
 /// Claims and reads jobs, and advances `scan_bounds`, where the next claim's scan starts.
 pub(crate) async fn claim(
     store: &Store,

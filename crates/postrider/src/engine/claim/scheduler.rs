@@ -4,6 +4,9 @@
 //! claims of their own. The shared claim that got jobs longest ago goes first, so handlers, sinks
 //! and lanes that compete for a queue's slots take turns. Jobs are claimed only for free slots, so
 //! a slow consumer starves no other.
+//!
+//! A wake-up does not say whose jobs are due. If trying would take several claims, or one in lanes,
+//! a single check first tells which of them would come back empty.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -20,7 +23,7 @@ use super::prefetch::ClaimStats;
 use super::settings::LiveSettings;
 use crate::Error;
 use crate::model::scan_bounds::Scope;
-use crate::store::{ClaimRequest, ClaimedJob, RecentEvents};
+use crate::store::{ClaimRequest, ClaimedJob, IdleCheck, IdleSubscriptions, RecentEvents};
 
 /// The maximum number of jobs per claim, which keeps the lease row and the transaction small.
 const CLAIM_MAX: usize = 500;
@@ -42,6 +45,7 @@ pub(crate) struct Scheduler {
     leases: Arc<SessionLeases>,
     settings: LiveSettings,
     recent: RecentEvents,
+    idle_check: IdleCheck,
     last_turns: BTreeMap<ClaimShape, LastTurn>,
     /// The interval between checks for lost claims.
     check_every: Duration,
@@ -72,6 +76,26 @@ struct LastTurn {
     at: Instant,
     /// Whether the most recent claim used all the slots that it had reserved.
     filled_slots: bool,
+    /// Whether the most recent claim got several jobs, so that the next will hardly be empty.
+    is_busy: bool,
+}
+
+impl LastTurn {
+    fn without_jobs(at: Instant) -> Self {
+        Self { at, filled_slots: false, is_busy: false }
+    }
+}
+
+/// What the turns of one round share.
+struct Round<'a> {
+    dispatchers: &'a Dispatchers,
+    /// Whether the idle check costs less than the claims that it may spare.
+    checks_first: bool,
+    /// The result of that check, once a turn has needed it.
+    idle: Option<IdleSubscriptions>,
+    /// In a fleet, unused permits are kept until the round ends. If each claim gave them back,
+    /// another database's engine would get them before this one's second claim.
+    spare_permits: Vec<ReservedSlots>,
 }
 
 impl Scheduler {
@@ -80,6 +104,7 @@ impl Scheduler {
             leases,
             settings: LiveSettings::default(),
             recent: RecentEvents::default(),
+            idle_check: IdleCheck::default(),
             last_turns: BTreeMap::new(),
             check_every: poll.min(POLL_MAX) * POLLS_PER_CHECK,
             checked_at: Instant::now(),
@@ -135,11 +160,12 @@ impl Scheduler {
         let mut claims = Vec::from_iter(claims);
         claims.sort_by_key(|(shape, _)| self.last_turns.get(shape).map(|turn| turn.at));
 
-        // In a fleet, unused permits are kept until the round ends. If each claim gave them back,
-        // another database's engine would get them before this one's second claim.
-        let mut spare_permits = Vec::new();
+        // Without the poll, only a claim shows that the server has become read-only.
+        let checks_first =
+            is_polled && (claims.len() > 1 || claims.iter().any(|(shape, _)| shape.in_lanes));
+        let mut round = Round { dispatchers, checks_first, idle: None, spare_permits: Vec::new() };
         for (shape, shared) in &claims {
-            let wait = self.take_turn(*shape, shared, dispatchers, &mut spare_permits).await?;
+            let wait = self.take_turn(*shape, shared, &mut round).await?;
             again_in = again_in.min(wait);
         }
         Ok(again_in)
@@ -150,22 +176,29 @@ impl Scheduler {
         &mut self,
         shape: ClaimShape,
         shared: &SharedClaim,
-        dispatchers: &Dispatchers,
-        spare_permits: &mut Vec<ReservedSlots>,
+        round: &mut Round<'_>,
     ) -> Result<Duration, Error> {
+        let dispatchers = round.dispatchers;
         let capacity = &shared.capacity;
         if let Some(wait) = self.wait_for_more_slots(shape, capacity) {
             return Ok(wait);
         }
 
         let mut reserved = capacity.reserve(shape.slots_wanted(capacity));
-        spare_permits.extend(reserved.spare_permits());
+        round.spare_permits.extend(reserved.spare_permits());
         let slots = reserved.count();
         if slots == 0 {
             // Older jobs may be waiting, and a handover must not overtake them.
             capacity.set_drained(false);
             self.lacks_slots = true;
             return Ok(Duration::MAX);
+        }
+
+        if let Some(idle_for) = self.idle_for(shape, shared, round).await {
+            // A lane's rate needs its turn on time. Other jobs that become due wait for the poll.
+            let claim = Claim::empty(if shape.in_lanes { idle_for } else { Duration::MAX });
+            self.note_claim(shape, capacity, &claim, slots);
+            return Ok(claim.again_in);
         }
 
         let request = self.request(shape, shared, slots, dispatchers);
@@ -175,7 +208,7 @@ impl Scheduler {
                 self.leases.suspect_lost_claim();
                 capacity.prefetch().forget();
                 // The other claims go first in the next round, in case this one keeps failing.
-                self.last_turns.insert(shape, LastTurn { at: Instant::now(), filled_slots: false });
+                self.last_turns.insert(shape, LastTurn::without_jobs(Instant::now()));
                 return Err(error);
             }
         };
@@ -183,6 +216,27 @@ impl Scheduler {
         self.note_claim(shape, capacity, &claim, slots);
         self.leases.hand_out(claim.jobs, dispatchers, vec![reserved]);
         Ok(claim.again_in)
+    }
+
+    /// Returns how long a claim would come back empty, or `None` if it should be made.
+    async fn idle_for(
+        &mut self,
+        shape: ClaimShape,
+        shared: &SharedClaim,
+        round: &mut Round<'_>,
+    ) -> Option<Duration> {
+        if !round.checks_first || self.last_turns.get(&shape).is_some_and(|turn| turn.is_busy) {
+            return None;
+        }
+
+        if round.idle.is_none() {
+            let all = Vec::from_iter(round.dispatchers.keys().copied());
+            round.idle = Some(self.idle_check.run(&self.leases.store, &all).await);
+        }
+
+        let idle = round.idle.as_ref()?;
+        let mut subscriptions = shared.subscriptions.iter();
+        subscriptions.try_fold(Duration::MAX, |least, id| Some(least.min(*idle.get(id)?)))
     }
 
     /// Returns how long a claim in lanes should still wait for more free slots; see [`GATHER`].
@@ -256,10 +310,14 @@ impl Scheduler {
         }
 
         if claim.jobs.is_empty() {
-            self.last_turns.entry(shape).and_modify(|turn| turn.filled_slots = false);
+            self.last_turns.entry(shape).and_modify(|turn| *turn = LastTurn::without_jobs(turn.at));
         } else {
             let slots_used = stats.map_or(claim.jobs.len(), |stats| stats.keys);
-            let turn = LastTurn { at: Instant::now(), filled_slots: slots_used >= slots };
+            let turn = LastTurn {
+                at: Instant::now(),
+                filled_slots: slots_used >= slots,
+                is_busy: claim.jobs.len() > 1,
+            };
             self.last_turns.insert(shape, turn);
         }
     }

@@ -191,6 +191,7 @@ impl Admin {
             if is_changing_lanes {
                 let next_check = Instant::now() + LANE_CHANGE_INTERVAL;
                 tokio::time::sleep_until(waiter.deadline.min(next_check)).await;
+                again_in = Duration::ZERO;
             } else if may_have_due {
                 waiter.step_aside();
 
@@ -209,7 +210,7 @@ impl Admin {
                 again_in = more_due_in;
             }
 
-            if !waiter.wait(again_in).await {
+            if !waiter.wait(&self.store, again_in).await {
                 return Ok(LeasedJobs::default());
             }
         }
