@@ -1,0 +1,137 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+	<modelVersion>4.0.0</modelVersion>
+	<groupId>io.github.postrider</groupId>
+	<artifactId>postrider-parent</artifactId>
+	<version>0.2.0</version>
+	<packaging>pom</packaging>
+
+	<name>Postrider for Java</name>
+	<description>A transactional outbox, event bus and job queue on PostgreSQL</description>
+	<url>https://github.com/postrider/postrider</url>
+	<licenses>
+		<license>
+			<name>MIT</name>
+		</license>
+		<license>
+			<name>Apache-2.0</name>
+		</license>
+	</licenses>
+
+	<modules>
+		<module>postrider-client</module>
+		<module>postrider-spring-boot-starter</module>
+		<module>postrider-spring-boot-starter-test</module>
+		<module>spring-tests</module>
+	</modules>
+
+	<properties>
+		<maven.compiler.release>17</maven.compiler.release>
+		<maven.compiler.parameters>true</maven.compiler.parameters>
+		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+		<!-- Tests end before the optimizing compiler would pay off. -->
+		<argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+		<spring-boot3.version>3.5.16</spring-boot3.version>
+		<spring-boot4.version>4.2.0</spring-boot4.version>
+	</properties>
+
+	<dependencies>
+		<dependency>
+			<groupId>org.jspecify</groupId>
+			<artifactId>jspecify</artifactId>
+			<version>1.0.1</version>
+		</dependency>
+	</dependencies>
+
+	<build>
+		<pluginManagement>
+			<plugins>
+				<plugin>
+					<artifactId>maven-compiler-plugin</artifactId>
+					<version>3.16.0</version>
+				</plugin>
+				<plugin>
+					<artifactId>maven-dependency-plugin</artifactId>
+					<version>3.11.0</version>
+				</plugin>
+				<plugin>
+					<artifactId>maven-install-plugin</artifactId>
+					<version>3.2.0</version>
+				</plugin>
+				<plugin>
+					<artifactId>maven-jar-plugin</artifactId>
+					<version>3.5.1</version>
+				</plugin>
+				<plugin>
+					<artifactId>maven-resources-plugin</artifactId>
+					<version>3.5.0</version>
+				</plugin>
+				<plugin>
+					<artifactId>maven-surefire-plugin</artifactId>
+					<version>3.5.6</version>
+				</plugin>
+			</plugins>
+		</pluginManagement>
+		<plugins>
+			<plugin>
+				<groupId>io.spring.javaformat</groupId>
+				<artifactId>spring-javaformat-maven-plugin</artifactId>
+				<version>0.0.48</version>
+			</plugin>
+		</plugins>
+	</build>
+
+	<profiles>
+		<!-- The format, and the static checks. Error Prone needs the options in .mvn/jvm.config. -->
+		<profile>
+			<id>checks</id>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>io.spring.javaformat</groupId>
+						<artifactId>spring-javaformat-maven-plugin</artifactId>
+						<executions>
+							<execution>
+								<phase>validate</phase>
+								<goals>
+									<goal>validate</goal>
+								</goals>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<artifactId>maven-compiler-plugin</artifactId>
+						<executions>
+							<execution>
+								<id>default-compile</id>
+								<configuration>
+									<failOnWarning>true</failOnWarning>
+									<compilerArgs combine.children="append">
+										<arg>-Xlint:all,-processing,-serial,-classfile</arg>
+										<arg>-XDcompilePolicy=simple</arg>
+										<arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+										<arg>--should-stop=ifError=FLOW</arg>
+										<arg>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true</arg>
+									</compilerArgs>
+									<annotationProcessorPaths combine.children="append">
+										<!-- Later versions do not run on Java 17. -->
+										<path>
+											<groupId>com.google.errorprone</groupId>
+											<artifactId>error_prone_core</artifactId>
+											<version>2.42.0</version>
+										</path>
+										<path>
+											<groupId>com.uber.nullaway</groupId>
+											<artifactId>nullaway</artifactId>
+											<version>0.14.4</version>
+										</path>
+									</annotationProcessorPaths>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
+	</profiles>
+</project>

@@ -1,0 +1,9 @@
+package io.github.postrider;
+
+/** Work without a result. */
+@FunctionalInterface
+public interface Action {
+
+	void run() throws Exception;
+
+}

@@ -1,0 +1,115 @@
+package io.github.postrider;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+import io.github.postrider.PostriderException.Kind;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests of one run to the engine, and their replies. The engine knows a request
+ * only by its job's id, so the channel closes before the job's answer: a later request
+ * could count for the next attempt.
+ */
+final class Channel {
+
+	/** Shared by all jobs, so that a late reply matches no request of a later attempt. */
+	private static final AtomicLong CALLS = new AtomicLong();
+
+	private final long jobId;
+
+	private final Consumer<String> engine;
+
+	private final Map<Long, CompletableFuture<JsonFields>> open = new HashMap<>();
+
+	private @Nullable String closedBecause;
+
+	private volatile boolean isSuspended;
+
+	Channel(long jobId, Consumer<String> engine) {
+		this.jobId = jobId;
+		this.engine = engine;
+	}
+
+	static JsonObject request(String type, String step) {
+		return JsonObject.line(type).with("name", Limits.text("name", step));
+	}
+
+	static boolean mustRun(JsonFields reply) {
+		return reply.text("result").equals("run");
+	}
+
+	/** Returns the JSON that a step has stored, or throws its stored failure. */
+	static String outputOf(String step, JsonFields reply) {
+		throwStoredFailure(step, reply, null);
+		return reply.json("output");
+	}
+
+	static void throwStoredFailure(String step, JsonFields reply, @Nullable Throwable cause) {
+		if (reply.text("result").equals("step_failed")) {
+			throw new StepFailedException(step, reply.text("error"), (int) reply.number("attempts"), cause);
+		}
+	}
+
+	/** Waits through an interruption, so that work that is done is still stored. */
+	JsonFields ask(JsonObject request) {
+		CompletableFuture<JsonFields> waiter = new CompletableFuture<>();
+		send(request, waiter);
+		JsonFields reply = waiter.join();
+
+		return switch (reply.text("result")) {
+			case "suspended" -> throw new Suspended();
+			case "closed" -> throw new Interrupted(reply.text("error"), null);
+			case "failed" -> throw refusal(reply);
+			default -> reply;
+		};
+	}
+
+	/** Sends a request whose reply does not matter. */
+	void tell(JsonObject request) {
+		send(request, new CompletableFuture<>());
+	}
+
+	private static RuntimeException refusal(JsonFields reply) {
+		String error = reply.text("error");
+		return reply.flag("permanent") ? new UnstorableException(error) : new PostriderException(Kind.STEP, error);
+	}
+
+	private synchronized void send(JsonObject request, CompletableFuture<JsonFields> waiter) {
+		if (closedBecause != null) {
+			throw new Interrupted(closedBecause, null);
+		}
+
+		long call = CALLS.incrementAndGet();
+		open.put(call, waiter);
+		engine.accept(request.with("id", jobId).with("call", call).toString());
+	}
+
+	synchronized void take(JsonFields reply) {
+		CompletableFuture<JsonFields> waiter = open.remove(reply.number("call"));
+		if (waiter == null) {
+			return;
+		}
+
+		if (reply.text("result").equals("suspended")) {
+			isSuspended = true;
+		}
+		waiter.complete(reply);
+	}
+
+	synchronized void close(String reason) {
+		closedBecause = reason;
+		for (CompletableFuture<JsonFields> waiter : open.values()) {
+			waiter.complete(new JsonFields(JsonObject.EMPTY.with("result", "closed").with("error", reason).toString()));
+		}
+		open.clear();
+	}
+
+	boolean isSuspended() {
+		return isSuspended;
+	}
+
+}

@@ -1,0 +1,106 @@
+package io.github.postrider;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+import org.jspecify.annotations.Nullable;
+
+/** What a worker declares and handles, and the first line that tells the engine. */
+final class Declarations {
+
+	private final Map<String, JsonObject> types = new LinkedHashMap<>();
+
+	private final Map<String, JsonObject> periodic = new LinkedHashMap<>();
+
+	private final Map<String, Handled> handlers = new LinkedHashMap<>();
+
+	void addType(EventType<?> type) {
+		JsonObject earlier = types.putIfAbsent(type.name(), type.declaration);
+		if (earlier != null && !earlier.toString().equals(type.declaration.toString())) {
+			throw PostriderException.invalid(type.name(), "is declared twice, with different options");
+		}
+	}
+
+	void addPeriodic(String name, JsonObject declaration) {
+		if (periodic.putIfAbsent(name, declaration) != null) {
+			throw PostriderException.invalid(name, "is the name of two periodic jobs");
+		}
+	}
+
+	void addKind(JobKind<?> kind, Route<?> route) {
+		add(new Handled(kind.name(), kind.policy, null, false, route));
+	}
+
+	void addSubscription(Subscription<?> subscription, boolean takesBatch, Route<?> route) {
+		add(new Handled(subscription.name(), subscription.policy, subscription, takesBatch, route));
+		if (subscription.type != null) {
+			addType(subscription.type);
+		}
+	}
+
+	private void add(Handled handled) {
+		if (handlers.putIfAbsent(handled.name(), handled) != null) {
+			throw PostriderException.invalid(handled.name(), "has two handlers; give each its own name");
+		}
+	}
+
+	Map<String, Route<?>> routes() {
+		return handlers.values().stream().collect(Collectors.toMap(Handled::name, Handled::route));
+	}
+
+	void checkQueue(String queue) {
+		if (handlers.values().stream().noneMatch((each) -> each.policy().queue.equals(queue))) {
+			throw PostriderException.invalid("onlyQueues", "no handler is in the queue " + queue);
+		}
+	}
+
+	/** Returns the first line for the handlers of some queues, or of all. */
+	JsonObject startLine(Set<String> queues) {
+		List<Handled> chosen = handlers.values()
+			.stream()
+			.filter((each) -> queues.isEmpty() || queues.contains(each.policy().queue))
+			.toList();
+		List<JsonObject> kinds = new ArrayList<>();
+		List<JsonObject> subscriptions = new ArrayList<>();
+		Map<String, String> backfills = new HashMap<>();
+
+		for (Handled each : chosen) {
+			JsonObject declaration = each.policy().declare(each.name());
+			Subscription<?> subscription = each.subscription();
+			if (subscription == null) {
+				kinds.add(declaration);
+				continue;
+			}
+
+			subscriptions.add(declaration.withAll(subscription.settings));
+			if (subscription.backfill != null) {
+				backfills.put(each.name(), subscription.backfill);
+			}
+		}
+
+		return JsonObject.line("start")
+			.with("protocol", 1)
+			.with("types", types.values())
+			.with("kinds", kinds)
+			.with("subscriptions", subscriptions)
+			.with("periodic", periodic.values())
+			.with("backfills", backfills)
+			.with("batch_handlers", names(chosen, Handled::takesBatch))
+			.with("completes_in_transaction", names(chosen, (each) -> each.policy().completesInTransaction));
+	}
+
+	private static List<String> names(List<Handled> handlers, Predicate<Handled> test) {
+		return handlers.stream().filter(test).map(Handled::name).toList();
+	}
+
+	private record Handled(String name, Policy policy, @Nullable Subscription<?> subscription, boolean takesBatch,
+			Route<?> route) {
+	}
+
+}

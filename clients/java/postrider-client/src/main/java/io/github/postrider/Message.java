@@ -1,0 +1,100 @@
+package io.github.postrider;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A job or a delivery, with its steps. After a failure or a wait the handler runs again
+ * from its first line, and finished steps return their stored results.
+ * <p>
+ * Any thread may run a step. Sleeps, waits and children belong on the handler's own
+ * thread, outside steps and transactions, because they end the run with
+ * {@link Suspended}.
+ */
+public interface Message extends Attempt {
+
+	/** Returns the id of the job. */
+	long id();
+
+	/** Returns the number of this attempt, from 1. */
+	int attempt();
+
+	/**
+	 * Returns whether a failure discards the job. Once this was read, a new step no
+	 * longer renews the attempts, because the handler may have compensated.
+	 */
+	boolean isLastAttempt();
+
+	/** Returns the tenant, which is empty if there is none. */
+	String tenant();
+
+	@Nullable String key();
+
+	/** Returns a key for other systems, which is the same on every attempt. */
+	UUID idempotencyKey();
+
+	/** Returns an idempotency key for one of the job's several effects. */
+	UUID stepIdempotencyKey(String name);
+
+	/** Completes the job in the connection's open transaction, with an output. */
+	void complete(Connection connection, @Nullable Object output) throws SQLException;
+
+	/** Runs a step without a result, unless an earlier run has finished it. */
+	default void step(String name, Action work) throws Exception {
+		step(Step.of(name), () -> {
+			work.run();
+			return null;
+		});
+	}
+
+	/** Runs a step, and returns its result as it is read from the stored JSON. */
+	default <T> T step(String name, Class<T> result, Callable<T> work) throws Exception {
+		return step(Step.of(name, result), work);
+	}
+
+	/** Runs a step with options. */
+	<T extends @Nullable Object> T step(Step<T> step, Callable<T> work) throws Exception;
+
+	/** Runs a step exactly once, in one of the worker's transactions. */
+	<T extends @Nullable Object> T stepInTransaction(Step<T> step, Transactions.Work<T> work) throws Exception;
+
+	/** Sleeps for up to a year, without a thread or a slot. */
+	void sleep(String name, Duration duration);
+
+	/** Returns the oldest event that the wait describes, or null after its timeout. */
+	<T> @Nullable Event<T> waitForEvent(String name, Wait<T> wait);
+
+	/**
+	 * Checks now, and after each event that the wait describes. Returns the first value
+	 * other than null and false, or null after the timeout.
+	 */
+	<T> @Nullable T waitUntil(String name, Wait<?> wait, Class<T> result, Callable<@Nullable T> check) throws Exception;
+
+	/** Runs a child, and returns its output or throws {@link ChildFailedException}. */
+	default <T> @Nullable T call(String name, NewJob child, Class<T> output) {
+		return call(ChildStep.of(name, output), child);
+	}
+
+	/** Runs a child with options. */
+	default <T> @Nullable T call(ChildStep<T> step, NewJob child) {
+		return map(step, List.of(child)).outputs().get(0);
+	}
+
+	/** Runs up to 100,000 children side by side, and returns when all have ended. */
+	default <T> Children<T> map(String name, List<NewJob> children, Class<T> output) {
+		return map(ChildStep.of(name, output), children);
+	}
+
+	/** Runs children with options. */
+	<T> Children<T> map(ChildStep<T> step, List<NewJob> children);
+
+	/** Stores up to 1 KiB of JSON, for {@link Postrider#jobStatus} and operators. */
+	void reportProgress(Object progress);
+
+}

@@ -1,0 +1,62 @@
+package io.github.postrider;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A refusal by Postrider. One that comes from the database aborts the transaction. Other
+ * errors of the driver, such as serialization failures, stay {@code SQLException}s.
+ */
+public class PostriderException extends RuntimeException {
+
+	private final Kind kind;
+
+	public PostriderException(Kind kind, String message) {
+		this(kind, message, null);
+	}
+
+	public PostriderException(Kind kind, String message, @Nullable Throwable cause) {
+		super(message, cause);
+		this.kind = kind;
+	}
+
+	static PostriderException invalid(String field, String problem) {
+		return new PostriderException(Kind.INVALID, field + ": " + problem);
+	}
+
+	static PostriderException ofStep(String name, String problem) {
+		return new PostriderException(Kind.STEP, "step `" + name + "`: " + problem);
+	}
+
+	public Kind kind() {
+		return kind;
+	}
+
+	/** What was wrong. Later versions may add kinds. */
+	public enum Kind {
+
+		/** An argument is invalid, or a payload does not fit its type. */
+		INVALID,
+		/** The event type is not declared. */
+		UNDECLARED_TYPE,
+		/** The job kind is not declared. */
+		UNDECLARED_KIND,
+		/** A payload or result exceeds the limit. */
+		TOO_LARGE,
+		/** The event's id was recorded with different content. */
+		ID_TAKEN,
+		/** The job's lease was lost, and another worker may have the job. Roll back. */
+		STALE,
+		/** The event is older than the inbox's retention. */
+		FORGOTTEN,
+		/** The backlog is at its limit. Repeat the transaction later. */
+		BACKPRESSURE,
+		/** The database lacks Postrider's schema, or has an older one. */
+		SCHEMA,
+		/** A step or wait was refused. */
+		STEP,
+		/** The program could not start, or has failed. */
+		ENGINE
+
+	}
+
+}

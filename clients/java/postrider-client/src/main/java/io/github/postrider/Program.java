@@ -1,0 +1,153 @@
+package io.github.postrider;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+import io.github.postrider.PostriderException.Kind;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How to start the program {@code postrider}. Each option returns a copy. Settings go
+ * into its environment, because every user of a machine can read its arguments.
+ */
+public final class Program {
+
+	/** JDBC ignores these, so they would lead the engine to another database. */
+	private static final Set<String> LIBPQ_TARGET = Set.of("PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGSERVICE");
+
+	private final @Nullable Path path;
+
+	private final Map<String, String> environment;
+
+	private Program(@Nullable Path path, Map<String, String> environment) {
+		this.path = path;
+		this.environment = environment;
+	}
+
+	/** Passes on this process's environment, such as {@code DATABASE_URL}. */
+	public static Program create() {
+		return new Program(null, Map.of());
+	}
+
+	/** Sets the database, by a JDBC URL or any other that the program reads. */
+	public Program database(String url) {
+		return database(url, null, null);
+	}
+
+	/** Sets the database and its login. As in JDBC, parameters of the URL win. */
+	public Program database(String url, @Nullable String user, @Nullable String password) {
+		String withUser = Urls.withParameter(Urls.forProgram(url), "user", user);
+		return environment("DATABASE_URL", Urls.withParameter(withUser, "password", password));
+	}
+
+	public Program path(Path executable) {
+		return new Program(executable, environment);
+	}
+
+	/** Sets one of the program's variables, such as {@code POSTRIDER_POOL_SIZE}. */
+	public Program environment(String name, String value) {
+		if (value.indexOf('\0') >= 0) {
+			// Java's own error would quote the value.
+			throw PostriderException.invalid(name, "must not contain NUL");
+		}
+
+		Map<String, String> copy = new HashMap<>(environment);
+		copy.put(name, value);
+		return new Program(path, copy);
+	}
+
+	/**
+	 * Returns the first of these: the path that was set, {@code POSTRIDER_PROGRAM}, the
+	 * program on the class path, and a name to look up in the {@code PATH}.
+	 */
+	public String locate() {
+		if (path != null) {
+			return path.toString();
+		}
+
+		String variable = environment.getOrDefault("POSTRIDER_PROGRAM", System.getenv("POSTRIDER_PROGRAM"));
+		if (variable != null && !variable.isEmpty()) {
+			return variable;
+		}
+
+		Path bundled = BundledProgram.find();
+		return (bundled != null) ? bundled.toString() : "postrider";
+	}
+
+	/** Starts a command that logs to this process's standard error. */
+	Process start(List<String> arguments) {
+		return start(arguments, ProcessBuilder.Redirect.INHERIT);
+	}
+
+	private Process start(List<String> arguments, ProcessBuilder.Redirect log) {
+		ProcessBuilder builder = new ProcessBuilder(locate()).redirectError(log);
+		builder.command().addAll(arguments);
+		if (environment.getOrDefault("DATABASE_URL", "").startsWith("jdbc:")) {
+			builder.environment().keySet().removeAll(LIBPQ_TARGET);
+		}
+		builder.environment().putAll(environment);
+
+		try {
+			return builder.start();
+		}
+		catch (IOException error) {
+			throw new PostriderException(
+					Kind.ENGINE, error.getMessage() + "\nhint: Add the artifact postrider-server for "
+							+ BundledProgram.platform() + ", put `postrider` on the PATH, or set POSTRIDER_PROGRAM.",
+					error);
+		}
+	}
+
+	/** Runs a command to its end. Returns its output, or throws what it has said. */
+	String run(String... arguments) {
+		Process process = start(List.of(arguments), ProcessBuilder.Redirect.PIPE);
+		try {
+			CompletableFuture<String> output = readAll(process.getInputStream());
+			CompletableFuture<String> log = readAll(process.getErrorStream());
+
+			int code = process.waitFor();
+			if (code == 0) {
+				return output.join();
+			}
+
+			String said = log.join().strip().replaceFirst("^error: ", "");
+			throw said.isEmpty() ? exited(code) : new PostriderException(Kind.ENGINE, said);
+		}
+		catch (InterruptedException error) {
+			throw interrupted(error);
+		}
+		finally {
+			process.destroy();
+		}
+	}
+
+	private static CompletableFuture<String> readAll(InputStream stream) {
+		return CompletableFuture.supplyAsync(() -> {
+			try (stream) {
+				return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
+			}
+			catch (IOException error) {
+				throw new UncheckedIOException(error);
+			}
+		}, (reading) -> Threads.daemon("output", reading).start());
+	}
+
+	static PostriderException exited(int code) {
+		return new PostriderException(Kind.ENGINE,
+				"the engine exited with code " + code + "\nhint: Its standard error may say why.");
+	}
+
+	static PostriderException interrupted(InterruptedException error) {
+		Thread.currentThread().interrupt();
+		return new PostriderException(Kind.ENGINE, "the thread that waited for the engine was interrupted", error);
+	}
+
+}

@@ -1,0 +1,198 @@
+package io.github.postrider;
+
+import java.io.BufferedReader;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+import io.github.postrider.PostriderException.Kind;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of {@code postrider pipe}, from its first line to its end. The lines are
+ * described in docs/reference/worker-protocol.md.
+ */
+final class Session {
+
+	/** How long handlers get to end after the engine has failed. */
+	private static final Duration CLEANUP = Duration.ofSeconds(5);
+
+	/** The exit codes after SIGINT and SIGTERM, before the engine handles signals. */
+	private static final Set<Integer> SIGNALLED = Set.of(130, 143);
+
+	private final Process process;
+
+	private final LineWriter writer;
+
+	private final Dispatcher dispatcher;
+
+	private final CountDownLatch readyOrEnded = new CountDownLatch(1);
+
+	private final CountDownLatch stopping = new CountDownLatch(1);
+
+	private final CountDownLatch ended = new CountDownLatch(1);
+
+	private volatile String version = "";
+
+	private volatile @Nullable PostriderException failure;
+
+	Session(Dispatcher.Setup setup, List<String> flags, JsonObject start) {
+		this.process = setup.postrider().program.start(Stream.concat(Stream.of("pipe"), flags.stream()).toList());
+		this.writer = new LineWriter(process);
+		this.dispatcher = new Dispatcher(setup, writer::send);
+		writer.send(start.toString());
+	}
+
+	/** Serves an engine that ends by itself, and throws its failure. */
+	void runToEnd() {
+		Threads.daemon("reader", () -> serve(false)).start();
+		await();
+	}
+
+	/** Serves an engine that runs until it is stopped. */
+	void begin(Consumer<PostriderException> onFailure) {
+		Threads.daemon("reader", () -> {
+			serve(true);
+
+			PostriderException error = failure;
+			if (error != null && !version.isEmpty()) {
+				Failures.LOG.log(Level.ERROR, "the worker has failed: " + error.getMessage());
+				if (!isStopping()) {
+					onFailure.accept(error);
+				}
+			}
+		}).start();
+	}
+
+	private void serve(boolean needsStop) {
+		try {
+			read();
+			writer.close();
+			dispatcher.abandon(CLEANUP);
+			if (failure == null) {
+				checkExit(needsStop);
+			}
+		}
+		catch (InterruptedException error) {
+			failure = Program.interrupted(error);
+		}
+		finally {
+			ended.countDown();
+			readyOrEnded.countDown();
+		}
+	}
+
+	private void read() {
+		try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
+			String line;
+			while (failure == null && (line = lines.readLine()) != null) {
+				take(new JsonFields(line));
+			}
+		}
+		catch (Throwable error) {
+			failure = new PostriderException(Kind.ENGINE,
+					"cannot read the engine's output; it may have been killed: " + error, error);
+		}
+	}
+
+	private void take(JsonFields line) {
+		switch (line.text("type")) {
+			case "ready" -> {
+				version = line.text("version");
+				readyOrEnded.countDown();
+			}
+			case "error" -> {
+				String hint = line.has("hint") ? "\nhint: " + line.text("hint") : "";
+				failure = new PostriderException(Kind.ENGINE, line.text("message") + hint);
+			}
+			default -> dispatcher.take(line);
+		}
+	}
+
+	private void checkExit(boolean needsStop) throws InterruptedException {
+		int code = process.waitFor();
+		if (code != 0 && !(needsStop && SIGNALLED.contains(code))) {
+			failure = Program.exited(code);
+			return;
+		}
+
+		// Ctrl-C reaches the engine too, which may end before the JVM has reacted.
+		if (needsStop && !stopping.await(1, TimeUnit.SECONDS) && !Threads.isShuttingDown()) {
+			failure = new PostriderException(Kind.ENGINE, "the engine was stopped by a signal");
+		}
+	}
+
+	synchronized void stop() {
+		if (Threads.isShuttingDown()) {
+			dispatcher.failExiting();
+		}
+		if (!isStopping()) {
+			stopping.countDown();
+			writer.send(JsonObject.line("stop").toString());
+		}
+	}
+
+	/** Stops, and kills an engine that has not ended in time. */
+	void close(Duration patience) {
+		stop();
+		try {
+			if (!ended.await(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+				process.toHandle().destroyForcibly();
+			}
+		}
+		catch (InterruptedException error) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
+	void awaitReady() {
+		await(readyOrEnded);
+	}
+
+	void await() {
+		await(ended);
+	}
+
+	private void await(CountDownLatch latch) {
+		try {
+			latch.await();
+		}
+		catch (InterruptedException error) {
+			stop();
+			throw Program.interrupted(error);
+		}
+
+		PostriderException error = failure;
+		if (error != null) {
+			// A new exception has the stack of the caller.
+			throw new PostriderException(error.kind(), String.valueOf(error.getMessage()), error.getCause());
+		}
+	}
+
+	boolean isStopping() {
+		return stopping.getCount() == 0;
+	}
+
+	boolean hasEnded() {
+		return ended.getCount() == 0;
+	}
+
+	@Nullable PostriderException failure() {
+		return failure;
+	}
+
+	String version() {
+		return version;
+	}
+
+	int running() {
+		return dispatcher.running();
+	}
+
+}

@@ -1,0 +1,149 @@
+package io.github.postrider;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+
+import org.jspecify.annotations.Nullable;
+
+/** Runs a handler's sleeps, and its waits for events, conditions and children. */
+final class Waits {
+
+	private static final int CHILDREN_MAX = 100_000;
+
+	/** What one line of children may have, unless a single job is larger. */
+	private static final int PART_JOBS_MAX = 1000;
+
+	private static final int PART_BYTES_MAX = 4 * 1024 * 1024;
+
+	private static final int CHILD_BYTES_MAX = 15 * 1024 * 1024;
+
+	private final Lease lease;
+
+	Waits(Lease lease) {
+		this.lease = lease;
+	}
+
+	void sleep(String name, Duration duration) {
+		ask("sleep", name, JsonObject.EMPTY.with("delay_ms", Limits.delay("duration", duration)));
+	}
+
+	<T> @Nullable Event<T> forEvent(String name, Wait<T> wait) {
+		JsonFields reply = ask("wait", name, wait.fields);
+		return reply.has("output") ? new Event<>(storedAs(name, reply, "seq"), lease.values, wait.payload) : null;
+	}
+
+	/** The check runs after the engine has opened the wait, so no change is missed. */
+	<T> @Nullable T until(String name, Wait<?> wait, TypeRef<T> result, Callable<@Nullable T> check) throws Exception {
+		if (wait.fields.has("since") || wait.fields.has("filter")) {
+			throw PostriderException.ofStep(name, "a condition takes neither `since` nor `filter`");
+		}
+
+		JsonFields reply = ask("until", name, wait.fields);
+		String json = Channel.mustRun(reply) ? check(name, check) : reply.json("output");
+		return lease.readResult(name, json, result);
+	}
+
+	private String check(String name, Callable<?> check) throws Exception {
+		lease.flow.beginStep(name, null);
+		try {
+			Object value = check.call();
+			if (value != null && !value.equals(false)) {
+				String json = lease.writeResult(name, value);
+				lease.channel.ask(Channel.request("save", name).withJson("output", json));
+				return json;
+			}
+		}
+		catch (Throwable error) {
+			lease.flow.cutIfInterrupted(error);
+			throw error;
+		}
+		finally {
+			lease.flow.endStep(name);
+		}
+
+		return ask("not_yet", name, JsonObject.EMPTY).json("output");
+	}
+
+	<T> Children<T> forChildren(ChildStep<T> step, List<NewJob> children) {
+		if (children.size() > CHILDREN_MAX) {
+			throw new UnstorableException(
+					"step `" + step.name + "`: may have " + CHILDREN_MAX + " children; give each child several items");
+		}
+
+		// Parts are written on demand, because a later run needs only the first.
+		JsonFields reply;
+		int from = 0;
+		do {
+			List<JsonObject> part = firstPart(step.name, children.subList(from, children.size()));
+			JsonObject fields = JsonObject.EMPTY.with("detached", step.isDetached)
+				.with("from", from)
+				.with("jobs", part);
+			from += part.size();
+			reply = ask("children", step.name, fields.with("more", from < children.size()));
+		}
+		while (Channel.mustRun(reply) && from < children.size());
+
+		JsonFields counts = storedAs(step.name, reply, "total");
+		return new Children<>((int) counts.number("total"), (int) counts.number("failed"),
+				(first) -> page(step, first));
+	}
+
+	private List<JsonObject> firstPart(String name, List<NewJob> children) {
+		Map<String, String> context = lease.headers.get();
+		List<JsonObject> part = new ArrayList<>();
+		long bytes = 0;
+
+		for (NewJob child : children) {
+			JsonObject job = child.draft.write("arguments", lease.values, context);
+			bytes += JsonText.bytes(job.toString());
+			if (!part.isEmpty() && (part.size() == PART_JOBS_MAX || bytes > PART_BYTES_MAX)) {
+				break;
+			}
+			if (bytes > CHILD_BYTES_MAX) {
+				throw new UnstorableException("step `" + name + "`: a child is too large; pass it a reference");
+			}
+			part.add(job);
+		}
+		return part;
+	}
+
+	private <T> List<Children.Result<T>> page(ChildStep<T> step, int from) {
+		lease.flow.checkNotCompleted();
+		JsonFields reply = lease.channel.ask(Channel.request("results", step.name).with("from", from));
+
+		List<JsonFields> rows = JsonFields.objects(reply.json("output"));
+		if (rows.isEmpty()) {
+			throw PostriderException.ofStep(step.name, "the results of its children are gone");
+		}
+		return rows.stream().map((row) -> resultOf(step, row)).toList();
+	}
+
+	private <T> Children.Result<T> resultOf(ChildStep<T> step, JsonFields row) {
+		long id = row.number("job_id");
+		if (row.has("error")) {
+			return new Children.Result<>(id, null, new ChildFailedException(step.name, row.text("error"), id));
+		}
+		return new Children.Result<>(id, lease.readResult(step.name, row.json("output"), step.output), null);
+	}
+
+	/** Before a deployment, the name may have been that of another kind of step. */
+	private static JsonFields storedAs(String name, JsonFields reply, String expectedField) {
+		if (!reply.json("output").startsWith("{") || !reply.object("output").has(expectedField)) {
+			throw PostriderException.ofStep(name, "was stored by another kind of step; use another name");
+		}
+		return reply.object("output");
+	}
+
+	private JsonFields ask(String type, String name, JsonObject fields) {
+		JsonObject request = Channel.request(type, name).withAll(fields);
+		lease.flow.beginWait(name);
+
+		JsonFields reply = lease.channel.ask(request);
+		Channel.throwStoredFailure(name, reply, null);
+		return reply;
+	}
+
+}

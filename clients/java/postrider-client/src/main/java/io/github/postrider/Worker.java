@@ -1,0 +1,352 @@
+package io.github.postrider;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs handlers, with the program {@code postrider} as its engine in a child process. It
+ * outlasts an outage of the database, but does not restart an engine that has ended.
+ */
+public final class Worker implements AutoCloseable {
+
+	/** What the engine gets after the grace, to give back its jobs. */
+	private static final Duration EXIT_WITHIN = Duration.ofSeconds(30);
+
+	private final Session session;
+
+	private final Duration grace;
+
+	private Worker(Session session, Duration grace) {
+		this.session = session;
+		this.grace = grace;
+	}
+
+	public State state() {
+		if (session.failure() != null) {
+			return State.FAILED;
+		}
+		if (session.hasEnded()) {
+			return State.STOPPED;
+		}
+		return session.isStopping() ? State.STOPPING : State.RUNNING;
+	}
+
+	/** Returns why the worker has failed, if it has. */
+	public @Nullable PostriderException failure() {
+		return session.failure();
+	}
+
+	/**
+	 * Returns how many handlers run. After the end, those have ignored an interruption.
+	 */
+	public int running() {
+		return session.running();
+	}
+
+	public String engineVersion() {
+		return session.version();
+	}
+
+	/** Begins a graceful stop, and returns at once. A handler may call this. */
+	public void stop() {
+		session.stop();
+	}
+
+	/** Waits for the end, and throws the failure. Interrupting it stops the worker. */
+	public void await() {
+		session.await();
+	}
+
+	/** Stops gracefully, and waits for at most the grace and 30 seconds. */
+	@Override
+	public void close() {
+		session.close(grace.plus(EXIT_WITHIN));
+	}
+
+	/** The state of a worker, as for a health check. */
+	public enum State {
+
+		RUNNING, STOPPING, STOPPED, FAILED
+
+	}
+
+	/** A worker's handlers and settings. Each start makes a new worker. */
+	public static final class Builder {
+
+		private static final int BATCH_DEFAULT = 100;
+
+		final Postrider postrider;
+
+		private final Declarations declarations = new Declarations();
+
+		private final List<Interceptor> interceptors = new ArrayList<>();
+
+		private final Map<String, Integer> queues = new HashMap<>();
+
+		private final List<String> arguments = new ArrayList<>();
+
+		private Set<String> onlyQueues = Set.of();
+
+		private JsonObject settings = JsonObject.EMPTY;
+
+		private Duration grace = Duration.ofSeconds(20);
+
+		private @Nullable Transactions transactions;
+
+		private ThreadFactory threadFactory = (work) -> Threads.daemon("handler", work);
+
+		private Consumer<PostriderException> onFailure = (failure) -> {
+		};
+
+		private boolean migrates = true;
+
+		private boolean relays = true;
+
+		private boolean runsSinks;
+
+		private @Nullable Boolean killsWhenStuck;
+
+		Builder(Postrider postrider) {
+			this.postrider = postrider;
+		}
+
+		/** Declares an event type that this service owns. */
+		public Builder type(EventType<?> type) {
+			declarations.addType(type);
+			return this;
+		}
+
+		/** Declares a job kind, and handles its jobs. */
+		public <A> Builder job(JobKind<A> kind, Handler<Job<A>> handler) {
+			return jobWithOutput(kind, withoutOutput(handler));
+		}
+
+		/** Declares a job kind whose handler's result is stored, as for a parent. */
+		public <A> Builder jobWithOutput(JobKind<A> kind, OutputHandler<Job<A>> handler) {
+			declarations.addKind(kind,
+					new Route<RunningJob<A>>((line, lease) -> new RunningJob<>(line, lease, kind.arguments), handler));
+			return this;
+		}
+
+		/** Declares a subscription, and handles its deliveries one by one. */
+		public <T> Builder subscription(Subscription<T> subscription, Handler<Delivery<T>> handler) {
+			Route<RunningDelivery<T>> route = new Route<>(
+					(line, lease) -> new RunningDelivery<>(line, lease, subscription.payload, false),
+					withoutOutput(handler));
+			declarations.addSubscription(subscription, false, route);
+			return this;
+		}
+
+		/** Declares a subscription, and handles it in batches, by default of 100. */
+		public <T> Builder batchSubscription(Subscription<T> subscription, Handler<Batch<T>> handler) {
+			Subscription<T> batched = subscription.settings.has("batch") ? subscription
+					: subscription.batch(BATCH_DEFAULT);
+			Route<RunningBatch<T>> route = new Route<>(
+					(line, lease) -> new RunningBatch<>(line, lease, subscription.payload), withoutOutput(handler));
+			declarations.addSubscription(batched, true, route);
+			return this;
+		}
+
+		public Builder periodic(Periodic periodic) {
+			declarations.addPeriodic(periodic.name, periodic.declare(postrider.values));
+			return this;
+		}
+
+		/** Adds an interceptor inside the earlier ones. */
+		public Builder interceptor(Interceptor interceptor) {
+			interceptors.add(interceptor);
+			return this;
+		}
+
+		/**
+		 * Enables {@link Attempt#completeInTransaction} and
+		 * {@link Message#stepInTransaction}.
+		 */
+		public Builder transactions(Transactions transactions) {
+			this.transactions = transactions;
+			return this;
+		}
+
+		/** Sets the source of the handlers' threads, which are reused. */
+		public Builder threadFactory(ThreadFactory threadFactory) {
+			this.threadFactory = threadFactory;
+			return this;
+		}
+
+		/** Sets how many jobs of each queue run at once, by default 10. */
+		public Builder concurrency(int jobs) {
+			return with("concurrency", Limits.between("concurrency", jobs, 1, Integer.MAX_VALUE));
+		}
+
+		/** Sets the concurrency of one queue. */
+		public Builder queue(String name, int jobs) {
+			queues.put(name, Limits.between("concurrency", jobs, 1, Integer.MAX_VALUE));
+			return this;
+		}
+
+		/** Runs only the handlers of these queues. The others are still declared. */
+		public Builder onlyQueues(String... names) {
+			this.onlyQueues = Set.copyOf(List.of(names));
+			return this;
+		}
+
+		/** Sets how long handlers may continue after a stop, by default 20 seconds. */
+		public Builder grace(Duration grace) {
+			this.grace = Duration.ofMillis(Limits.millis("grace", grace, 0, Limits.DAY));
+			return this;
+		}
+
+		/**
+		 * Sets how long an interrupted handler may continue before the worker fails, by
+		 * default 10 minutes.
+		 */
+		public Builder stuckAfter(Duration span) {
+			return with("stuck_after_ms", Limits.delay("stuckAfter", span));
+		}
+
+		/** Sets the name in the panel. Begin it with the host and a colon. */
+		public Builder name(String name) {
+			return with("name", name);
+		}
+
+		/** Sets whether to install or upgrade the schema first, as by default. */
+		public Builder migrate(boolean migrates) {
+			this.migrates = migrates;
+			return this;
+		}
+
+		/**
+		 * Sets whether to fan out events, enqueue periodic jobs and apply retention, as
+		 * by default. Some process must.
+		 */
+		public Builder relay(boolean relays) {
+			this.relays = relays;
+			return this;
+		}
+
+		/** Sets whether to deliver to brokers and endpoints too. */
+		public Builder sinks(boolean runsSinks) {
+			this.runsSinks = runsSinks;
+			return this;
+		}
+
+		/**
+		 * Sets whether the engine kills this process if it goes on with a stuck handler.
+		 * That is the default of {@link #run}, but not of {@link #start}.
+		 */
+		public Builder killWhenStuck(boolean kills) {
+			this.killsWhenStuck = kills;
+			return this;
+		}
+
+		/** Adds flags of {@code postrider pipe}. Put secrets into its environment. */
+		public Builder arguments(String... flags) {
+			arguments.addAll(List.of(flags));
+			return this;
+		}
+
+		/** Sets what to call when a started worker ends without having been stopped. */
+		public Builder onFailure(Consumer<PostriderException> onFailure) {
+			this.onFailure = onFailure;
+			return this;
+		}
+
+		/**
+		 * Stores the declarations, to record or enqueue before any worker has started.
+		 */
+		public void declare() {
+			session(List.of("--declare-only"), Set.of(), (call) -> {
+			}).runToEnd();
+		}
+
+		/** Starts a worker on daemon threads, and returns when it takes jobs. */
+		public Worker start() {
+			Worker worker = launch(Objects.requireNonNullElse(killsWhenStuck, false));
+			worker.session.awaitReady();
+			return worker;
+		}
+
+		/** Runs a worker until the JVM shuts down, as on SIGTERM, or the worker fails. */
+		public void run() {
+			Worker worker = launch(Objects.requireNonNullElse(killsWhenStuck, true));
+			Thread hook = Threads.daemon("shutdown", worker::close);
+
+			try (worker) {
+				Runtime.getRuntime().addShutdownHook(hook);
+				worker.await();
+			}
+			finally {
+				Threads.removeHook(hook);
+			}
+		}
+
+		void runDue(Consumer<Call> onEnd) {
+			session(List.of("--until-idle"), Set.of(), onEnd).runToEnd();
+		}
+
+		private Worker launch(boolean kills) {
+			if (!onlyQueues.isEmpty()) {
+				onlyQueues.forEach(declarations::checkQueue);
+				declare();
+			}
+
+			List<String> flags = new ArrayList<>();
+			if (!relays) {
+				flags.add("--no-relay");
+			}
+			if (runsSinks) {
+				flags.add("--sinks");
+			}
+			if (kills) {
+				flags.add("--kill-stuck-parent");
+			}
+
+			Session session = session(flags, onlyQueues, (call) -> {
+			});
+			session.begin(onFailure);
+			return new Worker(session, grace);
+		}
+
+		private Session session(List<String> mode, Set<String> chosenQueues, Consumer<Call> onEnd) {
+			List<String> flags = new ArrayList<>(mode);
+			if (migrates) {
+				flags.add("--migrate");
+			}
+			flags.addAll(arguments);
+
+			JsonObject start = declarations.startLine(chosenQueues)
+				.withAll(settings)
+				.with("queues", queues)
+				.with("grace_ms", grace.toMillis());
+			return new Session(setup(onEnd), flags, start);
+		}
+
+		Dispatcher.Setup setup(Consumer<Call> onEnd) {
+			return new Dispatcher.Setup(postrider, declarations.routes(), List.copyOf(interceptors), transactions,
+					threadFactory, onEnd);
+		}
+
+		private Builder with(String name, Object value) {
+			settings = settings.with(name, value);
+			return this;
+		}
+
+		private static <M> OutputHandler<M> withoutOutput(Handler<M> handler) {
+			return (message) -> {
+				handler.handle(message);
+				return null;
+			};
+		}
+
+	}
+
+}

@@ -1,0 +1,62 @@
+package io.github.postrider;
+
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+class ProgramTest {
+
+	private static final String SCRIPT = "#!/bin/sh\nprintf %s \"$DATABASE_URL\"";
+
+	@TempDir
+	Path directory;
+
+	private Path extract() throws Exception {
+		return BundledProgram.extract(new ByteArrayInputStream(SCRIPT.getBytes(StandardCharsets.UTF_8)), directory);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "//db/shop, //db/shop?user=ada&password=a%20%2B%26%40",
+			"shop?, //localhost/shop?user=ada&password=a%20%2B%26%40",
+			"///shop?password=own, //localhost/shop?password=own&user=ada" })
+	void theLoginReachesTheProgramInItsEnvironment(String given, String seen) throws Exception {
+		Program program = Program.create().path(extract()).database("jdbc:postgresql:" + given, "ada", "a +&@");
+		assertThat(program.run()).isEqualTo("jdbc:postgresql:" + seen);
+	}
+
+	@Test
+	void theLoginOfAUrlBecomesParametersForJdbc() {
+		assertThat(Urls.forJdbc("postgres://ada:a+&%40@db:1/shop?sslmode=require"))
+			.isEqualTo("jdbc:postgresql://db:1/shop?sslmode=require&user=ada&password=a%2B%26%40");
+	}
+
+	@Test
+	void extractingAgainReplacesTheOneCopy() throws Exception {
+		Path first = Files.writeString(extract(), "damaged");
+		assertThat(extract()).isEqualTo(first).hasContent(SCRIPT).isExecutable();
+		assertThat(directory.toFile().list()).hasSize(1);
+	}
+
+	@Test
+	void aDirectoryThatOthersCanWriteOrALinkIsNotUsed() throws Exception {
+		Path lasting = extract().getParent().getParent();
+		Files.setPosixFilePermissions(lasting, PosixFilePermissions.fromString("rwxrwxrwx"));
+		Path fresh = extract().getParent().getParent();
+		assertThat(fresh).isNotEqualTo(lasting);
+
+		Files.move(lasting, directory.resolve("moved"));
+		Files.createSymbolicLink(lasting, fresh);
+		assertThat(extract().getParent().getParent()).isNotIn(List.of(lasting, fresh));
+	}
+
+}
