@@ -31,7 +31,7 @@ fi
 
 # The checks run in the compiler, which would skip the classes that it has built without them.
 rm -f target/installed target/checked
-find . -mindepth 2 -name target -prune -exec rm -r {} +
+find . -type d -path '*/target/*classes' -prune -exec rm -r {} +
 
 if ! mvn --batch-mode --no-transfer-progress $profile -DskipTests install >target/build.log 2>&1; then
     cat target/build.log >&2

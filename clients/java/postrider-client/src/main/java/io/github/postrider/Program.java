@@ -48,6 +48,12 @@ public final class Program {
 		return environment("DATABASE_URL", Urls.withParameter(withUser, "password", password));
 	}
 
+	/** Returns the engine's database as a URL for JDBC, with the user and password. */
+	public String jdbcUrl() {
+		String inherited = System.getenv().getOrDefault("DATABASE_URL", "");
+		return Urls.forJdbc(environment.getOrDefault("DATABASE_URL", inherited));
+	}
+
 	public Program path(Path executable) {
 		return new Program(executable, environment);
 	}

@@ -57,7 +57,7 @@ public final class ConformanceWorker {
 	}
 
 	public static void main(String[] arguments) {
-		DATABASE.setUrl(Urls.forJdbc(System.getenv("DATABASE_URL")));
+		DATABASE.setUrl(Program.create().jdbcUrl());
 		Worker.Builder builder = POSTRIDER.worker()
 			.concurrency(50)
 			.migrate(false)
