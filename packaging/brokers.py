@@ -1,5 +1,6 @@
-"""Starts Tansu, a Kafka-compatible broker, and moto, an emulator of AWS, and reads from them."""
+"""Starts Apache Kafka and moto, an emulator of AWS, and reads from them."""
 
+import base64
 import contextlib
 import http.client
 import json
@@ -8,14 +9,11 @@ import socket
 import subprocess
 import time
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlencode
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
-from confluent_kafka.admin import AdminClient
-from confluent_kafka.cimpl import NewTopic
-
-from project import TaskError, require
+from project import ROOT, require
 from sandbox import TIMEOUT, tool
 
 T = TypeVar("T")
@@ -56,36 +54,53 @@ def serving(port: int, program: str, *arguments: str) -> Iterator[None]:
         process.wait()
 
 
-def tansu(port: int, advertised: int) -> contextlib.AbstractContextManager[None]:
-    listener = f"--listener-url=tcp://{HOST}:{port}"
-    public = f"--advertised-listener-url=tcp://{HOST}:{advertised}"
-    return serving(port, "tansu", "broker", "--storage-engine=memory://test/", listener, public)
-
-
 def moto(port: int) -> contextlib.AbstractContextManager[None]:
     return serving(port, "moto_server", "-H", HOST, "-p", str(port))
 
 
 class Kafka:
-    """Confluent's client, which shares no build with the program."""
+    """The broker of the sinks' tests, reached through Kafka's Java clients."""
 
-    def __init__(self, port: int, options: dict[str, str]) -> None:
-        self.config: dict[str, Any] = {"bootstrap.servers": f"{HOST}:{port}", **options}
+    USER, PASSWORD = "app", "s3cret"
+
+    def __init__(self, description: dict[str, str]) -> None:
+        self.url = description["url"]
+        self.login_url = description["login_url"].replace("//", f"//{self.USER}:{self.PASSWORD}@")
+        self.certificate = Path(description["directory"]) / "tls.crt"
+        self.clients = description["clients_url"].removeprefix("http://")
+
+    def java(self, action: str, **fields: object) -> bytes:
+        body = json.dumps({"servers": self.url.removeprefix("kafka://"), **fields})
+        connection = http.client.HTTPConnection(self.clients, timeout=TIMEOUT)
+        with contextlib.closing(connection) as server:
+            server.request("POST", f"/{action}", body)
+            response = server.getresponse()
+            content = response.read()
+        require(response.status == 200, f"Kafka refused {action} {body}: {content!r}")
+        return content
 
     def create_topic(self, name: str) -> None:
-        admin = AdminClient(self.config)
-        admin.create_topics([NewTopic(name, 1, 1)])[name].result(TIMEOUT)
+        self.java("create", topic=name, partitions=1)
+        self.java("allow", topic=name, user=self.USER)
 
     def read(self, topic: str) -> tuple[str, object]:
         """Waits for the topic's first record, and returns its event's id and data."""
-        with contextlib.closing(Consumer(self.config | {"group.id": "test"})) as consumer:
-            consumer.assign([TopicPartition(topic, 0, OFFSET_BEGINNING)])
-            record = wait_for(f"a record in {topic}", lambda: consumer.poll(1))
-        require(not record.error(), f"cannot read {topic}: {record.error()}")
-        event_id = dict(record.headers() or []).get("ce_id")
-        if not isinstance(event_id, bytes):
-            raise TaskError(f"the record in {topic} has no header ce_id")
-        return event_id.decode(), json.loads(record.value() or b"null")
+
+        def first() -> dict[str, Any] | None:
+            return next(iter(json.loads(self.java("read", topic=topic))), None)
+
+        record = wait_for(f"a record in {topic}", first)
+        return dict(record["headers"])["ce_id"], json.loads(base64.b64decode(record["value"]))
+
+
+@contextlib.contextmanager
+def kafka() -> Iterator[Kafka]:
+    script = ROOT / "crates/postrider-sinks/tests/kafka/start"
+    # Leaving the block closes the broker's input, which stops it.
+    with subprocess.Popen([script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        description = process.stdout.readline() if process.stdout else b""
+        require(description, "Kafka did not start; see its output above")
+        yield Kafka(json.loads(description))
 
 
 class Aws:

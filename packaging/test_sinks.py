@@ -9,8 +9,7 @@ from collections.abc import Iterator
 
 import brokers
 from brokers import HOST, Aws, Kafka, free_port
-from kafka_gateway import PASSWORD, USER, gateway
-from project import require, run
+from project import require
 from sandbox import TIMEOUT, Sandbox
 from test_binaries import install_wheel
 
@@ -59,36 +58,30 @@ def check_refusal(box: Sandbox, name: str, reason: str) -> None:
 
 def kafka(box: Sandbox) -> None:
     install_wheel(box)
-    port = free_port()
-    with brokers.tansu(port, advertised=port), server(box):
+    with brokers.kafka() as broker, server(box):
         listed = json.loads(box.run("postrider", "subscriptions", "sinks", "kafka", "--json"))
         offered = {setting["name"]: setting["value"] for setting in listed[0]["settings"]}
-        broker, codecs = Kafka(port, {}), offered["compression"].split(" or ")
-        topics, url = {f"compression-{codec}": codec for codec in codecs}, f"kafka://{HOST}:{port}"
+        codecs = offered["compression"].split(" or ")
+        topics = {f"compression-{codec}": codec for codec in codecs}
         for topic, codec in topics.items():
             broker.create_topic(topic)
-            subscribe(box, topic, "kafka", url=url, topic=topic, compression=codec)
+            subscribe(box, topic, "kafka", url=broker.url, topic=topic, compression=codec)
         check_delivery(box, dict.fromkeys(topics, broker))
 
 
 def kafka_tls(box: Sandbox) -> None:
     install_wheel(box)
     # OpenSSL alone would find a certificate in SSL_CERT_DIR only under the name of its hash.
-    store, key = box.home / "store", box.home / "key.pem"
+    store = box.home / "store"
     store.mkdir()
     certificate = store / "broker.pem"
-    names = ["-subj", "/CN=broker", "-addext", f"subjectAltName=IP:{HOST}"]
-    files = ["-keyout", str(key), "-out", str(certificate)]
-    curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
-    run("openssl", "req", "-x509", "-nodes", *curve, *names, *files)
     box.env.pop("SSL_CERT_FILE", None)
     box.env["SSL_CERT_DIR"] = str(store)
-    inner = free_port()
-    with gateway(inner, certificate, key) as port, brokers.tansu(inner, port), server(box):
-        login = {"sasl.mechanism": "SCRAM-SHA-512", "sasl.username": USER}
-        tls = {"security.protocol": "sasl_ssl", "ssl.ca.location": str(certificate)}
-        broker = Kafka(port, login | tls | {"sasl.password": PASSWORD})
-        url = f"kafkas://{USER}:{PASSWORD}@{HOST}:{port}"
+    with brokers.kafka() as broker, contextlib.ExitStack() as stack:
+        certificate.write_bytes(broker.certificate.read_bytes())
+        stack.enter_context(server(box))
+
+        url = broker.login_url
         cases: dict[str, dict[str, object]] = {
             "system-store": {"mechanism": "SCRAM-SHA-256"},
             "ca-file": {
@@ -102,9 +95,9 @@ def kafka_tls(box: Sandbox) -> None:
             subscribe(box, name, "kafka", url=url, topic=name, **settings)
         check_delivery(box, dict.fromkeys(cases, broker))
 
-        wrong = url.replace(PASSWORD, "mistyped")
+        wrong = url.replace(Kafka.PASSWORD, "mistyped")
         subscribe(box, "wrong-password", "kafka", url=wrong, topic="ca-file", **cases["ca-file"])
-        check_refusal(box, "wrong-password", "wrong user or password")
+        check_refusal(box, "wrong-password", "invalid credentials")
         del box.env["SSL_CERT_DIR"]
         check_refusal(box, "system-store", "certificate verify failed")
 
