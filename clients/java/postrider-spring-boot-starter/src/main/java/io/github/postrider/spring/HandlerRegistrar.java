@@ -1,0 +1,187 @@
+package io.github.postrider.spring;
+
+import java.lang.annotation.Annotation;
+import java.time.DateTimeException;
+import java.time.ZoneId;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
+
+import io.github.postrider.JobKind;
+import io.github.postrider.Periodic;
+import io.github.postrider.Policy;
+import io.github.postrider.PostriderException;
+import io.github.postrider.Subscription;
+import io.github.postrider.Worker;
+
+import org.springframework.beans.BeansException;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.util.Assert;
+
+/**
+ * Turns annotations into the worker's types, subscriptions, job kinds and periodic jobs.
+ */
+final class HandlerRegistrar {
+
+	private final ApplicationContext context;
+
+	private final SpringTransactions transactions;
+
+	private final Worker.Builder worker;
+
+	private final Semaphore connections;
+
+	private final Set<Class<?>> eventClasses = new LinkedHashSet<>();
+
+	private final Map<String, BeanMethod> handlersByName = new HashMap<>();
+
+	HandlerRegistrar(ApplicationContext context, SpringTransactions transactions, Worker.Builder worker) {
+		this.context = context;
+		this.transactions = transactions;
+		this.worker = worker;
+
+		// Handlers that held the whole pool would starve requests, and deadlock in inner
+		// transactions.
+		this.connections = new Semaphore(Math.max(1, HikariPools.size(transactions.dataSource()) - 1), true);
+	}
+
+	void register(List<BeanMethod> methods, List<String> eventPackages) {
+		for (BeanMethod source : methods) {
+			PostriderListener listener = AnnotatedElementUtils.findMergedAnnotation(source.method(),
+					PostriderListener.class);
+			PostriderJob job = AnnotatedElementUtils.findMergedAnnotation(source.method(), PostriderJob.class);
+
+			if (AnnotatedElementUtils.hasAnnotation(source.method(), PostriderInbox.class)
+					&& !this.context.containsBean("postriderInboxPostProcessor")) {
+				throw source.refusal("has @PostriderInbox, which needs Spring Kafka.",
+						"For other brokers, call the inbox in PostriderTemplate.execute().");
+			}
+
+			try {
+				if (listener != null) {
+					addSubscription(source, listener);
+				}
+				if (job != null) {
+					addJob(source, job);
+				}
+			}
+			catch (IllegalArgumentException | DateTimeException | PostriderException | BeansException ex) {
+				throw source.refusal("has an invalid attribute: " + ex.getMessage(), "Correct its annotation.");
+			}
+		}
+
+		this.eventClasses.addAll(EventClass.scan(eventPackages, this.context));
+		if (AutoConfigurationPackages.has(this.context)) {
+			this.eventClasses.addAll(EventClass.scan(AutoConfigurationPackages.get(this.context), this.context));
+		}
+		EventClass.declare(this.eventClasses, this.worker);
+	}
+
+	private void addSubscription(BeanMethod source, PostriderListener listener) {
+		if (AnnotatedElementUtils.hasAnnotation(source.method(), EventListener.class)) {
+			throw source.refusal("is also a listener of Spring's, so it would get each event twice.",
+					"Remove @EventListener, @TransactionalEventListener or @ApplicationModuleListener.");
+		}
+		HandlerMethod handler = handler(source, false);
+
+		Subscription<Object> subscription = Subscription
+			.of(claimName(source, listener.value()), handler.payloadType(), types(source, listener, handler))
+			.policy(policy(listener, handler));
+		subscription = withText(subscription, listener.filter(), Subscription::filter);
+		subscription = withText(subscription, listener.backfill(), Subscription::backfill);
+		subscription = withNumber(subscription, listener.batch(), Subscription::batch);
+
+		if (handler.takesBatches()) {
+			this.worker.batchSubscription(subscription, handler::handle);
+		}
+		else {
+			this.worker.subscription(subscription, handler::handle);
+		}
+	}
+
+	private String[] types(BeanMethod source, PostriderListener listener, HandlerMethod handler) {
+		if (listener.types().length > 0) {
+			return Arrays.stream(listener.types()).map(this::resolve).toArray(String[]::new);
+		}
+		if (!EventClass.isMarked(handler.payloadClass())) {
+			throw source.refusal("does not say which events it wants.",
+					"Set the listener's types, or take a class that has @RecordedEvent.");
+		}
+
+		this.eventClasses.add(handler.payloadClass());
+		return new String[] { EventClass.of(handler.payloadClass()).typeName() };
+	}
+
+	private void addJob(BeanMethod source, PostriderJob job) {
+		HandlerMethod handler = handler(source, true);
+		JobKind<Object> kind = JobKind.of(claimName(source, job.value()), handler.payloadType())
+			.policy(policy(job, handler));
+		this.worker.jobWithOutput(kind, handler::handle);
+
+		String cron = resolve(job.cron());
+		if (!cron.isEmpty()) {
+			Periodic periodic = Periodic.of(kind.name(), kind, cron).timeZone(ZoneId.of(resolve(job.zone())));
+			this.worker.periodic(withNumber(periodic, job.version(), Periodic::version));
+		}
+	}
+
+	private HandlerMethod handler(BeanMethod source, boolean isJob) {
+		return new HandlerMethod(source, this.context.getBean(source.beanName()), isJob, this.transactions,
+				this.connections);
+	}
+
+	private String claimName(BeanMethod source, String attribute) {
+		String name = resolve(attribute);
+		BeanMethod other = this.handlersByName.putIfAbsent(name, source);
+		if (other != null) {
+			throw source.refusal("shares the name \"%s\" with %s() of the bean %s.".formatted(name,
+					other.method().getName(), other.beanName()), "Give each listener and job its own name.");
+		}
+		return name;
+	}
+
+	/** Reads the attributes that listeners and jobs have in common. */
+	private Policy policy(Annotation annotation, HandlerMethod handler) {
+		MergedAnnotation<?> attributes = MergedAnnotation.from(annotation);
+		String beanName = resolve(attributes.getString("policy"));
+		Policy policy = beanName.isEmpty() ? Policy.defaults() : this.context.getBean(beanName, Policy.class);
+
+		policy = withText(policy, attributes.getString("queue"), Policy::queue);
+		policy = withText(policy, attributes.getString("timeout"),
+				(base, text) -> base.timeout(DurationStyle.detectAndParse(text)));
+		policy = withNumber(policy, attributes.getInt("maxAttempts"), Policy::maxAttempts);
+		policy = withNumber(policy, attributes.getInt("version"), Policy::version);
+
+		Policy.OnFailure[] inOrder = attributes.getEnumArray("inOrder", Policy.OnFailure.class);
+		Assert.isTrue(inOrder.length <= 1, "inOrder takes one value");
+		if (inOrder.length == 1) {
+			policy = policy.inOrder(inOrder[0]);
+		}
+
+		return handler.isTransactional() ? policy.completesInTransaction() : policy;
+	}
+
+	private <T> T withText(T base, String attribute, BiFunction<T, String, T> option) {
+		String text = resolve(attribute);
+		return text.isEmpty() ? base : option.apply(base, text);
+	}
+
+	private static <T> T withNumber(T base, int attribute, BiFunction<T, Integer, T> option) {
+		return (attribute == 0) ? base : option.apply(base, attribute);
+	}
+
+	private String resolve(String attribute) {
+		return this.context.getEnvironment().resolveRequiredPlaceholders(attribute);
+	}
+
+}

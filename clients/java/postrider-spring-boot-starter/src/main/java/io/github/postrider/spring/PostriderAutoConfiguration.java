@@ -1,0 +1,182 @@
+package io.github.postrider.spring;
+
+import java.util.function.Supplier;
+
+import javax.sql.DataSource;
+
+import io.github.postrider.JsonCodec;
+import io.github.postrider.Postrider;
+import io.github.postrider.Program;
+import io.github.postrider.Worker;
+import io.github.postrider.spring.migration.PostriderMigration;
+import io.micrometer.observation.ObservationRegistry;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/**
+ * Configures Postrider on the application's data source. A {@link Program},
+ * {@link JsonCodec} or {@link Postrider} bean of the application replaces the one here.
+ * <p>
+ * A missing data source is an error and no reason to back off, because marked events
+ * would silently go unrecorded.
+ */
+@AutoConfiguration
+@ConditionalOnBooleanProperty(name = "postrider.enabled", matchIfMissing = true)
+@EnableConfigurationProperties(PostriderProperties.class)
+@Import(DatabaseInitializationDependencyConfigurer.class)
+public final class PostriderAutoConfiguration {
+
+	PostriderAutoConfiguration() {
+	}
+
+	@Bean
+	static TransactionTracker postriderTransactionTracker() {
+		return new TransactionTracker();
+	}
+
+	@Bean
+	static AnnotatedMethods postriderAnnotatedMethods(ConfigurableListableBeanFactory beans) {
+		return new AnnotatedMethods(beans);
+	}
+
+	@Bean
+	static EventRecorder postriderEventRecorder(ObjectProvider<PostriderTemplate> template) {
+		return new EventRecorder(template::getObject);
+	}
+
+	@Bean
+	SpringTransactions postriderTransactions(ObjectProvider<DataSource> dataSources,
+			@PostriderDataSource ObjectProvider<DataSource> markedDataSource,
+			ObjectProvider<PlatformTransactionManager> managers,
+			@PostriderTransactionManager ObjectProvider<PlatformTransactionManager> markedManager,
+			TransactionTracker tracker) {
+		return new SpringTransactions(choose(markedDataSource, dataSources, "DataSource"),
+				() -> choose(markedManager, managers, "TransactionManager"), tracker);
+	}
+
+	@Bean
+	Observations postriderObservations(ObjectProvider<ObservationRegistry> registry) {
+		return new Observations(() -> registry.getIfUnique(() -> ObservationRegistry.NOOP));
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	Postrider postrider(PostriderProperties properties, SpringTransactions transactions, Observations observations,
+			ObjectProvider<Program> program, ObjectProvider<JsonCodec> json, BeanFactory beans) {
+		return Postrider.builder()
+			.schema(properties.schema())
+			.program(program.getIfAvailable(() -> EngineSettings.program(properties, transactions.dataSource())))
+			.json(json.getIfAvailable(() -> new ApplicationJson(beans)))
+			.headers(observations::headers)
+			.build();
+	}
+
+	@Bean
+	@ConditionalOnProperty(name = "postrider.migrations", havingValue = "auto", matchIfMissing = true)
+	SchemaInitializer postriderSchemaInitializer(Postrider postrider) {
+		return new SchemaInitializer(postrider);
+	}
+
+	@Bean
+	@Lazy(false)
+	@DependsOnDatabaseInitialization
+	PostriderWorker postriderWorker(Postrider postrider, PostriderProperties properties,
+			SpringTransactions transactions, Observations observations, AnnotatedMethods methods,
+			ApplicationContext context) {
+		Supplier<Worker.Builder> builder = () -> {
+			Worker.Builder worker = postrider.worker()
+				.migrate(false)
+				.transactions(transactions)
+				.interceptor(observations);
+			properties.worker().applyTo(worker);
+
+			if (context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false)
+					&& Runtime.version().feature() >= 21) {
+				worker.threadFactory(new VirtualThreadTaskExecutor("postrider-").getVirtualThreadFactory());
+			}
+
+			new HandlerRegistrar(context, transactions, worker).register(methods.all(), properties.eventPackages());
+			context.getBeanProvider(WorkerCustomizer.class)
+				.orderedStream()
+				.forEach((customizer) -> customizer.customize(worker));
+			return worker;
+		};
+		return new PostriderWorker(builder, properties.worker().autoStartup());
+	}
+
+	// A bean that depended on the worker would be stopped before the worker has drained.
+	@Bean
+	@ConditionalOnMissingBean
+	PostriderTemplate postriderTemplate(Postrider postrider, SpringTransactions transactions, Observations observations,
+			BeanFactory beans) {
+		return new PostriderTemplate(postrider, transactions, observations,
+				() -> beans.getBean("postriderWorker", PostriderWorker.class).requireDeclarations());
+	}
+
+	private static <T> T choose(ObjectProvider<T> marked, ObjectProvider<T> all, String type) {
+		T bean = marked.getIfAvailable();
+		if (bean == null) {
+			bean = all.getIfUnique();
+		}
+		if (bean == null) {
+			throw new SetupException("Postrider found no single " + type + " bean.",
+					"Define one, or mark one of several with @Primary or @Postrider" + type + ".");
+		}
+		return bean;
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(name = "org.flywaydb.core.Flyway")
+	@ConditionalOnProperty(name = "postrider.migrations", havingValue = "flyway")
+	static class FlywayConfiguration {
+
+		@Bean
+		@ConditionalOnMissingBean
+		PostriderMigration postriderMigration(Postrider postrider) {
+			return new PostriderMigration(postrider);
+		}
+
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(KafkaListener.class)
+	static final class KafkaConfiguration {
+
+		private KafkaConfiguration() {
+		}
+
+		@Bean
+		@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+		static KafkaRecords postriderKafkaRecords(ConfigurableListableBeanFactory beans) {
+			return new KafkaRecords(beans);
+		}
+
+		@Bean
+		@Lazy(false)
+		static InboxPostProcessor postriderInboxPostProcessor(ApplicationContext context) {
+			return new InboxPostProcessor(context);
+		}
+
+	}
+
+}

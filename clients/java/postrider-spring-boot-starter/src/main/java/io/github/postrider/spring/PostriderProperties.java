@@ -1,0 +1,87 @@
+package io.github.postrider.spring;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+import io.github.postrider.Worker;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The settings under {@code postrider}.
+ *
+ * @param enabled Whether to configure Postrider. If false, nothing is recorded or
+ * handled.
+ * @param schema Database schema that Postrider is installed in.
+ * @param migrations What installs and upgrades the schema.
+ * @param program Path of the program, if it is neither on the class path nor on the PATH.
+ * @param url URL for the engine's connections, by default that of the data source.
+ * @param username User of the engine. Without a URL, the default is that of the data
+ * source.
+ * @param password Password of the engine. Without a URL or user, the default is that of
+ * the data source.
+ * @param eventPackages Packages with recorded events, besides those of the application.
+ * @param environment Further variables for the engine, such as POSTRIDER_POOL_SIZE.
+ * @param worker Settings of the worker.
+ */
+@ConfigurationProperties("postrider")
+record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue("postrider") String schema,
+		@DefaultValue("auto") Migrations migrations, @Nullable String program, @Nullable String url,
+		@Nullable String username, @Nullable String password, @DefaultValue List<String> eventPackages,
+		@DefaultValue Map<String, String> environment, @DefaultValue WorkerSettings worker) {
+
+	// A record's own text would show the password.
+	@Override
+	public String toString() {
+		return "PostriderProperties[schema=" + this.schema + "]";
+	}
+
+	enum Migrations {
+
+		/** The program migrates at startup, before other database initializers. */
+		AUTO,
+
+		/** Flyway gets a repeatable migration. */
+		FLYWAY,
+
+		/** Something else migrates, such as Liquibase or the deployment. */
+		NONE
+
+	}
+
+	/**
+	 * The settings under {@code postrider.worker}.
+	 *
+	 * @param autoStartup Whether the worker starts with the context. Declarations are
+	 * stored either way.
+	 * @param concurrency Number of jobs of each queue that run at once.
+	 * @param queues Concurrency of single queues, by name.
+	 * @param onlyQueues Queues to run, by default all.
+	 * @param grace Time that handlers get to finish at shutdown.
+	 * @param stuckAfter Time that an interrupted handler may continue.
+	 * @param name Name of the worker, by default the host and process id.
+	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
+	 * @param sinks Whether to also deliver to brokers and webhook endpoints.
+	 */
+	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @DefaultValue("10") int concurrency,
+			@DefaultValue Map<String, Integer> queues, @DefaultValue List<String> onlyQueues,
+			@DefaultValue("20s") Duration grace, @DefaultValue("10m") Duration stuckAfter, @Nullable String name,
+			@DefaultValue("true") boolean relay, @DefaultValue("false") boolean sinks) {
+
+		void applyTo(Worker.Builder worker) {
+			worker.concurrency(this.concurrency).grace(this.grace).stuckAfter(this.stuckAfter);
+			worker.relay(this.relay).sinks(this.sinks);
+			this.queues.forEach(worker::queue);
+
+			if (!this.onlyQueues.isEmpty()) {
+				worker.onlyQueues(this.onlyQueues.toArray(String[]::new));
+			}
+			if (this.name != null) {
+				worker.name(this.name);
+			}
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package io.github.postrider.spring;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+import io.github.postrider.PostriderException;
+import io.github.postrider.Testing;
+import io.github.postrider.Worker;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Stores the application's declarations once its beans exist, and runs its worker with
+ * the context. It replaces an engine that has ended, as soon as none of that engine's
+ * handlers runs.
+ */
+public final class PostriderWorker implements SmartInitializingSingleton, SmartLifecycle {
+
+	/**
+	 * The worker starts before web servers and Kafka's listeners, and drains after them.
+	 */
+	public static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 4096;
+
+	private static final int RESTART_SECONDS = 2;
+
+	private static final Log logger = LogFactory.getLog(PostriderWorker.class);
+
+	private final Supplier<Worker.Builder> builder;
+
+	private final boolean isAutoStartup;
+
+	private volatile boolean hasDeclared;
+
+	private volatile @Nullable Worker worker;
+
+	private volatile @Nullable ScheduledExecutorService supervisor;
+
+	PostriderWorker(Supplier<Worker.Builder> builder, boolean isAutoStartup) {
+		this.builder = SingletonSupplier.of(builder);
+		this.isAutoStartup = isAutoStartup;
+	}
+
+	/** Returns the library's test helpers for the application's handlers. */
+	public Testing testing() {
+		return new Testing(this.builder.get());
+	}
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		try {
+			this.builder.get().declare();
+		}
+		catch (PostriderException ex) {
+			throw new SetupException("Postrider cannot store its declarations: " + ex.getMessage(),
+					"Correct the annotation or setting. If the schema is missing or old, check postrider.migrations.",
+					ex);
+		}
+		this.hasDeclared = true;
+	}
+
+	// An earlier event would miss the subscriptions that this deployment adds.
+	void requireDeclarations() {
+		if (!this.hasDeclared) {
+			throw new SetupException("Postrider was called before its types and subscriptions were declared.",
+					"Move the call from the bean's initialization to an ApplicationRunner.");
+		}
+	}
+
+	@Override
+	@SuppressWarnings("FutureReturnValueIgnored") // The task logs its own failures.
+	public synchronized void start() {
+		if (isRunning()) {
+			return;
+		}
+		this.worker = this.builder.get().start();
+
+		// The supervisor is no daemon, and so keeps an application without a web server
+		// alive.
+		ScheduledExecutorService supervisor = Executors
+			.newSingleThreadScheduledExecutor(new CustomizableThreadFactory("postrider-supervisor-"));
+		supervisor.scheduleWithFixedDelay(this::replaceEndedWorker, RESTART_SECONDS, RESTART_SECONDS, TimeUnit.SECONDS);
+		this.supervisor = supervisor;
+	}
+
+	/**
+	 * Takes no more jobs, and waits for the running handlers within their grace period.
+	 */
+	@Override
+	public synchronized void stop() {
+		if (this.supervisor != null && this.worker != null) {
+			this.supervisor.shutdown();
+			this.supervisor = null;
+			this.worker.close();
+		}
+	}
+
+	@Override
+	public boolean isRunning() {
+		return this.supervisor != null;
+	}
+
+	@Override
+	public boolean isAutoStartup() {
+		return this.isAutoStartup;
+	}
+
+	@Override
+	public int getPhase() {
+		return PHASE;
+	}
+
+	Report report() {
+		Worker worker = this.worker;
+		if (worker == null || !isRunning()) {
+			return new Report(this.isAutoStartup ? "OUT_OF_SERVICE" : "UP", Map.of("worker", Worker.State.STOPPED));
+		}
+
+		Worker.State state = worker.state();
+		Map<String, Object> details = new LinkedHashMap<>();
+		details.put("worker", state);
+		details.put("version", worker.engineVersion());
+		details.put("runningJobs", worker.running());
+
+		PostriderException failure = worker.failure();
+		if (failure != null) {
+			details.put("error", String.valueOf(failure.getMessage()));
+		}
+		return new Report((state == Worker.State.RUNNING) ? "UP" : "DOWN", details);
+	}
+
+	private synchronized void replaceEndedWorker() {
+		Worker old = this.worker;
+		if (!isRunning() || old == null) {
+			return;
+		}
+
+		// A new engine could start a job again beside its stuck handler.
+		boolean hasEnded = old.state() == Worker.State.FAILED || old.state() == Worker.State.STOPPED;
+		if (!hasEnded || old.running() > 0) {
+			return;
+		}
+
+		try {
+			this.worker = this.builder.get().start();
+			logger.warn("Postrider's engine had ended, and was started again");
+		}
+		catch (RuntimeException ex) {
+			logger.error("Postrider's engine cannot start again: " + ex.getMessage());
+		}
+	}
+
+	/** The worker's health, in terms that both versions of Actuator accept. */
+	record Report(String status, Map<String, Object> details) {
+	}
+
+}

@@ -1,0 +1,106 @@
+package com.example;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+
+import com.example.Applications.Numbered;
+import io.github.postrider.spring.PostriderJob;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.test.util.ReflectionTestUtils;
+
+import static com.example.Applications.application;
+import static com.example.Applications.await;
+import static com.example.Applications.clear;
+import static com.example.Applications.enqueue;
+import static com.example.Applications.ids;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class LifecycleTests {
+
+	@BeforeEach
+	void clearDatabase() {
+		clear();
+	}
+
+	@Test
+	void theWorkerDrainsWithTheContextAndStartsWithItAgain() {
+		running().run((context) -> {
+			Slow slow = context.getBean(Slow.class);
+			enqueue(context, "slow", 1);
+			await("the handler has begun", slow.gate::hasQueuedThreads);
+			assertThat(health(context)).startsWith("UP").contains("runningJobs=1");
+
+			CompletableFuture<Void> stop = CompletableFuture.runAsync(context::stop);
+			await("the drain has begun", () -> health(context).startsWith("OUT_OF_SERVICE"));
+			assertThat(stop).isNotDone();
+			slow.gate.release(2);
+			stop.join();
+			assertThat(ids("receipt")).containsExactly(1L);
+			assertThat(engines()).isEmpty();
+
+			context.start();
+			enqueue(context, "slow", 2);
+			await("the second job has run", () -> ids("receipt").equals(List.of(1L, 2L)));
+		});
+		assertThat(engines()).isEmpty();
+	}
+
+	@Test
+	void aKilledEngineIsDownUntilItsHandlerEndsAndIsThenReplaced() {
+		// A crash makes the later relays of its schema cautious, which would affect other
+		// tests.
+		running().withPropertyValues("postrider.schema=killed", "postrider.migrations=auto").run((context) -> {
+			Slow slow = context.getBean(Slow.class);
+			enqueue(context, "slow", 1);
+			await("the handler has begun", slow.gate::hasQueuedThreads);
+
+			engines().forEach(ProcessHandle::destroyForcibly);
+			await("the failure shows", () -> health(context).matches("(?s)DOWN.*runningJobs=1.*error.*"));
+
+			slow.gate.release(10);
+			enqueue(context, "slow", 2);
+			await("a new engine runs jobs", () -> ids("receipt").contains(2L) && health(context).startsWith("UP"));
+		});
+	}
+
+	@Test
+	void aWorkerWithoutHandlersStarts() {
+		application().withPropertyValues("postrider.worker.auto-startup=true")
+			.run((context) -> assertThat(health(context)).contains("RUNNING"));
+	}
+
+	private static ApplicationContextRunner running() {
+		return application().withBean(Slow.class)
+			.withPropertyValues("postrider.worker.auto-startup=true", "postrider.worker.grace=2m");
+	}
+
+	private static String health(ApplicationContext context) {
+		Object health = ReflectionTestUtils.invokeMethod(context.getBean("postriderHealthIndicator"), "health");
+		return health.toString();
+	}
+
+	private static List<ProcessHandle> engines() {
+		return ProcessHandle.current()
+			.children()
+			.filter((child) -> child.info().commandLine().orElse("").contains(" pipe"))
+			.toList();
+	}
+
+	static class Slow extends Writer {
+
+		final Semaphore gate = new Semaphore(0);
+
+		@PostriderJob(value = "slow", timeout = "5m")
+		void run(Numbered note) {
+			this.gate.acquireUninterruptibly();
+			write(note);
+		}
+
+	}
+
+}
