@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
@@ -42,7 +41,6 @@ import org.apache.kafka.common.serialization.StringSerializer;
 final class Clients {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  private static final Map<String, Admin> ADMINS = new ConcurrentHashMap<>();
 
   /** The brokers and the topic, and whatever else the action needs. */
   record Request(
@@ -84,52 +82,61 @@ final class Clients {
 
   private static Object act(String action, Request request) throws Exception {
     return switch (action) {
-      case "/create" -> create(request);
-      case "/describe" -> describe(request);
-      case "/allow" -> allow(request);
-      case "/configure-broker" -> configureBroker(request);
       case "/produce" -> produce(request);
       case "/read" -> read(request);
-      default -> throw new IllegalArgumentException("unknown action " + action);
+      default -> administer(action, request);
     };
   }
 
-  /** Creates the topic, with the cluster's default number of replicas. */
-  private static Void create(Request request) throws Exception {
-    var topic = new NewTopic(request.topic, request.partitions, (short) -1);
-    return admin(request).createTopics(List.of(topic.configs(request.settings))).all().get();
+  /** Uses a new client each time, because a kept one would go on calling brokers that are gone. */
+  private static Object administer(String action, Request request) throws Exception {
+    try (var admin = Admin.create(connection(request))) {
+      return switch (action) {
+        case "/create" -> create(admin, request);
+        case "/describe" -> describe(admin, request);
+        case "/allow" -> allow(admin, request);
+        case "/configure-broker" -> configureBroker(admin, request);
+        default -> throw new IllegalArgumentException("unknown action " + action);
+      };
+    }
   }
 
-  private static List<Partition> describe(Request request) throws Exception {
-    var topics = admin(request).describeTopics(List.of(request.topic)).allTopicNames().get();
+  /** Creates the topic, with the cluster's default number of replicas. */
+  private static Void create(Admin admin, Request request) throws Exception {
+    var topic = new NewTopic(request.topic, request.partitions, (short) -1);
+    return admin.createTopics(List.of(topic.configs(request.settings))).all().get();
+  }
+
+  private static List<Partition> describe(Admin admin, Request request) throws Exception {
+    var topics = admin.describeTopics(List.of(request.topic)).allTopicNames().get();
     return topics.get(request.topic).partitions().stream()
         .map(found -> new Partition(found.leader().id(), found.isr().size()))
         .toList();
   }
 
   /** Lets the user write to the topic, and waits until the broker knows of that. */
-  private static Void allow(Request request) throws Exception {
+  private static Void allow(Admin admin, Request request) throws Exception {
     var topic = new ResourcePattern(ResourceType.TOPIC, request.topic, PatternType.LITERAL);
     String user = "User:" + request.user;
     var entry = new AccessControlEntry(user, "*", AclOperation.WRITE, AclPermissionType.ALLOW);
     var rule = new AclBinding(topic, entry);
-    admin(request).createAcls(List.of(rule)).all().get();
+    admin.createAcls(List.of(rule)).all().get();
 
     Instant begin = Instant.now();
-    while (admin(request).describeAcls(rule.toFilter()).values().get().isEmpty()) {
+    while (admin.describeAcls(rule.toFilter()).values().get().isEmpty()) {
       checkTimeout(begin, "the permission");
     }
     return null;
   }
 
-  private static Void configureBroker(Request request) throws Exception {
+  private static Void configureBroker(Admin admin, Request request) throws Exception {
     var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
     var changes =
         request.settings.entrySet().stream()
             .map(setting -> new ConfigEntry(setting.getKey(), setting.getValue()))
             .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
             .toList();
-    return admin(request).incrementalAlterConfigs(Map.of(broker, changes)).all().get();
+    return admin.incrementalAlterConfigs(Map.of(broker, changes)).all().get();
   }
 
   /** Sends a record for each key, and returns the partitions that the producer chose. */
@@ -177,10 +184,6 @@ final class Clients {
       headers.add(List.of(header.key(), new String(header.value(), StandardCharsets.UTF_8)));
     }
     return new Stored(record.partition(), record.key(), headers, record.value());
-  }
-
-  private static Admin admin(Request request) {
-    return ADMINS.computeIfAbsent(request.servers, servers -> Admin.create(connection(request)));
   }
 
   private static Map<String, Object> connection(Request request) {
