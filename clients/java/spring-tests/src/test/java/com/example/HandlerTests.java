@@ -78,7 +78,10 @@ class HandlerTests {
 			.withBean("patient", Policy.class, () -> Policy.defaults().backoff(Duration.ofHours(1)))
 			.run((context) -> {
 				IntStream.rangeClosed(1, 5).forEach((id) -> enqueue(context, "failing", id));
-				assertThat(testing(context).runDueAllowingFailures()).hasSize(5).allMatch(Testing.Run::hasFailed);
+				assertThat(testing(context).runDueAllowingFailures())
+					.extracting((run) -> run.error().getClass().getSimpleName())
+					.containsExactlyInAnyOrder("IOException", "UnexpectedRollbackException", "IllegalStateException",
+							"UncategorizedSQLException", "DuplicateKeyException");
 				assertThat(ids("receipt")).isEmpty();
 
 				testing(context).advance(Duration.ofHours(2));
@@ -128,13 +131,38 @@ class HandlerTests {
 	@Test
 	void handlersWithInnerTransactionsShareAPoolBelowTheirConcurrency() {
 		application().withBean(Nesting.class)
-			.withPropertyValues("spring.datasource.hikari.maximum-pool-size=2")
+			.withPropertyValues("spring.datasource.hikari.maximum-pool-size=2", "postrider.worker.concurrency=10")
 			.run((context) -> {
 				IntStream.range(0, 20).forEach((id) -> enqueue(context, "nesting", id));
 
 				assertThat(testing(context).runDue()).hasSize(20);
 				assertThat(ids("receipt")).hasSize(20);
 			});
+	}
+
+	@Test
+	void aFailedDeliveryOfATransactionalBatchLeavesNoWrites() {
+		application().withBean(FailingInBatch.class).run((context) -> {
+			inTransaction(context, () -> Stream.of(1L, 2L).map(Numbered::new).forEach(context::publishEvent));
+			testing(context).runDueAllowingFailures();
+
+			assertThat(ids("receipt")).containsExactly(1L);
+		});
+	}
+
+	static class FailingInBatch extends Writer {
+
+		@PostriderListener(value = "failing-batch", maxAttempts = 1)
+		@Transactional
+		void on(Batch<Numbered> batch) {
+			for (Delivery<Numbered> delivery : batch.deliveries()) {
+				write(delivery.data());
+				if (delivery.data().id() == 2) {
+					batch.fail(delivery, new IOException("refused"));
+				}
+			}
+		}
+
 	}
 
 	abstract static class Watching extends Writer implements Function<Job<Numbered>, Long> {
@@ -284,7 +312,7 @@ class HandlerTests {
 		@Autowired
 		PlatformTransactionManager manager;
 
-		@PostriderJob(value = "nesting", timeout = "5m")
+		@PostriderJob(value = "nesting", cron = "-", timeout = "5m")
 		@Transactional
 		void run(Numbered note) {
 			TransactionTemplate inner = new TransactionTemplate(this.manager);

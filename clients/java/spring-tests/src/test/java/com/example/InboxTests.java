@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 import io.github.postrider.spring.PostriderInbox;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -25,7 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Import;
 import org.springframework.kafka.annotation.EnableKafka;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -37,6 +42,7 @@ import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.util.Assert;
 import org.springframework.util.backoff.FixedBackOff;
 
 import static com.example.Applications.SQL;
@@ -59,7 +65,7 @@ class InboxTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(classes = { Billing.class, FailingOnce.class, Lists.class, Polls.class })
+	@ValueSource(classes = { Billing.class, FailingOnce.class, Retried.class, Lists.class, Polls.class })
 	void eachEventIsAppliedOnceAndOneWithoutAnIdFails(Class<?> listener) {
 		assertThat(consume(listener, "a", "b", "a", "anonymous", "c", "b")).containsExactly("a", "b", "c");
 		assertThat(this.skipped).containsExactly("anonymous");
@@ -178,6 +184,35 @@ class InboxTests {
 				}
 				assertThatThrownBy(() -> this.jdbc.execute("select 1 / 0"));
 			}
+		}
+
+	}
+
+	@Import(Retrying.class)
+	static class Retried extends Writer {
+
+		private final Set<String> seen = new HashSet<>();
+
+		@KafkaListener(id = "billing", topics = "orders")
+		@PostriderInbox("billing")
+		void bill(String order) {
+			this.jdbc.update("insert into invoice values (?)", order);
+			Assert.state(!this.seen.add(order), "the first try fails");
+		}
+
+	}
+
+	static class Retrying extends DefaultPointcutAdvisor {
+
+		Retrying() {
+			super(AnnotationMatchingPointcut.forMethodAnnotation(PostriderInbox.class), (MethodInterceptor) (call) -> {
+				try {
+					return ((ProxyMethodInvocation) call).invocableClone().proceed();
+				}
+				catch (IllegalStateException ex) {
+					return call.proceed();
+				}
+			});
 		}
 
 	}

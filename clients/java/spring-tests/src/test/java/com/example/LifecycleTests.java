@@ -6,12 +6,16 @@ import java.util.concurrent.Semaphore;
 
 import com.example.Applications.Numbered;
 import io.github.postrider.spring.PostriderJob;
+import io.github.postrider.spring.PostriderWorker;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.transaction.annotation.Transactional;
 
 import static com.example.Applications.application;
 import static com.example.Applications.await;
@@ -62,10 +66,33 @@ class LifecycleTests {
 			engines().forEach(ProcessHandle::destroyForcibly);
 			await("the failure shows", () -> health(context).matches("(?s)DOWN.*runningJobs=1.*error.*"));
 
+			ReflectionTestUtils.invokeMethod(context.getBean(PostriderWorker.class), "replaceEndedWorker");
+			assertThat(engines()).isEmpty();
+
 			slow.gate.release(10);
 			enqueue(context, "slow", 2);
 			await("a new engine runs jobs", () -> ids("receipt").contains(2L) && health(context).startsWith("UP"));
 		});
+	}
+
+	@Test
+	void aTransactionalHandlerCanPublishWhileTheContextCloses() {
+		running().withBean(Publishing.class)
+			.withPropertyValues("postrider.event-packages=com.example")
+			.run((context) -> {
+				Semaphore gate = context.getBean(Slow.class).gate;
+				PostriderWorker worker = context.getBean(PostriderWorker.class);
+				enqueue(context, "publishing", 1);
+				await("the handler has begun", gate::hasQueuedThreads);
+
+				CompletableFuture<Void> close = CompletableFuture.runAsync(context::close);
+				await("the drain has begun", () -> !worker.isRunning());
+				gate.release();
+				close.join();
+			});
+
+		assertThat(ids("receipt")).containsExactly(1L);
+		assertThat(Applications.subjects()).containsExactly("note:1");
 	}
 
 	@Test
@@ -99,6 +126,23 @@ class LifecycleTests {
 		void run(Numbered note) {
 			this.gate.acquireUninterruptibly();
 			write(note);
+		}
+
+	}
+
+	static class Publishing {
+
+		@Autowired
+		Slow slow;
+
+		@Autowired
+		ApplicationEventPublisher events;
+
+		@PostriderJob(value = "publishing", timeout = "5m")
+		@Transactional
+		void run(Numbered note) {
+			this.slow.run(note);
+			this.events.publishEvent(note);
 		}
 
 	}

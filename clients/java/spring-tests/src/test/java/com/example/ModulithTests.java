@@ -41,15 +41,15 @@ class ModulithTests {
 		String move = Manual.blocks(Manual.MODULITH, "sql")
 			.get(0)
 			.replace("com.example.Receipts", Before.class.getName())
-			.replace("com.example.OrderPlaced", OrderPlaced.class.getName());
+			.replace("com.example.OrderCompleted", OrderCompleted.class.getName());
 
 		modulith.withPropertyValues("postrider.enabled=false").withBean(Before.class).run((context) -> {
-			inTransaction(context, () -> Stream.of(1L, 2L).map(OrderPlaced::new).forEach(context::publishEvent));
+			inTransaction(context, () -> Stream.of(1L, 2L).map(OrderCompleted::new).forEach(context::publishEvent));
 			await("only the failing publication is incomplete", () -> incomplete() == 1);
 		});
 
 		modulith.withBean(After.class).run((context) -> {
-			inTransaction(context, () -> context.publishEvent(new OrderPlaced(3)));
+			inTransaction(context, () -> context.publishEvent(new OrderCompleted(3)));
 			assertThat(SQL.queryForList(move)).hasSize(1);
 			assertThat(SQL.queryForList(move)).isEmpty();
 
@@ -65,14 +65,14 @@ class ModulithTests {
 				Integer.class);
 	}
 
-	@RecordedEvent(type = "order.placed", subject = "order:#{id}")
-	record OrderPlaced(long id) {
+	@RecordedEvent(type = "order.completed", subject = "order:#{id}")
+	record OrderCompleted(long id) {
 	}
 
 	static class Before extends Writer {
 
 		@ApplicationModuleListener
-		void on(OrderPlaced order) {
+		void on(OrderCompleted order) {
 			Assert.state(order.id() != 2, "the printer is down");
 			write(new Numbered(order.id()));
 		}
@@ -84,7 +84,7 @@ class ModulithTests {
 		@PostriderListener("receipts")
 		@PostriderJob("receipts.incomplete")
 		@Transactional
-		void on(OrderPlaced order) {
+		void on(OrderCompleted order) {
 			this.jdbc.update("insert into receipt values (?)", order.id());
 		}
 
@@ -93,7 +93,7 @@ class ModulithTests {
 	static class Staying extends Writer {
 
 		@ApplicationModuleListener
-		void on(OrderPlaced order) {
+		void on(OrderCompleted order) {
 			write(new Numbered(-order.id()));
 		}
 

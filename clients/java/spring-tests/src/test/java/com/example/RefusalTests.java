@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import com.example.Applications.Numbered;
+import com.mistakes.Events;
 import io.github.postrider.Delivery;
 import io.github.postrider.spring.PostriderInbox;
 import io.github.postrider.spring.PostriderJob;
@@ -15,6 +16,8 @@ import io.github.postrider.spring.PostriderTemplate;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -256,6 +259,60 @@ class RefusalTests {
 		@EventListener
 		void use(ContextRefreshedEvent event) {
 			event.getApplicationContext().getBean("hidden");
+		}
+
+	}
+
+	@Refused("its own @RecordedEvent")
+	static class TakesSiblings {
+
+		@PostriderListener("listener")
+		void on(Events.Inheriting event) {
+		}
+
+	}
+
+	@Refused("would miss")
+	@AutoConfigurationPackage(basePackageClasses = Events.class)
+	static class MissesSubtype {
+
+		@PostriderListener("listener")
+		void on(Events.Base event) {
+		}
+
+	}
+
+	@Refused("both declare")
+	static class SharesType {
+
+		@PostriderListener("first")
+		void on(Events.Base event) {
+		}
+
+		@PostriderListener("second")
+		void on(Events.Copy event) {
+		}
+
+	}
+
+	@Refused("its publisher")
+	static class LeaksSource {
+
+		@PostriderListener("listener")
+		void on(Events.Classic event) {
+		}
+
+	}
+
+	@Refused("another transaction manager")
+	@Import(TwoDataSources.class)
+	@Qualifier("otherManager")
+	static class InboxElsewhere {
+
+		@KafkaListener(topics = "orders")
+		@PostriderInbox("inbox")
+		@Transactional
+		void run() {
 		}
 
 	}

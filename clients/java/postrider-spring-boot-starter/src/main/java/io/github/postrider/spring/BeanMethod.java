@@ -8,9 +8,12 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ReactiveAdapterRegistry;
@@ -74,7 +77,16 @@ record BeanMethod(String beanName, Class<?> beanClass, Method method) {
 					"Add it to an interface, or set spring.aop.proxy-target-class=true."));
 	}
 
-	boolean isCalledBy(Method invoked) {
+	void adviseInnermost(Advised proxy, MethodInterceptor advice) {
+		proxy.addAdvisor(new StaticMethodMatcherPointcutAdvisor(advice) {
+			@Override
+			public boolean matches(Method invoked, Class<?> targetClass) {
+				return isCalledBy(invoked);
+			}
+		});
+	}
+
+	private boolean isCalledBy(Method invoked) {
 		return AopUtils.getMostSpecificMethod(invoked, this.beanClass).equals(this.method);
 	}
 

@@ -1,9 +1,6 @@
 package io.github.postrider.spring;
 
-import java.lang.reflect.AccessibleObject;
-import java.lang.reflect.Method;
 import java.sql.SQLException;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 
@@ -13,18 +10,12 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.aop.Advisor;
-import org.springframework.aop.PointcutAdvisor;
-import org.springframework.aop.framework.Advised;
-import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
-import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -53,35 +44,21 @@ final class Completion implements MethodInterceptor {
 	 * write.
 	 */
 	static @Nullable Completion install(BeanMethod handler, Object bean, SpringTransactions transactions) {
-		for (Object layer = bean; layer instanceof Advised proxy; layer = AopProxyUtils.getSingletonTarget(layer)) {
-			for (Advisor advisor : proxy.getAdvisors()) {
-				if (advisor.getAdvice() instanceof TransactionInterceptor interceptor && appliesTo(advisor, handler)) {
-					return install(handler, proxy, interceptor, transactions);
-				}
-			}
+		TransactionAdvice advice = TransactionAdvice.find(handler, bean);
+		if (advice == null) {
+			return null;
 		}
 
-		if (handler.declaredTransaction() != null) {
-			throw handler.refusal("has @Transactional, but no proxy applies it.",
-					"Use @EnableTransactionManagement with proxies, and a transaction manager bean.");
-		}
-		return null;
-	}
-
-	private static @Nullable Completion install(BeanMethod handler, Advised proxy, TransactionInterceptor interceptor,
-			SpringTransactions transactions) {
-		TransactionAttribute attribute = Objects.requireNonNull(interceptor.getTransactionAttributeSource())
-			.getTransactionAttribute(handler.method(), handler.beanClass());
-		if (attribute == null || attribute.isReadOnly()
-				|| WITHOUT_TRANSACTION.contains(attribute.getPropagationBehavior())) {
+		TransactionAttribute attribute = advice.attribute();
+		if (attribute.isReadOnly() || WITHOUT_TRANSACTION.contains(attribute.getPropagationBehavior())) {
 			return null;
 		}
 		handler.requireRollbacks(attribute);
 
 		try {
-			interceptor.invoke(new Rehearsal(handler.method(), proxy, transactions));
+			advice.rehearse(transactions::connection);
 		}
-		catch (Throwable ex) {
+		catch (RuntimeException ex) {
 			throw new SetupException(
 					ClassUtils.getQualifiedMethodName(handler.method())
 							+ " cannot complete its job in its transaction: " + ex.getMessage(),
@@ -91,18 +68,8 @@ final class Completion implements MethodInterceptor {
 		}
 
 		Completion completion = new Completion(transactions);
-		proxy.addAdvisor(new StaticMethodMatcherPointcutAdvisor(completion) {
-			@Override
-			public boolean matches(Method method, Class<?> targetClass) {
-				return handler.isCalledBy(method);
-			}
-		});
+		handler.adviseInnermost(advice.proxy(), completion);
 		return completion;
-	}
-
-	private static boolean appliesTo(Advisor advisor, BeanMethod handler) {
-		return !(advisor instanceof PointcutAdvisor selective)
-				|| selective.getPointcut().getMethodMatcher().matches(handler.method(), handler.beanClass());
 	}
 
 	/** Makes a call of the handler that completes this attempt. */
@@ -163,39 +130,6 @@ final class Completion implements MethodInterceptor {
 		}
 		catch (SQLException ex) {
 			throw new UncategorizedSQLException("Completing a job of " + attempt.name(), null, ex);
-		}
-	}
-
-	/**
-	 * Stands in for the handler in an empty transaction, to see which one Spring gives
-	 * it.
-	 */
-	private record Rehearsal(Method method, Object bean, SpringTransactions transactions) implements MethodInvocation {
-
-		@Override
-		public @Nullable Object proceed() {
-			this.transactions.connection();
-			return null;
-		}
-
-		@Override
-		public Method getMethod() {
-			return this.method;
-		}
-
-		@Override
-		public AccessibleObject getStaticPart() {
-			return this.method;
-		}
-
-		@Override
-		public Object getThis() {
-			return this.bean;
-		}
-
-		@Override
-		public Object[] getArguments() {
-			return new Object[0];
 		}
 	}
 

@@ -15,8 +15,10 @@ import io.github.postrider.Worker;
 import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
 import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.type.filter.AnnotationTypeFilter;
 import org.springframework.expression.EvaluationContext;
 import org.springframework.expression.Expression;
@@ -55,6 +57,7 @@ final class EventClass {
 			throw new IllegalArgumentException(source.getName() + " is no event. Annotate it with @RecordedEvent.");
 		}
 		this.annotation = annotation;
+		requireHiddenSource(source);
 
 		EventType<Object> type = EventType.of(annotation.type(), TypeRef.ofType(source)).version(annotation.version());
 		if (!annotation.description().isEmpty()) {
@@ -82,7 +85,7 @@ final class EventClass {
 			protected boolean isCandidateComponent(AnnotatedBeanDefinition definition) {
 				// An interface or an abstract class can carry the annotation for its
 				// subclasses.
-				return true;
+				return !definition.getMetadata().isAnnotation();
 			}
 		};
 		scanner.setResourceLoader(context);
@@ -99,7 +102,8 @@ final class EventClass {
 	}
 
 	/**
-	 * Declares each type once. Classes may share a type only if their annotations agree.
+	 * Declares the types. If two classes shared one, each listener would get the other's
+	 * events.
 	 */
 	static void declare(Set<Class<?>> classes, Worker.Builder worker) {
 		Map<String, Class<?>> owners = new HashMap<>();
@@ -107,13 +111,11 @@ final class EventClass {
 			EventClass event = of(source);
 			Class<?> owner = owners.putIfAbsent(event.typeName(), source);
 
-			if (owner == null) {
-				worker.type(event.type);
-			}
-			else if (!of(owner).annotation.equals(event.annotation)) {
+			if (owner != null) {
 				throw new SetupException("%s and %s both declare the type %s.".formatted(owner.getName(),
 						source.getName(), event.typeName()), "Give each @RecordedEvent its own type.");
 			}
+			worker.type(event.type);
 		}
 	}
 
@@ -154,6 +156,18 @@ final class EventClass {
 		}
 		catch (ExpressionException ex) {
 			throw new SetupException(problem, advice, ex);
+		}
+	}
+
+	private static void requireHiddenSource(Class<?> source) {
+		String[] ignored = MergedAnnotations.from(source, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+			.get("com.fasterxml.jackson.annotation.JsonIgnoreProperties")
+			.getValue("value", String[].class)
+			.orElse(new String[0]);
+
+		if (ApplicationEvent.class.isAssignableFrom(source) && !List.of(ignored).contains("source")) {
+			throw new SetupException(source.getName() + " would have its publisher in its payload.",
+					"Do not extend ApplicationEvent, or add @JsonIgnoreProperties({ \"source\", \"timestamp\" }).");
 		}
 	}
 

@@ -118,6 +118,8 @@ final class HandlerMethod {
 		ProxyFactory proxy = new ProxyFactory(attempt);
 		proxy.addAdvice((MethodInterceptor) (invocation) -> {
 			String name = invocation.getMethod().getName();
+			Assert.state(!name.equals("fail"), "A @Transactional handler would commit the writes of a failed delivery. "
+					+ "Throw instead of calling fail(), and each delivery runs again alone.");
 			Assert.state(!OUTSIDE_TRANSACTION.contains(name),
 					() -> "A @Transactional handler commits as a whole, so it cannot use " + name
 							+ "(). Remove the annotation, and write in stepInTransaction().");

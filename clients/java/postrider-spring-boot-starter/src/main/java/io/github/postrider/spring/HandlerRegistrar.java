@@ -26,6 +26,8 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.Assert;
 
 /**
@@ -56,6 +58,11 @@ final class HandlerRegistrar {
 	}
 
 	void register(List<BeanMethod> methods, List<String> eventPackages) {
+		this.eventClasses.addAll(EventClass.scan(eventPackages, this.context));
+		if (AutoConfigurationPackages.has(this.context)) {
+			this.eventClasses.addAll(EventClass.scan(AutoConfigurationPackages.get(this.context), this.context));
+		}
+
 		for (BeanMethod source : methods) {
 			PostriderListener listener = AnnotatedElementUtils.findMergedAnnotation(source.method(),
 					PostriderListener.class);
@@ -80,10 +87,6 @@ final class HandlerRegistrar {
 			}
 		}
 
-		this.eventClasses.addAll(EventClass.scan(eventPackages, this.context));
-		if (AutoConfigurationPackages.has(this.context)) {
-			this.eventClasses.addAll(EventClass.scan(AutoConfigurationPackages.get(this.context), this.context));
-		}
 		EventClass.declare(this.eventClasses, this.worker);
 	}
 
@@ -113,13 +116,23 @@ final class HandlerRegistrar {
 		if (listener.types().length > 0) {
 			return Arrays.stream(listener.types()).map(this::resolve).toArray(String[]::new);
 		}
-		if (!EventClass.isMarked(handler.payloadClass())) {
+
+		// A class that only inherits the annotation would also get the events of its
+		// siblings.
+		Class<?> payload = handler.payloadClass();
+		if (!MergedAnnotations.from(payload).isPresent(RecordedEvent.class)) {
 			throw source.refusal("does not say which events it wants.",
-					"Set the listener's types, or take a class that has @RecordedEvent.");
+					"Set the listener's types, or take a class that has its own @RecordedEvent.");
+		}
+		for (Class<?> other : this.eventClasses) {
+			if (!other.equals(payload) && payload.isAssignableFrom(other)) {
+				throw source.refusal("would miss " + other.getName() + ", which has its own type.",
+						"Set the listener's types.");
+			}
 		}
 
-		this.eventClasses.add(handler.payloadClass());
-		return new String[] { EventClass.of(handler.payloadClass()).typeName() };
+		this.eventClasses.add(payload);
+		return new String[] { EventClass.of(payload).typeName() };
 	}
 
 	private void addJob(BeanMethod source, PostriderJob job) {
@@ -129,7 +142,7 @@ final class HandlerRegistrar {
 		this.worker.jobWithOutput(kind, handler::handle);
 
 		String cron = resolve(job.cron());
-		if (!cron.isEmpty()) {
+		if (!cron.isEmpty() && !cron.equals(Scheduled.CRON_DISABLED)) {
 			Periodic periodic = Periodic.of(kind.name(), kind, cron).timeZone(ZoneId.of(resolve(job.zone())));
 			this.worker.periodic(withNumber(periodic, job.version(), Periodic::version));
 		}

@@ -21,6 +21,7 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.context.ApplicationContext;
@@ -34,7 +35,11 @@ import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
@@ -58,7 +63,8 @@ final class InboxMethod {
 	private final TransactionDefinition definition;
 
 	InboxMethod(BeanMethod source, PostriderInbox annotation, ApplicationContext context) {
-		source.invocableOn(context.getBean(source.beanName()));
+		Object bean = context.getBean(source.beanName());
+		source.invocableOn(bean);
 		requireListener(source);
 
 		String consumer = context.getEnvironment().resolveRequiredPlaceholders(annotation.value());
@@ -68,17 +74,42 @@ final class InboxMethod {
 		this.inbox = context.getBean(Postrider.class).inbox(consumer);
 		this.appliesReplays = annotation.replays();
 
-		TransactionAttribute declared = source.declaredTransaction();
+		TransactionAdvice advice = TransactionAdvice.find(source, bean);
 		this.transactions = context.getBean(SpringTransactions.class);
-		this.manager = (declared != null) ? managerOf(source, declared, context) : this.transactions.manager();
-		this.definition = (declared != null) ? declared : TransactionDefinition.withDefaults();
+		this.manager = (advice != null) ? managerOf(source, advice.attribute(), context) : this.transactions.manager();
+		this.definition = (advice != null) ? advice.attribute() : TransactionDefinition.withDefaults();
 
+		rehearse(source, advice);
+		source.adviseInnermost((Advised) bean, this::rollBackAfterFailure);
+	}
+
+	private void rehearse(BeanMethod source, @Nullable TransactionAdvice advice) {
 		try {
-			this.transactions.run(this.manager, this.definition, (connection) -> true);
+			inTransaction((connection) -> {
+				if (advice != null) {
+					advice.rehearse(InboxMethod::requireJoined);
+				}
+			});
 		}
 		catch (Exception ex) {
 			throw source.refusal("cannot use the inbox in its transaction: " + ex.getMessage(),
 					"Give it a transaction that can write to Postrider's data source.");
+		}
+	}
+
+	private static void requireJoined() {
+		TransactionStatus status = TransactionAspectSupport.currentTransactionStatus();
+		Assert.state(status.hasTransaction() && !status.isNewTransaction(), "It has another transaction manager.");
+	}
+
+	// An advice that retries or recovers must not commit the writes of a failed call.
+	private @Nullable Object rollBackAfterFailure(MethodInvocation invocation) throws Throwable {
+		try {
+			return invocation.proceed();
+		}
+		catch (Throwable ex) {
+			new TransactionTemplate(this.manager).executeWithoutResult(TransactionStatus::setRollbackOnly);
+			throw ex;
 		}
 	}
 
@@ -99,8 +130,7 @@ final class InboxMethod {
 		}
 	}
 
-	private static PlatformTransactionManager managerOf(BeanMethod source, TransactionAttribute declared,
-			BeanFactory beans) {
+	private PlatformTransactionManager managerOf(BeanMethod source, TransactionAttribute declared, BeanFactory beans) {
 		source.requireRollbacks(declared);
 		if (!JOINING.contains(declared.getPropagationBehavior())) {
 			throw source.refusal("would leave the transaction of its inbox.",
@@ -110,7 +140,7 @@ final class InboxMethod {
 		String qualifier = declared.getQualifier();
 		return StringUtils.hasText(qualifier)
 				? BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, PlatformTransactionManager.class, qualifier)
-				: beans.getBean(PlatformTransactionManager.class);
+				: this.transactions.manager();
 	}
 
 	void invoke(ProxyMethodInvocation invocation, Object records) throws Exception {

@@ -108,7 +108,7 @@ public final class PostriderAutoConfiguration {
 				.migrate(false)
 				.transactions(transactions)
 				.interceptor(observations);
-			properties.worker().applyTo(worker);
+			properties.worker().applyTo(worker, HikariPools.size(transactions.dataSource()));
 
 			if (context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false)
 					&& Runtime.version().feature() >= 21) {

@@ -23,7 +23,10 @@ public @interface PostriderJob {
 	/** The job kind, such as {@code mail.receipt}. */
 	String value();
 
-	/** A schedule whose every tick enqueues one job, however many instances run. */
+	/**
+	 * A schedule whose every tick enqueues one job, however many instances run. The value
+	 * {@code -} declares none, but does not delete a stored one.
+	 */
 	String cron() default "";
 
 	/** The schedule's time zone. */

@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The settings under {@code postrider}.
  *
  * @param enabled Whether to configure Postrider. If false, nothing is recorded or
- * handled.
+ * handled, and Kafka listeners have no inbox.
  * @param schema Database schema that Postrider is installed in.
  * @param migrations What installs and upgrades the schema.
  * @param program Path of the program, if it is neither on the class path nor on the PATH.
@@ -57,7 +57,8 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 *
 	 * @param autoStartup Whether the worker starts with the context. Declarations are
 	 * stored either way.
-	 * @param concurrency Number of jobs of each queue that run at once.
+	 * @param concurrency Number of jobs of each queue that run at once, by default half
+	 * the connection pool and at most 10.
 	 * @param queues Concurrency of single queues, by name.
 	 * @param onlyQueues Queues to run, by default all.
 	 * @param grace Time that handlers get to finish at shutdown.
@@ -66,13 +67,15 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
 	 * @param sinks Whether to also deliver to brokers and webhook endpoints.
 	 */
-	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @DefaultValue("10") int concurrency,
+	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @Nullable Integer concurrency,
 			@DefaultValue Map<String, Integer> queues, @DefaultValue List<String> onlyQueues,
 			@DefaultValue("20s") Duration grace, @DefaultValue("10m") Duration stuckAfter, @Nullable String name,
 			@DefaultValue("true") boolean relay, @DefaultValue("false") boolean sinks) {
 
-		void applyTo(Worker.Builder worker) {
-			worker.concurrency(this.concurrency).grace(this.grace).stuckAfter(this.stuckAfter);
+		void applyTo(Worker.Builder worker, int poolSize) {
+			// The other half of the pool is left for requests and inner transactions.
+			worker.concurrency((this.concurrency != null) ? this.concurrency : Math.max(1, Math.min(10, poolSize / 2)));
+			worker.grace(this.grace).stuckAfter(this.stuckAfter);
 			worker.relay(this.relay).sinks(this.sinks);
 			this.queues.forEach(worker::queue);
 

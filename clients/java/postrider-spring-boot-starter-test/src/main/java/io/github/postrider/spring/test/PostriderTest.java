@@ -27,7 +27,10 @@ import org.springframework.core.annotation.AliasFor;
 @AutoConfigurePostriderTester
 public @interface PostriderTest {
 
-	/** The components to load, by default all that have a listener or job. */
+	/**
+	 * The components and configuration classes to load, by default all that have a
+	 * listener or job.
+	 */
 	Class<?>[] value() default {};
 
 	/** Further properties, as {@code key=value}. */

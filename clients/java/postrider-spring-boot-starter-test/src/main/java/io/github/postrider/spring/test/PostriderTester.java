@@ -45,9 +45,10 @@ public final class PostriderTester {
 	 * first.
 	 */
 	public <T> List<T> recorded(Class<T> eventClass) {
-		RecordedEvent annotation = AnnotatedElementUtils.findMergedAnnotation(eventClass, RecordedEvent.class);
+		RecordedEvent annotation = AnnotatedElementUtils.getMergedAnnotation(eventClass, RecordedEvent.class);
 		if (annotation == null) {
-			throw new IllegalArgumentException(eventClass.getName() + " has no @RecordedEvent. Use recorded().");
+			throw new IllegalArgumentException(
+					eventClass.getName() + " has no @RecordedEvent of its own. Use recorded().");
 		}
 
 		EventType<T> type = EventType.of(annotation.type(), eventClass);

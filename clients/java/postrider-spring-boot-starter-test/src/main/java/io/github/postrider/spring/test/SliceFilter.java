@@ -1,6 +1,7 @@
 package io.github.postrider.spring.test;
 
 import java.io.IOException;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -11,8 +12,10 @@ import io.github.postrider.spring.PostriderListener;
 import io.github.postrider.spring.WorkerCustomizer;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.context.TypeExcludeFilter;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotatedBeanDefinitionReader;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.core.type.classreading.MetadataReader;
 import org.springframework.core.type.classreading.MetadataReaderFactory;
@@ -44,6 +47,13 @@ final class SliceFilter extends TypeExcludeFilter implements ContextCustomizer {
 	@Override
 	public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
 		context.getBeanFactory().registerSingleton(SliceFilter.class.getName(), this);
+
+		// A named class may lie outside the scanned packages. The scan skips those that
+		// it finds again.
+		AnnotatedBeanDefinitionReader reader = new AnnotatedBeanDefinitionReader((BeanDefinitionRegistry) context);
+		this.components.stream()
+			.filter((type) -> !Modifier.isAbstract(type.getModifiers()))
+			.forEach(reader::registerBean);
 	}
 
 	@Override
