@@ -10,6 +10,8 @@ use super::debezium::Converters;
 
 /// The header in which Debezium's outbox router sends the event's id.
 const ID_HEADER: &str = "id";
+/// The header that marks an event from an adopted table.
+const ADOPTION_HEADER: &str = "outbox-adoption";
 
 /// The form of a sink's records.
 pub(super) enum Layout {
@@ -62,11 +64,15 @@ fn debezium(converters: &Converters, event: &Event) -> Content<'static> {
     let mut headers = OwnedHeaders::new_with_capacity(event.headers.len() + 1);
 
     // An adopted row brings this header along, with an id that need not be a UUID.
-    if !event.headers.contains_key(ID_HEADER) {
+    let has_row_id =
+        [ID_HEADER, ADOPTION_HEADER].iter().all(|name| event.headers.contains_key(*name));
+    if !has_row_id {
         headers = headers.insert(Header { key: ID_HEADER, value: Some(&event.id.to_string()) });
     }
     for (name, value) in &event.headers {
-        headers = headers.insert(Header { key: name, value: Some(value) });
+        // Consumers deduplicate by the id, so no other header may pass for it.
+        let key = if name == ID_HEADER && !has_row_id { "header-id" } else { name };
+        headers = headers.insert(Header { key, value: Some(value) });
     }
 
     let key = converters.key(&event.key).into();

@@ -208,6 +208,12 @@ mod tests {
     }
 
     #[test]
+    fn the_producer_is_idempotent() {
+        let config = config_for("kafka://a").expect("valid");
+        assert_eq!(config.get("enable.idempotence"), Some("true"));
+    }
+
+    #[test]
     fn the_timeout_applies_to_records_requests_and_sockets() {
         for (given, expected) in [("", "10000"), ("30000", "30000")] {
             let settings = Settings::from([("url", "kafka://a"), ("timeout_ms", given)]);

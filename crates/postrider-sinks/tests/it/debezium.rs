@@ -121,12 +121,13 @@ async fn adopted_rows_have_the_router_s_keys_headers_and_values_with_each_conver
 async fn a_recorded_event_has_the_id_header_and_its_key_may_have_another_converter() {
     let topic = Topic::with_partitions(1).await;
     let sink = kafka().open(&with(&topic.plain_settings(), &[("debezium", "plain, json")]));
-    let batch = [outgoing(1, "[1]")];
+    let mut batch = [outgoing(1, "[1]")];
+    batch[0].event.headers = [("id".to_owned(), "7".to_owned())].into();
 
     assert_eq!(deliver(&*sink.unwrap(), &batch).await, ["done"]);
 
     let record = topic.records().await.remove(0);
-    let headers = json!({ "id": batch[0].event.id.to_string(), "traceparent": "00-a-b-01" });
+    let headers = json!({ "id": batch[0].event.id.to_string(), "header-id": "7" });
     assert_eq!(json!(record.headers()), headers);
     assert_eq!(record.key, "customer 7");
     assert_eq!(record.json(), "[1]");

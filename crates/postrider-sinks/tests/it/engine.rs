@@ -12,7 +12,8 @@ use tokio_postgres::Client;
 
 use crate::support::TIMEOUT;
 
-fn eager(name: &str, sink: SinkKind, settings: Settings) -> Subscription {
+/// Describes a subscription to all events, with many quick retries.
+pub(crate) fn eager(name: &str, sink: SinkKind, settings: Settings) -> Subscription {
     let backoff = Backoff::list([Duration::from_millis(100)]).unwrap();
     let policy = Policy { max_attempts: 1000, backoff, ..Policy::default() };
     Subscription::new(name, ["a.b"]).unwrap().policy(policy).sink(sink, settings)

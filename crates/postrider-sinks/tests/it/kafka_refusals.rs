@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use postrider::{OnFailure, Subscription};
 use postrider_core::{Sink, SinkKind};
 use postrider_sinks::{kafka, trial};
 use postrider_testkit::wait_until;
 use serde_json::{Value, json};
 
-use crate::engine::Outbox;
+use crate::engine::{Outbox, eager};
 use crate::kafka_broker::{PASSWORD, Record, Topic};
 use crate::support::{TIMEOUT, answers, keyed, kinds, numbered, outgoing, with};
 
@@ -43,11 +44,19 @@ async fn of_a_refused_batch_only_the_large_records_are_discarded() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_ordered_subscription_keeps_each_key_s_order_through_refused_batches() {
+    assert_order_despite_refusals(|subscription| subscription).await;
+    assert_order_despite_refusals(|subscription| subscription.batch(500)).await;
+}
+
+async fn assert_order_despite_refusals(configure: fn(Subscription) -> Subscription) {
     let topic = Topic::missing();
     // No two records fit together.
     topic.create(1, json!({ "max.message.bytes": "450" })).await;
     let outbox = Outbox::new().await;
-    outbox.subscribe_in_order("out", SinkKind::Kafka, topic.plain_settings()).await;
+    // The client sends few records at a time, so a single one can overtake those that are refused.
+    let settings = with(&topic.plain_settings(), &[("record_bytes_max", "1000")]);
+    let subscription = eager("out", SinkKind::Kafka, settings).in_order(OnFailure::Block);
+    outbox.admin.create_subscription(&configure(subscription)).await.unwrap();
     outbox.record_for_keys(50).await;
 
     let engine = outbox.engine().start().await.unwrap();
