@@ -18,26 +18,16 @@ pub(crate) use requirements::PYTHON;
 use requirements::{REQUIREMENTS, Requirement, Scope, Source};
 
 /// The requirements of other scopes that `cargo xtask package` shares.
-const FOR_PACKAGING: [&str; 7] = [
-    "Python with venv",
-    "Node.js with npm",
-    "Python client tools",
-    "Node client tools",
-    "make",
-    "JDK",
-    "Maven",
-];
+const FOR_PACKAGING: [&str; 5] =
+    ["Python with venv", "Node.js with npm", "Python client tools", "Node client tools", "make"];
 /// The requirements of `cargo xtask test-install`.
-const FOR_INSTALL_TESTS: [&str; 11] = [
+const FOR_INSTALL_TESTS: [&str; 8] = [
     "PostgreSQL",
     "Python with venv",
     "pip",
     "Node.js with npm",
     "Git",
     "OpenSSL",
-    "JDK",
-    "Maven",
-    "Apache Kafka",
     "moto",
     "Flask-CORS",
 ];
@@ -70,6 +60,9 @@ const FOR_COMPARISON: [(&str, &str); 10] = [
 ];
 /// The requirements of fetching jars.
 const FOR_JARS: [&str; 2] = ["JDK", "Maven"];
+/// The parts of `cargo xtask test-install` that start Kafka, and the others that need Java.
+const PARTS_WITH_KAFKA: [&str; 3] = ["sinks", "kafka", "kafka-tls"];
+const PARTS_WITH_JAVA: [&str; 2] = ["binaries", "jar"];
 /// The requirements of `cargo xtask site`.
 const FOR_SITE: [&str; 2] = ["Python with venv", "Zensical"];
 
@@ -90,8 +83,12 @@ pub(crate) enum Purpose<'a> {
     Site,
     /// Building the packages.
     Packaging,
+    /// What only some packages need, given the task's arguments.
+    PackageParts(&'a [String]),
     /// Installing and running the packages.
     InstallTests,
+    /// What only some tests of packages need, given the task's arguments.
+    InstallParts(&'a [String]),
     /// The comparison with other job queues, with these needs of the chosen systems.
     Comparison(&'a [String]),
 }
@@ -106,6 +103,15 @@ impl Purpose<'_> {
             (Self::Packaging, Scope::Packaging) => true,
             (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),
             (Self::InstallTests, _) => FOR_INSTALL_TESTS.contains(&need.name),
+            (Self::PackageParts(arguments), _) => {
+                FOR_JARS.contains(&need.name) && selects(arguments, &["java-client"])
+            }
+            (Self::InstallParts(arguments), _) if selects(arguments, &PARTS_WITH_KAFKA) => {
+                FOR_JARS.contains(&need.name) || need.name == "Apache Kafka"
+            }
+            (Self::InstallParts(arguments), _) => {
+                FOR_JARS.contains(&need.name) && selects(arguments, &PARTS_WITH_JAVA)
+            }
             (Self::Comparison(needs), _) => {
                 needs.iter().any(|name| FOR_COMPARISON.contains(&(name.as_str(), need.name)))
             }
@@ -118,6 +124,22 @@ impl Purpose<'_> {
     fn missing(self) -> Vec<&'static Requirement> {
         REQUIREMENTS.iter().filter(|need| self.needs(need) && !(need.is_installed)()).collect()
     }
+}
+
+/// Returns whether a task's arguments select one of `parts`. Naming no part selects all.
+fn selects(arguments: &[String], parts: &[&str]) -> bool {
+    let mut named = Vec::new();
+    let mut arguments = arguments.iter();
+    while let Some(argument) = arguments.next() {
+        if argument == "--program" {
+            // The option's value is not a part.
+            arguments.next();
+        } else if !argument.starts_with('-') {
+            named.push(argument.as_str());
+        }
+    }
+
+    named.is_empty() || named.iter().any(|name| parts.contains(name))
 }
 
 /// Returns whether Cargo treats a package name as a glob.
@@ -210,6 +232,18 @@ mod tests {
             assert!(needed(Purpose::Comparison(&[need.to_owned()]), name));
             assert!(!needed(Purpose::Comparison(&["pgmq-adapter".to_owned()]), name));
         }
+    }
+
+    #[test]
+    fn only_the_parts_with_java_require_it() {
+        assert!(!needed(Purpose::Packaging, "JDK") && !needed(Purpose::InstallTests, "JDK"));
+        assert!(needed(Purpose::PackageParts(&["--program".into(), "a".into()]), "JDK"));
+        assert!(needed(Purpose::InstallParts(&[]), "Apache Kafka"));
+
+        let jar = ["jar".to_owned()];
+        assert!(!needed(Purpose::PackageParts(&jar), "JDK"));
+        assert!(needed(Purpose::InstallParts(&jar), "JDK"));
+        assert!(!needed(Purpose::InstallParts(&jar), "Apache Kafka"));
     }
 
     #[test]

@@ -1,4 +1,6 @@
 //! Starts Apache Kafka from its jars: one broker for all tests, with a listener for each login.
+//!
+//! Tests depend on its users and settings, so it replaces any broker that the environment names.
 
 use std::process::Stdio;
 use std::time::Duration;
