@@ -6,6 +6,7 @@ The tests run `clients.py PART DIRECTORY`, so they install what a release contai
 import sys
 from pathlib import Path
 
+import maven
 from formats import python_version
 from project import ROOT, VERSION, require, run
 
@@ -28,7 +29,7 @@ def node(directory: Path) -> None:
     check_version(directory / f"postrider-client-{VERSION}.tgz", "clients/node/package.json")
 
 
-BUILDERS = {"python-client": python, "node-client": node}
+BUILDERS = {"python-client": python, "node-client": node, "java-client": maven.libraries}
 
 if __name__ == "__main__":
     BUILDERS[sys.argv[1]](Path(sys.argv[2]).resolve())

@@ -10,6 +10,7 @@ import json
 import re
 from pathlib import Path
 
+import maven
 from archives import File, Files, ar, compress, read, tar_gz, text, under, zip_archive
 from program import glibc_minor
 from project import (
@@ -191,4 +192,8 @@ def npm() -> tuple[str, bytes]:
     return f"{PACKAGE}-{VERSION}-linux-{cpu}.tgz", content
 
 
-BUILDERS = {"tar": tar, "deb": deb, "wheel": wheel, "npm": npm}
+def jar() -> tuple[str, bytes]:
+    return maven.program(read(PROGRAM, 0o755), licenses())
+
+
+BUILDERS = {"tar": tar, "deb": deb, "wheel": wheel, "npm": npm, "jar": jar}

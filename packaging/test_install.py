@@ -24,6 +24,7 @@ BINARIES: Tests = {
     "deb": test_binaries.deb,
     "wheel": test_binaries.wheel,
     "npm": test_binaries.npm,
+    "jar": test_binaries.jar,
 }
 SINKS: Tests = {
     "kafka": test_sinks.kafka,
@@ -33,6 +34,7 @@ SINKS: Tests = {
 SOURCES: Tests = {
     "git": test_sources.git,
     "tutorial": test_sources.tutorial,
+    "java-client": test_sources.java,
     "crates": test_sources.crates,
     "verify": test_sources.verify,
 }

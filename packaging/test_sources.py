@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 from pathlib import Path
 
@@ -91,3 +92,17 @@ def verify(box: Sandbox) -> None:
     target = box.home / "target"
     target.symlink_to(TARGET)
     cargo("package", "--workspace", "--locked", "--allow-dirty", cwd=ROOT, target=target)
+
+
+def java(box: Sandbox) -> None:
+    """Runs the manual's commands that install the Java libraries, which the full tests replace."""
+    checkout = box.home / "postrider"
+    ignore = shutil.ignore_patterns("target")
+    shutil.copytree(ROOT / "clients/java", checkout / "clients/java", ignore=ignore)
+    repository = box.home / "repository"
+
+    for page, artifact in [("tutorial", "client"), ("install", "spring-boot-starter-test")]:
+        [command] = re.findall(r"mvn .* install .*", (ROOT / f"docs/start/{page}.md").read_text())
+        run(*shlex.split(command), f"-Dmaven.repo.local={repository}", cwd=checkout)
+        jar = f"postrider-{artifact}-{VERSION}.jar"
+        require(list(repository.rglob(jar)), f"`{command}` did not install {jar}")

@@ -13,6 +13,7 @@ use crate::setup::{self, PYTHON, Purpose};
 /// If a tool cannot be installed or the script fails.
 pub(crate) async fn build(arguments: &[String]) -> anyhow::Result<()> {
     setup::run(Purpose::Packaging, false).await?;
+    setup::run(Purpose::PackageParts(arguments), false).await?;
     script("packaging/package.py", arguments).await
 }
 
@@ -23,6 +24,7 @@ pub(crate) async fn build(arguments: &[String]) -> anyhow::Result<()> {
 /// If a tool cannot be installed or a test fails.
 pub(crate) async fn test(arguments: &[String]) -> anyhow::Result<()> {
     setup::run(Purpose::InstallTests, false).await?;
+    setup::run(Purpose::InstallParts(arguments), false).await?;
     script("packaging/test_install.py", arguments).await
 }
 
