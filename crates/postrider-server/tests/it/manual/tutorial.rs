@@ -1,6 +1,6 @@
 //! Follows the tutorial in each language, with the files, commands and output of its page.
 //!
-//! Nothing is compiled, which would take minutes: the program under test stands in for the
+//! No Rust is compiled, which would take minutes: the program under test stands in for the
 //! installed one, and this binary for the Rust shop. `cargo xtask test-install` builds both.
 
 mod reader;
@@ -24,6 +24,13 @@ case $1 in
     *) exit 2 ;;
 esac"#;
 
+/// Stands in for Maven. Other tests use the installed library, so its script installs it, once.
+const MAVEN: &str = r#"#!/bin/sh -eu
+case $* in
+    '-q -f ../postrider/clients/java install '*) exec ../postrider/clients/java/install.sh ;;
+    *) PATH=${PATH#*:} exec mvn "$@" ;;
+esac"#;
+
 fn section(title: &str) -> String {
     let page = page("docs/start/tutorial.md");
     page.split("\n## ").find(|text| text.starts_with(title)).unwrap().to_owned()
@@ -40,6 +47,18 @@ async fn shell_with_clients() -> Shell {
         ln -s "$ROOT/clients/python" .
         cp -R "$ROOT"/clients/node/src "$ROOT"/clients/node/*.json node"#;
     shell.ok(copy).await;
+    shell
+}
+
+/// Creates a shell beside the checkout, in which `script` stands in for the program `name`.
+async fn shell_with_stand_in(name: &str, script: &str) -> Shell {
+    let shell = shell();
+    let (_, path) = shell.variables.iter().rfind(|(name, _)| name == "PATH").unwrap();
+    let path = format!("{}:{path}", shell.directory.join("bin").display());
+    let shell = shell.with("PATH", &path).with("SCRIPT", script);
+
+    shell.ok(&format!(r#"mkdir bin; printf %s "$SCRIPT" >bin/{name}; chmod +x bin/{name}"#)).await;
+    shell.ok(r#"ln -s "$ROOT" postrider"#).await;
     shell
 }
 
@@ -73,23 +92,24 @@ async fn the_node_shop_sends_a_webhook() {
     follow("Node", shell_with_clients().await).await;
 }
 
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn the_java_shop_sends_a_webhook() {
+    let shell = shell_with_stand_in("mvn", MAVEN).await;
+    follow("Java", shell.with("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1")).await;
+}
+
 #[test]
 #[ignore = "full tier: starts two PostgreSQL servers"]
 fn the_rust_shop_sends_a_webhook() {
     if std::env::var_os("AS_SHOP").is_some() {
         return shop::run();
     }
-    let shell = shell();
-    let (_, path) = shell.variables.iter().rfind(|(name, _)| name == "PATH").unwrap();
-    let path = format!("{}:{path}", shell.directory.join("bin").display());
-    let shell = shell
-        .with("PATH", &path)
-        .with("SCRIPT", CARGO)
-        .with("CARGO", env!("CARGO"))
-        .with("TESTS", std::env::current_exe().unwrap().to_str().unwrap());
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        shell.ok(r#"mkdir bin; printf %s "$SCRIPT" >bin/cargo; chmod +x bin/cargo"#).await;
-        shell.ok(r#"ln -s "$ROOT" postrider"#).await;
+        let shell = shell_with_stand_in("cargo", CARGO)
+            .await
+            .with("CARGO", env!("CARGO"))
+            .with("TESTS", std::env::current_exe().unwrap().to_str().unwrap());
         follow("Rust", shell).await;
     });
 }
