@@ -62,7 +62,7 @@ const FOR_COMPARISON: [(&str, &str); 10] = [
 const FOR_JARS: [&str; 2] = ["JDK", "Maven"];
 /// The parts of `cargo xtask test-install` that start Kafka, and the others that need Java.
 const PARTS_WITH_KAFKA: [&str; 3] = ["sinks", "kafka", "kafka-tls"];
-const PARTS_WITH_JAVA: [&str; 2] = ["binaries", "jar"];
+const PARTS_WITH_JAVA: [&str; 4] = ["binaries", "jar", "sources", "java-client"];
 /// The requirements of `cargo xtask site`.
 const FOR_SITE: [&str; 2] = ["Python with venv", "Zensical"];
 
