@@ -11,6 +11,7 @@ const DRIVER: &str = "target/compare/release/compare";
 /// The Python peers have an environment of their own, so that they cannot clash with test tools.
 const PEERS_PYTHON: &str = "target/compare/python/bin/python";
 const GO_ADAPTER: &str = "compare/go";
+const JAVA_ADAPTERS: &str = "compare/java";
 
 /// Builds and installs what the chosen systems need, and runs the comparison.
 ///
@@ -39,6 +40,9 @@ async fn needs(arguments: &[String]) -> anyhow::Result<Vec<String>> {
 
     needs.sort();
     needs.dedup();
+    if needs.iter().any(|need| need == "program-with-kafka") {
+        needs.retain(|need| need != "program");
+    }
     Ok(needs)
 }
 
@@ -51,12 +55,18 @@ async fn prepare(needs: &[String]) -> anyhow::Result<()> {
             "python" => install_python_peers().await?,
             "node" => install_node_peers().await?,
             "go" => build_go_adapter().await?,
+            "java" => build_java_adapters("run").await?,
+            // The setup has fetched the broker's jars.
+            "kafka" => {}
             "node-client" => {
                 let build = ["run", "--silent", "--prefix", NODE_CLIENT, "build"];
                 run_command(command("npm", &build)).await?;
             }
-            // The Python and Node packages run the program as their engine.
+            // The client libraries run the program as their engine.
             "program" => run_command(cargo(["build", "--release"])).await?,
+            "program-with-kafka" => {
+                run_command(cargo(["build", "--release", "--features=kafka"])).await?;
+            }
             adapter => adapters.extend(["--bin", adapter]),
         }
     }
@@ -100,8 +110,23 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
     run_command(command(tool("tsc"), &["--project", "compare/node"])).await?;
 
     lint_go_adapter().await?;
+    build_java_adapters("checks").await?;
 
     run_command(project("clippy", &["--all-targets", "--", "--deny", "warnings"])).await
+}
+
+/// Compiles the Java adapters against the checkout's libraries, with a profile of their POM.
+async fn build_java_adapters(profile: &str) -> anyhow::Result<()> {
+    run_command(command("clients/java/install.sh", &[])).await?;
+
+    // Maven would not check classes that are up to date. A first build has none to remove.
+    let _ = std::fs::remove_dir_all(format!("{JAVA_ADAPTERS}/target/classes"));
+
+    let mut maven = command("mvn", &["--batch-mode", "--file", JAVA_ADAPTERS, "compile"]);
+    maven.args(["--no-transfer-progress", "--activate-profiles", profile]);
+    // The options that Error Prone needs are in the library's `.mvn`.
+    maven.env("MAVEN_BASEDIR", std::path::absolute("clients/java")?);
+    run_command(maven).await
 }
 
 /// Checks the Go adapter if a Go that can build it is installed. Debian 12's is too old.

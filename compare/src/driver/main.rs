@@ -3,6 +3,7 @@
 mod adapter;
 mod cost;
 mod drawing;
+mod kafka;
 mod metric;
 mod processor;
 mod proxy;
@@ -24,6 +25,9 @@ use server::Server;
 use systems::{SYSTEMS, Settings, System};
 use workloads::{Size, Workload};
 
+const ALL_WORKLOADS: &str =
+    "write,drain,stream,snapshot,latency,everyday,fanout,steps,children,listener,kafka";
+
 /// Compares Postrider with other PostgreSQL job queues.
 ///
 /// Set POSTRIDER_POSTGRES_BIN to the directory of the PostgreSQL version that you want.
@@ -35,7 +39,9 @@ struct Options {
     systems: Vec<String>,
     /// The workloads to run
     #[arg(long, value_delimiter = ',')]
-    #[arg(default_value = "write,drain,stream,snapshot,latency,everyday,fanout,steps,children")]
+    #[arg(
+        default_value = ALL_WORKLOADS
+    )]
     workloads: Vec<Workload>,
     /// How often to run everything
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
@@ -46,10 +52,10 @@ struct Options {
     #[arg(value_parser = clap::value_parser!(u32).range(1000..=10_000_000))]
     jobs: u32,
     /// The time limit for filling or draining a queue; twice as long beside a snapshot, and ten
-    /// times with steps or children
+    /// times with steps or children. Also the length of each phase of `listener` and `kafka`
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u64).range(1..=3600))]
     seconds: u64,
-    /// The length of each of the three phases of `everyday`. The worker rests for three quarters of
+    /// The length of each of the three phases of `everyday`. The worker rests a quarter longer than
     /// that before the idle phase
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=3600))]
     phase_seconds: u64,

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::systems::Receiver;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Metric {
     WriteRatio,
@@ -20,6 +22,16 @@ pub enum Metric {
     Wal(u32),
     FurtherWal,
     Everyday(Load, Usage),
+    EndToEnd(Receiver, Figure),
+}
+
+/// A result of the workloads `listener` and `kafka`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Figure {
+    SingleRate,
+    BatchRate,
+    P50,
+    P99,
 }
 
 /// A phase of the workload `everyday`.
@@ -44,6 +56,18 @@ pub enum Table {
     Speed,
     Fanout,
     Everyday(Load),
+    EndToEnd(Receiver),
+}
+
+impl Figure {
+    fn title(self) -> &'static str {
+        match self {
+            Self::SingleRate => "single events/s",
+            Self::BatchRate => "events/s in batches",
+            Self::P50 => "p50, ms",
+            Self::P99 => "p99, ms",
+        }
+    }
 }
 
 impl Usage {
@@ -78,11 +102,16 @@ impl Metric {
             Self::Everyday(Load::JobsPerSecond(rate), usage) => {
                 format!("{rate}/s, {}", usage.title("job"))
             }
+            Self::EndToEnd(Receiver::Listener, figure) => format!("listener, {}", figure.title()),
+            Self::EndToEnd(Receiver::Kafka, figure) => format!("Kafka, {}", figure.title()),
         }
     }
 
     pub fn is_latency(self) -> bool {
-        matches!(self, Self::LatencyP50 | Self::LatencyP99)
+        matches!(
+            self,
+            Self::LatencyP50 | Self::LatencyP99 | Self::EndToEnd(_, Figure::P50 | Figure::P99)
+        )
     }
 
     pub fn is_cost(self) -> bool {
@@ -92,7 +121,7 @@ impl Metric {
     /// Whether a value is too small to divide by, such as a cost below one byte or microsecond.
     pub fn is_noise(self, value: f64) -> bool {
         match self {
-            Self::Everyday(..) => value <= 0.0,
+            Self::Everyday(..) | Self::EndToEnd(..) => value <= 0.0,
             _ => self.is_cost() && value < 1.0,
         }
     }
@@ -100,6 +129,7 @@ impl Metric {
     pub fn table(self) -> Table {
         match self {
             Self::Everyday(load, _) => Table::Everyday(load),
+            Self::EndToEnd(receiver, _) => Table::EndToEnd(receiver),
             Self::Deliveries(_) | Self::ServerTime(_) | Self::Wal(_) | Self::FurtherWal => {
                 Table::Fanout
             }

@@ -116,6 +116,7 @@ impl Results {
             _ if matches!(table, Table::Everyday(_)) => {
                 vec![group("best peer with a history", &|peer| peer.keeps_history)]
             }
+            _ if matches!(table, Table::EndToEnd(_)) => Vec::new(),
             Some(name) => {
                 vec![group(&format!("best {name} peer"), &|peer| peer.language() == Some(name))]
             }
@@ -146,13 +147,16 @@ impl Results {
 
 /// Returns whether a table has a row for the ratio of `ours` to this one peer.
 fn has_own_ratio(ours: &System, peer: &System, table: Table) -> bool {
-    let fan_out_alike = ours.fanout == Fanout::Deliveries && peer.fanout == ours.fanout;
+    let fan_out_alike = ours.fanout == Fanout::Deliveries
+        && peer.fanout == ours.fanout
+        && peer.receiver().is_none();
     match table {
         Table::Speed => {
             fan_out_alike || (ours.language().is_none() && SPEED_PEERS.contains(&peer.name))
         }
         Table::Fanout => fan_out_alike,
         Table::Everyday(_) => peer.name == EVERYDAY_PEER,
+        Table::EndToEnd(receiver) => peer.receiver() == Some(receiver),
     }
 }
 

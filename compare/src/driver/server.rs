@@ -8,7 +8,9 @@ use postrider_embedded::{PrivateServer, ServerOptions};
 use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::timeout;
 
-use crate::systems::{Database, Settings, System};
+use crate::adapter;
+use crate::kafka::Kafka;
+use crate::systems::{Database, Receiver, Settings, System};
 
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -18,10 +20,16 @@ const APPLICATION_TABLES: &str = "
       created_at timestamptz not null default now());
     create table bare (payload jsonb not null)";
 
+/// A database with an active replication slot cannot be dropped, even by force.
+const END_REPLICATION: &str =
+    "select pg_terminate_backend(active_pid, 10000) from pg_replication_slots where active";
+
 pub struct Server {
     server: PrivateServer,
     connection: PgConnection,
     templates: Vec<String>,
+    /// Started for the first run that needs it.
+    kafka: Option<Kafka>,
 }
 
 impl Server {
@@ -29,7 +37,7 @@ impl Server {
     pub async fn start() -> Result<Self> {
         let server = PrivateServer::start(ServerOptions::new()).await?;
         let connection = PgConnection::open(&server.url()).await?;
-        Ok(Self { server, connection, templates: Vec::new() })
+        Ok(Self { server, connection, templates: Vec::new(), kafka: None })
     }
 
     pub fn version(&self) -> String {
@@ -69,8 +77,8 @@ impl Server {
         if self.templates.contains(&name) {
             return Ok(name);
         }
-        let database =
-            Database { url: self.replace(&name, "template1").await?, subscribers, settings };
+        let url = self.replace(&name, "template1").await?;
+        let database = Database { url, subscribers, settings, kafka_url: None };
         PgConnection::open(&database.url).await?.run(APPLICATION_TABLES).await?;
         let mut install = system.command(&database)?;
         let status = timeout(INSTALL_TIMEOUT, install.arg("install").status()).await??;
@@ -86,11 +94,18 @@ impl Server {
         subscribers: u32,
         settings: Settings,
     ) -> Result<Database> {
+        adapter::all_ended().await?;
+        self.execute(END_REPLICATION.to_owned()).await?;
+
+        if system.receiver() == Some(Receiver::Kafka) && self.kafka.is_none() {
+            self.kafka = Some(Kafka::start().await.context("cannot start Kafka")?);
+        }
+        let kafka_url = self.kafka.as_ref().map(|kafka| kafka.url.clone());
+
         let template = self.install(system, subscribers, settings).await?;
-        let database =
-            Database { url: self.replace("run", &template).await?, subscribers, settings };
+        let url = self.replace("run", &template).await?;
         self.execute("checkpoint".to_owned()).await?;
-        Ok(database)
+        Ok(Database { url, subscribers, settings, kafka_url })
     }
 
     pub async fn set_autovacuum(&mut self, is_on: bool) -> Result<()> {
@@ -99,6 +114,9 @@ impl Server {
     }
 
     pub async fn stop(self) -> Result<()> {
+        // The results are still worth reporting.
+        adapter::all_ended().await.unwrap_or_else(|error| eprintln!("{error}"));
+
         drop(self.connection);
         Ok(self.server.stop().await?)
     }

@@ -25,6 +25,13 @@ pub enum Fanout {
     Cursors,
 }
 
+/// The end of an event's way, for a system that is not measured as a job queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Receiver {
+    Listener,
+    Kafka,
+}
+
 #[derive(Debug)]
 enum Program {
     /// A package in `rust` or a script, and its arguments.
@@ -33,6 +40,8 @@ enum Program {
     Python(&'static str, &'static [&'static str]),
     /// The program that is built from `go`.
     Go(&'static str),
+    /// A class in `java`, and its arguments.
+    Java(&'static str, &'static [&'static str]),
 }
 
 #[derive(Debug)]
@@ -72,6 +81,8 @@ pub struct Database {
     /// The subscribers that the system itself knows of.
     pub subscribers: u32,
     pub settings: Settings,
+    /// The broker's URL, once a system has needed Kafka.
+    pub kafka_url: Option<String>,
 }
 
 const POSTRIDER_UNFINISHED: &str =
@@ -100,7 +111,7 @@ const PGQ_UNFINISHED: &str = "
       offset 0) events";
 const GRAPHILE_UNFINISHED: &str = "select 1 from graphile_worker._private_jobs";
 
-pub const SYSTEMS: [&System; 22] = [
+pub const SYSTEMS: [&System; 31] = [
     &System {
         name: "postrider-batched",
         role: Role::Postrider,
@@ -155,6 +166,46 @@ pub const SYSTEMS: [&System; 22] = [
         keeps_history: true,
         fanout: Fanout::Jobs,
         program: Program::Node("postrider.mjs", &["http"]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-java",
+        role: Role::Postrider,
+        keeps_history: true,
+        fanout: Fanout::Jobs,
+        program: Program::Java("PostriderJobs", &[]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-spring",
+        role: Role::Postrider,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Java("PostriderSpring", &[]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-spring-tx",
+        role: Role::Postrider,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Java("PostriderSpring", &["transactional"]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-kafka",
+        role: Role::Postrider,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Java("PostriderKafka", &[]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-kafka-ordered",
+        role: Role::Postrider,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Java("PostriderKafka", &["ordered"]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
     &System {
@@ -271,6 +322,38 @@ pub const SYSTEMS: [&System; 22] = [
         unfinished: Some("select 1 from absurd.t_default where state <> 'completed'"),
     },
     &System {
+        name: "db-scheduler",
+        role: Role::Peer,
+        keeps_history: false,
+        fanout: Fanout::Jobs,
+        program: Program::Java("DbScheduler", &[]),
+        unfinished: Some("select 1 from scheduled_tasks"),
+    },
+    &System {
+        name: "jobrunr",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Jobs,
+        program: Program::Java("JobRunrJobs", &[]),
+        unfinished: Some("select 1 from jobrunr_jobs where state <> 'SUCCEEDED'"),
+    },
+    &System {
+        name: "spring-modulith",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Java("SpringModulith", &[]),
+        unfinished: Some("select 1 from event_publication where completion_date is null"),
+    },
+    &System {
+        name: "debezium",
+        role: Role::Peer,
+        keeps_history: false,
+        fanout: Fanout::Deliveries,
+        program: Program::Java("Debezium", &[]),
+        unfinished: None,
+    },
+    &System {
         name: "sql",
         role: Role::Baseline,
         keeps_history: true,
@@ -288,6 +371,15 @@ impl System {
             Program::Node(..) => Some("Node"),
             Program::Python(..) => Some("Python"),
             Program::Go(_) => Some("Go"),
+            Program::Java(..) => Some("Java"),
+        }
+    }
+
+    pub fn receiver(&self) -> Option<Receiver> {
+        match self.program {
+            Program::Java("PostriderSpring" | "SpringModulith", _) => Some(Receiver::Listener),
+            Program::Java("PostriderKafka" | "Debezium", _) => Some(Receiver::Kafka),
+            _ => None,
         }
     }
 
@@ -331,6 +423,10 @@ impl System {
             (Program::Python(..), Role::Postrider) => vec!["python", "program"],
             (Program::Python(..), _) => vec!["python"],
             (Program::Go(_), _) => vec!["go"],
+            (Program::Java("PostriderKafka", _), _) => vec!["java", "kafka", "program-with-kafka"],
+            (Program::Java("Debezium", _), _) => vec!["java", "kafka"],
+            (Program::Java(..), Role::Postrider) => vec!["java", "program"],
+            (Program::Java(..), _) => vec!["java"],
         }
     }
 
@@ -361,11 +457,15 @@ impl System {
                 Command::new(driver.with_file_name(name))
             }
             Program::Node(..) => Command::new("node"),
+            Program::Java(..) => self.java(root)?,
             Program::Python(..) => Command::new(root.join("../target/compare/python/bin/python")),
         };
         match self.program {
             Program::Rust(_, arguments) => command.args(arguments),
             Program::Go(_) => &mut command,
+            Program::Java(class, arguments) => {
+                command.arg(format!("compare.{class}")).args(arguments)
+            }
             Program::Node(file, arguments) => {
                 command.arg(root.join("node").join(file)).args(arguments)
             }
@@ -379,7 +479,22 @@ impl System {
         command.env("PYTHONPATH", package);
         command.env("SUBSCRIBERS", database.subscribers.to_string());
         command.env("SETTINGS", database.settings.name());
+        command.envs(database.kafka_url.iter().map(|url| ("KAFKA_URL", url)));
         command.env("DATABASE_URL", &database.url).kill_on_drop(true);
         Ok(command)
+    }
+
+    /// Returns the command for a JVM. Spring configures whatever it finds, so Postrider and the
+    /// peers have separate class paths.
+    fn java(&self, root: &Path) -> Result<Command> {
+        let built = root.join("java/target");
+        let side = if self.role == Role::Postrider { "postrider" } else { "peers" };
+        let jars = std::fs::read_to_string(built.join(format!("{side}.classpath")))
+            .context("the Java adapters are not built: run `cargo xtask compare`")?;
+
+        let mut java = Command::new("java");
+        java.env("CLASSPATH", format!("{}:{jars}", built.join("classes").display()));
+        java.args(["-XX:+UseParallelGC", "-Xms512m"]);
+        Ok(java)
     }
 }

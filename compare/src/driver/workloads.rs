@@ -1,5 +1,6 @@
 //! The workloads. All timing but that of `write` is done here, so it is the same for every system.
 
+mod end_to_end;
 mod everyday;
 
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ use crate::cost::{Cost, Totals};
 use crate::metric::{Metric, Sample};
 use crate::results::quantile;
 use crate::server::Server;
-use crate::systems::{Database, Fanout, Role, Settings, System};
+use crate::systems::{Database, Fanout, Receiver, Role, Settings, System};
 
 const BATCH: u32 = 1000;
 const WRITERS: u32 = 16;
@@ -57,6 +58,10 @@ pub enum Workload {
     Steps,
     /// A drain of parents that each start ten children and read their outputs
     Children,
+    /// Events from commit to a listener in the same Spring application
+    Listener,
+    /// Events from commit to a Kafka consumer
+    Kafka,
 }
 
 /// Filling or draining ends after this many jobs or this much time.
@@ -94,6 +99,9 @@ impl Workload {
         match self {
             Self::Steps => system.stored_steps().is_some(),
             Self::Children => system.completed_of_kind().is_some(),
+            Self::Listener => system.receiver() == Some(Receiver::Listener),
+            Self::Kafka => system.receiver() == Some(Receiver::Kafka),
+            _ if system.receiver().is_some() => false,
             _ => system.stored_steps().is_none() || system.role == Role::Postrider,
         }
     }
@@ -122,6 +130,8 @@ impl Workload {
             Self::Children => {
                 run.children(Size { jobs: size.jobs / 10 / CHILDREN, time: 10 * size.time }).await
             }
+            Self::Listener => end_to_end::measure(run, Receiver::Listener, size).await,
+            Self::Kafka => end_to_end::measure(run, Receiver::Kafka, size).await,
             Self::Fanout => {
                 let one = run.fan_out(size).await?;
                 let many = Run::start(system, server, MANY_SUBSCRIBERS, settings).await?;
@@ -276,9 +286,7 @@ impl<'a> Run<'a> {
             Ok(())
         };
         tokio::try_join!(send, receive)?;
-        let samples: Vec<f64> = (committed.iter().zip(handled).skip(LATENCY_WARM_UP))
-            .map(|(committed, handled)| (handled - *committed).as_secs_f64() * 1000.0)
-            .collect();
+        let samples = latencies(&committed, &handled);
         let sample = |metric: Metric, share| metric.sample(quantile(&samples, share));
         Ok(vec![sample(Metric::LatencyP50, 0.5), sample(Metric::LatencyP99, 0.99)])
     }
@@ -387,6 +395,12 @@ fn fanout_samples(one: Delivered, many: Delivered) -> Vec<Sample> {
         samples.push(Metric::FurtherWal.sample(further.max(0.0)));
     }
     samples
+}
+
+/// Returns the milliseconds from each commit to its handler, without those of the warm-up.
+fn latencies(committed: &[Instant], handled: &[Instant]) -> Vec<f64> {
+    let pairs = committed.iter().zip(handled).skip(LATENCY_WARM_UP);
+    pairs.map(|(committed, handled)| (*handled - *committed).as_secs_f64() * 1000.0).collect()
 }
 
 /// Follows a worker until it has handled `jobs`, or until the deadline.

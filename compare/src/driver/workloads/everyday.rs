@@ -14,8 +14,10 @@ use crate::proxy::Proxy;
 const JOBS_PER_SECOND: [u32; 2] = [20, 200];
 /// Lets a worker open its connections and plan its statements before a phase.
 const WARM_UP: Duration = Duration::from_secs(2);
-/// The pause between the last job and the idle phase, as a share of a phase.
-const REST: f64 = 0.75;
+/// The pause between the last job and the idle phase, as a multiple of a phase. By default it
+/// outlasts the 20 seconds within which pools close their spare connections. Those would count as
+/// idle connections, and the end of their processes would blur the processor time.
+const REST: f64 = 1.25;
 const FIRST_JOB_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a worker may take after the last job was sent. PgQ's ticks alone can take four seconds.
 const MAX_LAG: Duration = Duration::from_secs(5);
