@@ -17,21 +17,23 @@ mkdir -p target
 exec 9>target/lock
 python3 -c 'import fcntl; fcntl.flock(9, fcntl.LOCK_EX)'
 
+sources=$(find . -name target -prune -o -type f ! -name '*.md' -exec cksum {} + | LC_ALL=C sort | cksum)
+
 # The installed jars count too, because another checkout may have replaced them.
 fingerprint() {
-    {
-        find . -name target -prune -o -type f ! -name '*.md' -exec cksum {} +
-        cksum ~/.m2/repository/io/github/postrider/postrider-{client,spring*}/*/*.jar 2>/dev/null || true
-    } | LC_ALL=C sort | cksum
+    echo "$sources"
+    cksum ~/.m2/repository/io/github/postrider/postrider-{client,spring*}/*/*.jar 2>/dev/null || true
 }
 
 if [[ -f $stamp && $(<"$stamp") == "$(fingerprint)" ]]; then
     exit 0
 fi
+rm -f target/installed target/checked
 
 # The checks run in the compiler, which would skip the classes that it has built without them.
-rm -f target/installed target/checked
-find . -type d -path '*/target/*classes' -prune -exec rm -r {} +
+if [[ $profile ]]; then
+    find . -type d -path '*/target/*classes' -prune -exec rm -r {} +
+fi
 
 if ! mvn --batch-mode --no-transfer-progress $profile -DskipTests install >target/build.log 2>&1; then
     cat target/build.log >&2

@@ -12,6 +12,7 @@
 	<description>Records events and enqueues jobs in a JDBC transaction, and handles them in a worker</description>
 
 	<properties>
+		<failIfNoTests>true</failIfNoTests>
 		<!-- The tests log hundreds of intended failures. -->
 		<maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
 	</properties>

@@ -101,6 +101,9 @@ final class Call {
 		}
 
 		Throwable hidden = lease.flow.hiddenError();
+		if (hidden == null && error == null) {
+			hidden = lease.flow.lateFailure();
+		}
 		if (hidden != null) {
 			error = Failures.unwrap(hidden);
 		}
@@ -108,7 +111,7 @@ final class Call {
 		if (error == null && output == null && !(attempt instanceof RunningBatch)) {
 			// The usual answer is built without a map.
 			return "{\"type\":\"done\",\"id\":" + lease.id
-					+ (lease.flow.isCompleted() ? ",\"in_transaction\":true}" : "}");
+					+ (lease.completesItself ? ",\"in_transaction\":true}" : "}");
 		}
 
 		JsonObject answer = (error != null) ? unfinished(toString(), error, Failures.BYTES_MAX)
@@ -131,7 +134,7 @@ final class Call {
 	}
 
 	private String addressed(JsonObject answer) {
-		return answer.with("id", lease.id).with("in_transaction", lease.flow.isCompleted()).toString();
+		return answer.with("id", lease.id).with("in_transaction", lease.completesItself).toString();
 	}
 
 	private static List<JsonObject> exceptions(RunningBatch<?> batch) {

@@ -121,6 +121,10 @@ final class Dispatcher {
 					call + " still runs, and may start elsewhere; end this process"));
 	}
 
+	boolean isCalledByHandler() {
+		return running.values().stream().anyMatch((call) -> call.lease.flow.usesThisThread());
+	}
+
 	int running() {
 		return running.size();
 	}

@@ -33,6 +33,8 @@ final class Flow {
 
 	private @Nullable PostriderException mistake;
 
+	private @Nullable Throwable lateFailure;
+
 	private boolean hasEnded;
 
 	private boolean isCompleted;
@@ -112,9 +114,13 @@ final class Flow {
 
 	/** Keeps the error of a step that has outlasted its handler. */
 	synchronized void noteFailure(Throwable error) {
-		if (hasEnded && undone == null) {
-			undone = error;
+		if (hasEnded && lateFailure == null) {
+			lateFailure = error;
 		}
+	}
+
+	synchronized @Nullable Throwable lateFailure() {
+		return lateFailure;
 	}
 
 	synchronized void endStep(String name) {
@@ -141,8 +147,9 @@ final class Flow {
 	/** Refuses to complete a job whose work is not done. */
 	synchronized void checkMayComplete() {
 		checkRunGoesOn();
-		if (undone != null) {
-			throw new Interrupted("a step was stopped, so the job's work is not done", undone);
+		Throwable stopped = (undone != null) ? undone : lateFailure;
+		if (stopped != null) {
+			throw new Interrupted("a step was stopped, so the job's work is not done", stopped);
 		}
 		if (!steps.isEmpty()) {
 			throw refuse(steps.keySet().iterator().next(), "is still running; complete the job after its steps");
@@ -151,10 +158,6 @@ final class Flow {
 
 	synchronized void noteCompleted() {
 		isCompleted = true;
-	}
-
-	synchronized boolean isCompleted() {
-		return isCompleted;
 	}
 
 	/** The engine would wait for the handler's transaction, and that for the engine. */
@@ -197,6 +200,10 @@ final class Flow {
 		if (mistake != null) {
 			throw mistake;
 		}
+	}
+
+	synchronized boolean usesThisThread() {
+		return isOnHandlerThread() || isInsideStep();
 	}
 
 	private boolean isOnHandlerThread() {

@@ -24,6 +24,9 @@ public final class Jackson2Codec implements JsonCodec {
 	/** Uses the modules on the class path, and ignores unknown properties. */
 	public Jackson2Codec() {
 		this(new ObjectMapper().findAndRegisterModules()
+			.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+			.disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+			.enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
 			.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
 			.disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS));
 	}

@@ -8,6 +8,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -22,7 +23,12 @@ public final class Jackson3Codec implements JsonCodec {
 
 	/** Uses the modules on the class path, and ignores unknown properties. */
 	public Jackson3Codec() {
-		this(JsonMapper.builder().findAndAddModules().build());
+		this(JsonMapper.builder()
+			.findAndAddModules()
+			.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+			.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+			.enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+			.build());
 	}
 
 	/** Uses the application's mapper, without changing it. */

@@ -34,6 +34,9 @@ final class Lease {
 	/** Whether this last attempt earns the job more if it has stored a step. */
 	volatile boolean canRenew;
 
+	/** Whether the handler has tried to complete the job. Then only a commit does. */
+	volatile boolean completesItself;
+
 	/**
 	 * The error of a step with attempts of its own that ends this run, but not the job.
 	 */
@@ -73,6 +76,7 @@ final class Lease {
 
 	private void completeBy(Connection connection, String statement, @Nullable String... parameters)
 			throws SQLException {
+		completesItself = true;
 		Sql.requireTransaction(connection, "the completion");
 		flow.checkMayComplete();
 		sql.query(connection, statement, parameters);
@@ -100,9 +104,13 @@ final class Lease {
 		}
 	}
 
-	String writeResult(String step, @Nullable Object result) {
+	String writeResult(String step, @Nullable Object result, TypeRef<?> type) {
 		try {
-			return values.write("result", result);
+			String json = values.write("result", result);
+			if (!json.equals("null")) {
+				values.checkReadable("result", result, json, type);
+			}
+			return json;
 		}
 		catch (PostriderException error) {
 			throw new UnstorableException(step, error);

@@ -50,8 +50,11 @@ public final class Program {
 
 	/** Returns the engine's database as a URL for JDBC, with the user and password. */
 	public String jdbcUrl() {
-		String inherited = System.getenv().getOrDefault("DATABASE_URL", "");
-		return Urls.forJdbc(environment.getOrDefault("DATABASE_URL", inherited));
+		return Urls.forJdbc(url());
+	}
+
+	private String url() {
+		return environment.getOrDefault("DATABASE_URL", System.getenv().getOrDefault("DATABASE_URL", ""));
 	}
 
 	public Program path(Path executable) {
@@ -96,10 +99,11 @@ public final class Program {
 	private Process start(List<String> arguments, ProcessBuilder.Redirect log) {
 		ProcessBuilder builder = new ProcessBuilder(locate()).redirectError(log);
 		builder.command().addAll(arguments);
-		if (environment.getOrDefault("DATABASE_URL", "").startsWith("jdbc:")) {
+		if (url().startsWith("jdbc:")) {
 			builder.environment().keySet().removeAll(LIBPQ_TARGET);
 		}
 		builder.environment().putAll(environment);
+		builder.environment().computeIfPresent("DATABASE_URL", (name, url) -> Urls.forProgram(url));
 
 		try {
 			return builder.start();

@@ -38,6 +38,7 @@ abstract class RunningAttempt implements Attempt {
 
 	@Override
 	public void completeInTransaction(Handler<Connection> work) throws Exception {
+		lease.completesItself = true;
 		lease.transactions().run((connection) -> {
 			work.handle(connection);
 			complete(connection);

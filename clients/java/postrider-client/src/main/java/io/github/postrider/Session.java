@@ -141,12 +141,24 @@ final class Session {
 	/** Stops, and kills an engine that has not ended in time. */
 	void close(Duration patience) {
 		stop();
+		if (dispatcher.isCalledByHandler()) {
+			return;
+		}
+
+		// An earlier interruption is often the reason to close, and must not cut the
+		// drain.
+		boolean wasInterrupted = Thread.interrupted();
 		try {
 			if (!ended.await(patience.toMillis(), TimeUnit.MILLISECONDS)) {
 				process.toHandle().destroyForcibly();
+				ended.await(2 * CLEANUP.toMillis(), TimeUnit.MILLISECONDS);
 			}
 		}
 		catch (InterruptedException error) {
+			wasInterrupted = true;
+		}
+
+		if (wasInterrupted) {
 			Thread.currentThread().interrupt();
 		}
 	}

@@ -107,7 +107,7 @@ final class StepRunner<T extends @Nullable Object> {
 	}
 
 	private String saveByEngine(Callable<T> work) throws Exception {
-		String json = lease.writeResult(step.name, work.call());
+		String json = lease.writeResult(step.name, work.call(), step.result);
 		isWorkDone = true;
 
 		lease.channel.ask(Channel.request("save", step.name).withJson("output", json));
@@ -117,7 +117,7 @@ final class StepRunner<T extends @Nullable Object> {
 	private String save(Connection connection, Callable<T> work) throws Exception {
 		String transactionId = lease.transactionId(connection);
 		long began = System.nanoTime();
-		String json = lease.writeResult(step.name, work.call());
+		String json = lease.writeResult(step.name, work.call(), step.result);
 
 		lease.saveStep(connection, transactionId, step.name, json, Duration.ofNanos(System.nanoTime() - began));
 		isWorkDone = true;

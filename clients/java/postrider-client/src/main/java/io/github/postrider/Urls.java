@@ -3,6 +3,7 @@ package io.github.postrider;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -13,8 +14,12 @@ final class Urls {
 
 	private static final String JDBC = "jdbc:postgresql:";
 
-	private static final Pattern PARTS = Pattern
-		.compile("[\\w+]+://(?:(?<user>[^:@/?]*)(?::(?<password>[^@?]*))?@)?(?<rest>.*)");
+	private static final Pattern PARTS = Pattern.compile("[\\w+]+://(?:(?<user>[^:@/?]*)(?::(?<password>[^@?]*))?@)?"
+			+ "(?<hosts>(?:(?:[\\w.-]++|\\[[\\w:.]+])(?::\\d+)?,?)+)(?:/(?<database>[^@?/]*))?(?<query>\\?[^@]*)?");
+
+	/** JDBC would ignore these parameters, or quote the URL for its malformed escape. */
+	private static final Pattern UNCONVERTIBLE = Pattern
+		.compile("[?&](host|hostaddr|port|dbname|service)=|%(?!\\p{XDigit}{2})");
 
 	private Urls() {
 	}
@@ -51,11 +56,13 @@ final class Urls {
 		}
 
 		Matcher parts = PARTS.matcher(url);
-		if (!parts.matches()) {
-			throw PostriderException.invalid("DATABASE_URL", "must be a URL, such as postgres://user@host/database");
+		if (!parts.matches() || UNCONVERTIBLE.matcher(url).find()) {
+			throw PostriderException.invalid("DATABASE_URL", "must look like postgres://user:password@host/database "
+					+ "for JDBC; in a value, write @ as %40, ? as %3F and % as %25");
 		}
 
-		String jdbc = JDBC + "//" + parts.group("rest");
+		String jdbc = JDBC + "//" + parts.group("hosts") + "/" + Objects.toString(parts.group("database"), "")
+				+ Objects.toString(parts.group("query"), "");
 		for (String name : List.of("user", "password")) {
 			String value = parts.group(name);
 			if (value != null) {

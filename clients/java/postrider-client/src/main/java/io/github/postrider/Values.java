@@ -45,8 +45,14 @@ final class Values {
 	/** Refuses a payload that no handler could read, while its sender can still act. */
 	String writePayload(String place, @Nullable Object value, TypeRef<?> type) {
 		String json = (value != null) ? writeJsonb(place, value) : "{}";
+		checkReadable(place, value, json, type);
+		return json;
+	}
+
+	/** Refuses a value that cannot be read back from its JSON as this type. */
+	void checkReadable(String place, @Nullable Object value, String json, TypeRef<?> type) {
 		if (Object.class.equals(type.type())) {
-			return json;
+			return;
 		}
 
 		Object arrived = readPayload(place, json, type);
@@ -54,7 +60,6 @@ final class Values {
 			throw PostriderException.invalid(place, "a " + value.getClass().getName() + " would arrive as a "
 					+ arrived.getClass().getName() + "; send that class, or let the mapper write the subtype");
 		}
-		return json;
 	}
 
 	/** The classes of the platform, such as its maps, may stand in for each other. */

@@ -42,16 +42,16 @@ final class Waits {
 		}
 
 		JsonFields reply = ask("until", name, wait.fields);
-		String json = Channel.mustRun(reply) ? check(name, check) : reply.json("output");
+		String json = Channel.mustRun(reply) ? check(name, result, check) : reply.json("output");
 		return lease.readResult(name, json, result);
 	}
 
-	private String check(String name, Callable<?> check) throws Exception {
+	private String check(String name, TypeRef<?> result, Callable<?> check) throws Exception {
 		lease.flow.beginStep(name, null);
 		try {
 			Object value = check.call();
 			if (value != null && !value.equals(false)) {
-				String json = lease.writeResult(name, value);
+				String json = lease.writeResult(name, value, result);
 				lease.channel.ask(Channel.request("save", name).withJson("output", json));
 				return json;
 			}

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class Worker implements AutoCloseable {
 
 	/** What the engine gets after the grace, to give back its jobs. */
-	private static final Duration EXIT_WITHIN = Duration.ofSeconds(30);
+	private static final Duration EXIT_WITHIN = Duration.ofSeconds(20);
 
 	private final Session session;
 
@@ -66,7 +66,10 @@ public final class Worker implements AutoCloseable {
 		session.await();
 	}
 
-	/** Stops gracefully, and waits for at most the grace and 30 seconds. */
+	/**
+	 * Stops gracefully, and waits for at most the grace and 30 seconds. In a handler, it
+	 * does not wait.
+	 */
 	@Override
 	public void close() {
 		session.close(grace.plus(EXIT_WITHIN));

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class ProgramTest {
 
@@ -36,8 +37,16 @@ class ProgramTest {
 
 	@Test
 	void theLoginOfAUrlBecomesParametersForJdbc() {
+		assertThat(Urls.forJdbc("postgres://ada@[::1]:1,b")).isEqualTo("jdbc:postgresql://[::1]:1,b/?user=ada");
 		assertThat(Urls.forJdbc("postgres://ada:a+&%40@db:1/shop?sslmode=require"))
 			.isEqualTo("jdbc:postgresql://db:1/shop?sslmode=require&user=ada&password=a%2B%26%40");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "a@hunter@db/shop", "hunter?@db/shop", "hunter%@db/shop", "hunter@db/shop?host=/run", "hunter@/shop" })
+	void aUrlThatJdbcWouldMisreadIsRefusedWithoutBeingQuoted(String rest) {
+		assertThatThrownBy(() -> Urls.forJdbc("postgres://ada:" + rest)).isInstanceOf(PostriderException.class)
+			.hasMessageNotContaining("hunter");
 	}
 
 	@Test

@@ -9,6 +9,8 @@ import java.util.stream.IntStream;
 
 import io.github.postrider.PostriderException.Kind;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -42,6 +44,26 @@ class StepsTest extends DatabaseTest {
 
 		assertThat(status.state()).isEqualTo(JobState.COMPLETED);
 		assertThat(written()).containsExactly("closed", "refunded");
+	}
+
+	@Test
+	void aCaughtFailureOfTheCompletingTransactionDoesNotCompleteTheJob() throws Exception {
+		JobStatus status = run((job) -> {
+			assertThatThrownBy(() -> job.completeInTransaction((connection) -> write(connection, "\0")));
+			return null;
+		});
+		assertThat(status.state()).isEqualTo(JobState.DISCARDED);
+	}
+
+	@Test
+	void aResultThatCannotBeReadBackIsNotCommitted() throws Exception {
+		JobStatus status = run((job) -> job.stepInTransaction(Step.of("draw", ValuesTest.Shape.class), (connection) -> {
+			write(connection, "drawn");
+			return new ValuesTest.Square();
+		}));
+
+		assertThat(status.error()).contains("draw", "cannot be read");
+		assertThat(written()).isEmpty();
 	}
 
 	@Test
@@ -81,8 +103,9 @@ class StepsTest extends DatabaseTest {
 		assertThat(written()).isEmpty();
 	}
 
-	@Test
-	void theAnswerWaitsForAStepThatOutlastsItsHandler() throws Exception {
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void aStepThatOutlastsItsHandlerFailsOnlyAnAttemptThatSucceeded(boolean handlerFails) throws Exception {
 		ExecutorService other = Executors.newSingleThreadExecutor();
 		JobStatus status = run((job) -> {
 			CountDownLatch hasBegun = new CountDownLatch(1);
@@ -92,11 +115,14 @@ class StepsTest extends DatabaseTest {
 				throw new IOException("nobody waited");
 			}));
 			hasBegun.await();
+			if (handlerFails) {
+				throw new DiscardException("its own");
+			}
 			return null;
 		});
 
 		other.shutdown();
-		assertThat(status.error()).contains("nobody waited");
+		assertThat(status.error()).contains(handlerFails ? "its own" : "nobody waited");
 	}
 
 	@Test

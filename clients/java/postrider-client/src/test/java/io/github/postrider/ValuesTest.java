@@ -2,6 +2,7 @@ package io.github.postrider;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,6 +23,7 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** A value arrives as it was sent, or is refused when it is sent. */
 class ValuesTest extends DatabaseTest {
@@ -95,6 +97,18 @@ class ValuesTest extends DatabaseTest {
 		assertRefused(Kind.INVALID, "would arrive as",
 				() -> client.enqueue(db, JobKind.of("shape", Square.class).job(new Cube())));
 		assertThat(testing.enqueued(db)).isEmpty();
+	}
+
+	@Test
+	void theDefaultMappersNeitherRoundNorInventNumbersAndKeepOffsets() {
+		for (JsonCodec codec : List.of(new Jackson2Codec(), new Jackson3Codec())) {
+			assertThatThrownBy(() -> codec.read("{\"side\": 12.99}", Square.class)).hasMessageContaining("side");
+			assertThatThrownBy(() -> codec.read("{\"side\": null}", Square.class)).hasMessageContaining("side");
+		}
+
+		Jackson3Codec codec = new Jackson3Codec();
+		OffsetDateTime time = OffsetDateTime.parse("2027-01-01T00:30:00.000000001+05:45");
+		assertThat(codec.read(codec.write(time), OffsetDateTime.class)).isEqualTo(time);
 	}
 
 	@Test

@@ -107,6 +107,30 @@ class WorkerTest extends DatabaseTest {
 	}
 
 	@Test
+	void closingWaitsOnAnInterruptedThreadButNotInAHandler() throws Exception {
+		CompletableFuture<Worker> running = new CompletableFuture<>();
+		running.complete(worker.grace(HOUR).job(KIND, (job) -> {
+			running.get().close();
+			hasBegun.countDown();
+		}).start());
+		postrider.enqueue(db, KIND.job("a"));
+		hasBegun.await();
+
+		Thread.currentThread().interrupt();
+		running.join().close();
+		assertThat(Thread.interrupted()).isTrue();
+		assertThat(running.join().state()).isEqualTo(Worker.State.STOPPED);
+	}
+
+	@Test
+	void aTestDatabaseCanBeLentByAJdbcUrl() {
+		try (TestDatabase lent = TestDatabase.create(postrider)) {
+			String shared = dataSource.getDatabaseName();
+			assertThat(lent.jdbcUrl()).contains("/postrider_test_").doesNotContain(shared);
+		}
+	}
+
+	@Test
 	void aFailedStartSaysWhy() {
 		Postrider missing = Postrider.builder().program(PROGRAM.path(Path.of("no-such-program"))).build();
 		assertRefused(Kind.ENGINE, "POSTRIDER_PROGRAM", missing.worker()::start);
