@@ -25,8 +25,13 @@ const CONFORMANCE: &str = "clients/conformance";
 /// The error of the first check that fails.
 pub(crate) async fn lint() -> anyhow::Result<()> {
     // Each type checker uses one core.
-    let (python, node) = tokio::join!(lint_python(), lint_node());
-    python.and(node)
+    let (python, node, java) = tokio::join!(lint_python(), lint_node(), lint_java());
+    python.and(node).and(java)
+}
+
+/// The checks run in the compiler, so they leave the build that the tests use.
+async fn lint_java() -> anyhow::Result<()> {
+    run_command(command("bash", &["clients/java/install.sh", "--checks"])).await
 }
 
 async fn lint_node() -> anyhow::Result<()> {

@@ -5,12 +5,15 @@ mod conformance;
 mod erasure;
 mod fleet;
 mod import;
+mod java_library;
 mod kubernetes;
 mod languages;
 mod old_outboxes;
 mod old_queues;
 mod operations;
 mod readme;
+#[cfg(feature = "kafka")]
+mod spring_kafka;
 mod tutorial;
 
 use std::os::unix::fs::symlink;

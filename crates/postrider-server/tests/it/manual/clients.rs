@@ -11,7 +11,7 @@ const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
 const PYTHON_WORKER: &str =
     "test_interruptions.py test_neighbours.py test_stopping.py test_processes.py";
 
-fn developer_shell(program: &Program) -> Shell {
+pub(super) fn developer_shell(program: &Program) -> Shell {
     let shell = Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT);
     if postrider_testkit::by_tier(false, true) {
         shell.with("POSTRIDER_TEST_LONG", "yes")
@@ -20,7 +20,7 @@ fn developer_shell(program: &Program) -> Shell {
     }
 }
 
-async fn passes(suite: &str) {
+pub(super) async fn passes(suite: &str) {
     let program = Program::empty().await;
     let ended = developer_shell(&program).run(suite).await;
     assert_eq!(ended.code, 0, "{}\n{}", ended.out, ended.err);

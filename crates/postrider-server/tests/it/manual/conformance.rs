@@ -1,6 +1,6 @@
 //! Each language's client passes the table of scenarios in `clients/conformance`.
 
-use super::{ROOT, Shell};
+use super::{ROOT, Shell, java_library};
 use crate::program::Program;
 
 #[expect(dead_code, reason = "a program has a `main`, which a test does not call")]
@@ -45,6 +45,13 @@ async fn the_node_package_keeps_every_rule() {
         cp {TABLE}/workers/worker.mjs ."#
     );
     passes("node", &prepare, "node worker.mjs").await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn the_java_library_keeps_every_rule() {
+    let worker = format!("{} io.github.postrider.ConformanceWorker", java_library::JAVA);
+    passes("java", java_library::PREPARE, &worker).await;
 }
 
 /// The worker is this test, in another process. So no example has to be built first.
