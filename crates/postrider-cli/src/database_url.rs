@@ -26,7 +26,7 @@ impl DatabaseUrl {
     /// Returns the URL of another database on the same server. `name` must need no escapes.
     pub(crate) fn with_database(&self, name: &str) -> Self {
         let text = match self.text.split_once("://") {
-            Some((scheme @ ("postgres" | "postgresql"), rest)) => {
+            Some((scheme, rest)) if !scheme.contains('=') => {
                 // As in libpq, a password may contain a question mark.
                 let host_at = rest.split('/').next().and_then(|part| part.rfind('@')).unwrap_or(0);
                 let path_at =
@@ -83,6 +83,9 @@ mod tests {
             ("postgres://u:p?w@h:1/shop?sslmode=require", "postgres://u:p?w@h:1/t?sslmode=require"),
             ("postgresql://h", "postgresql://h/t"),
             ("postgres://?host=/run&dbname=shop", "postgres:///t?host=/run"),
+            ("jdbc:postgresql://h/shop?user=u", "jdbc:postgresql://h/t?user=u"),
+            ("postgresql+psycopg://h/shop", "postgresql+psycopg://h/t"),
+            ("password=a://b", "password=a://b dbname=t"),
             ("host=h dbname=shop", "host=h dbname=shop dbname=t"),
             ("", "postgresql:///t"),
         ] {

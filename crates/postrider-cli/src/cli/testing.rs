@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use postrider::fields::parse_duration;
 use postrider::testing::Testing;
-use postrider::{Uuid, migrate};
+use postrider::{Database, Error, Uuid, migrate};
+use tokio_postgres::Client;
 
 use super::context::Context;
 use super::failure::Failure;
@@ -64,14 +65,13 @@ async fn lend_database(context: &Context) -> Result<(), Failure> {
     let mut signals = Signals::new();
     let server = context.database()?;
     let name = format!("postrider_test_{}", Uuid::new_v4().simple());
-    let execute = async |sql: String| {
-        Ok::<_, postrider::Error>(server.connect().await?.batch_execute(&sql).await?)
-    };
+    let execute =
+        async |sql: String| Ok::<_, Error>(server.connect().await?.batch_execute(&sql).await?);
     execute(format!("create database {name}")).await?;
 
     let lent = async {
         let url = context.url().with_database(&name);
-        migrate::apply(&mut url.database()?.connect().await?, &context.schema).await?;
+        migrate::apply(&mut connect_to(&url.database()?, &name).await?, &context.schema).await?;
         context.output.print(&serde_json::json!({ "url": *url }), |_| url.to_string())?;
         let _ = tokio::io::copy(&mut tokio::io::stdin(), &mut tokio::io::sink()).await;
         Ok(())
@@ -84,4 +84,17 @@ async fn lend_database(context: &Context) -> Result<(), Failure> {
 
     execute(format!("drop database {name} with (force)")).await?;
     ended
+}
+
+/// Connects, and makes sure that a parameter or a proxy has not led to the user's own database.
+async fn connect_to(database: &Database, name: &str) -> Result<Client, Failure> {
+    let client = database.connect().await?;
+    // tidy: sql — needs no schema.
+    let rows = client.query_typed("select current_database()", &[]).await.map_err(Error::from)?;
+    if rows.iter().any(|row| row.get::<_, &str>(0) == name) {
+        return Ok(client);
+    }
+
+    Err(Failure::usage("the URL does not lead to the new test database")
+        .hint("connect directly, and name the database only in the URL's path"))
 }
