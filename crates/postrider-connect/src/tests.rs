@@ -71,6 +71,8 @@ fn pasted_urls_and_those_of_other_drivers_are_accepted() {
         ("jdbc:postgresql://h?ssl=true&password=a+b", "host=h|password=a b|sslmode=verify-full"),
         ("jdbc:postgresql://h?ssl=true&sslMode=REQUIRE", "host=h|sslmode=require"),
         ("jdbc:postgresql://h?ApplicationName=a&prepareThreshold=0", "host=h|application_name=a"),
+        ("jdbc:postgresql://h?logServerErrorDetail=false&readOnly=false", "host=h"),
+        ("jdbc:postgresql://h?gssEncMode=allow", "host=h|gssencmode=prefer"),
         ("host=a port=1 host=b port=2", "host=a,b|port=1,2"),
         ("hostaddr=::1 hostaddr=::2", "hostaddr=::1,::2"),
         ("postgres://u:a/b?user=c@h", "host=h|user=u|password=a/b?user=c"),
