@@ -74,6 +74,18 @@ async fn due_work_runs_to_its_end_and_a_delay_counts_from_the_advanced_time() {
 }
 
 #[tokio::test]
+async fn due_work_includes_an_event_that_a_relay_has_set_apart_after_a_crash() {
+    let (mut fixture, _) = declared().await;
+    fixture.record("order.placed", "o:1").await;
+    let set_apart = "with taken as (delete from postrider.owed returning seq, occurred_at)
+        insert into postrider.fanout_failure (seq, occurred_at, tenant, key, attempts, retry_at)
+        select seq, occurred_at, '', 'o:1', 1, now() + interval '2 seconds' from taken";
+    fixture.sql(set_apart).await;
+
+    assert_eq!(shop(&fixture).run_due().await.unwrap().completed, 1);
+}
+
+#[tokio::test]
 async fn a_periodic_job_ticks_each_time_that_its_period_has_passed() {
     let (fixture, testing) = declared().await;
     let yearly =

@@ -23,6 +23,10 @@ select not (:counts_owed
     and exists (
       select from {schema}.owed o
       where not exists (select from {schema}.fanout_failure f where f.seq = o.seq)))
+  -- After a relay's crash, an event is listed as failed before its first fan-out.
+  and not (:counts_owed
+    and exists (
+      select from {schema}.fanout_failure f where f.last_error is null and not f.is_behind))
   and not exists (select from {schema}.wait_feed)
   and not exists (select from {schema}.job_group g where g.cancel_from is not null)
   and not (:counts_owed and exists (select from {schema}.wait_call))
