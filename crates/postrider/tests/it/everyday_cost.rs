@@ -113,6 +113,7 @@ async fn a_single_event_takes_three_statements() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: runs alone"]
 async fn an_idle_leader_and_an_idle_follower_only_poll() {
     let fixture = Fixture::new().await;
     let log = StatementLog::new(&fixture);
