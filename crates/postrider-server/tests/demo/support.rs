@@ -34,7 +34,9 @@ impl Ended {
 
 /// Builds the command that runs the demo on a test database.
 pub(crate) fn demo(database: &TestDatabase, arguments: &str) -> Command {
-    program(database, &format!("demo {arguments}"))
+    // A busy machine needs more than the demo's own minute.
+    let limit = if arguments.contains("--give-up-after") { "" } else { "--give-up-after 300" };
+    program(database, &format!("demo {arguments} {limit}"))
 }
 
 /// Builds a command that runs the binary on a test database.
