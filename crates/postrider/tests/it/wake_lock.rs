@@ -43,7 +43,7 @@ async fn one_subscription() -> Fixture {
 }
 
 /// Records an event for a sleeping relay. Returns the backend that held the wake lock, and the
-/// notifications up to that of the fan-out.
+/// notifications of the event, up to that of its fan-out.
 ///
 /// A relay that holds the lock may still wake for another reason. The writer is then silent, so
 /// another event is recorded.
@@ -55,6 +55,8 @@ async fn record_while_asleep(fixture: &mut Fixture) -> (i64, Vec<(String, i32)>)
         let mut words = Vec::new();
         wait_until("others are told", PATIENCE, async || {
             words.extend(ear.heard_from().await);
+            // The engine also sends a probe when it starts, and hints for its workers.
+            words.retain(|(word, _)| ["owed", "fanned", "started"].contains(&word.as_str()));
             words.iter().any(|(word, _)| word != "owed").then_some(()).ok_or(format!("{words:?}"))
         })
         .await;
