@@ -145,6 +145,41 @@ async fn a_function_that_is_missing_for_a_while_uses_up_no_attempt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_database_that_takes_no_writes_for_a_while_uses_up_no_attempt() {
+    // The function writes the first table, and the completion writes the second.
+    for (table, condition) in [
+        ("app.ledger", "disk_full"),
+        ("app.ledger", "read_only_sql_transaction"),
+        ("postrider.job_history", "disk_full"),
+    ] {
+        let outbox = outbox().await;
+        outbox.subscribe_once("out", SinkKind::Sql, to("app.enter")).await;
+        let refuse = format!(
+            "create table app.outage as select;
+             create function app.refuse() returns trigger language plpgsql as $$
+             begin
+               if exists (select from app.outage) then
+                 raise {condition} using message = 'no writes for now';
+               end if;
+               return new;
+             end $$;
+             create trigger refuse before insert on {table}
+               for each row execute function app.refuse()"
+        );
+        outbox.client.batch_execute(&refuse).await.unwrap();
+
+        outbox.record(1..=3).await;
+        let engine = outbox.engine().start().await.unwrap();
+        outbox.wait_all_failed("no writes for now").await;
+
+        outbox.client.batch_execute("delete from app.outage").await.unwrap();
+        outbox.wait_finished().await;
+        engine.shutdown().await;
+        assert_eq!(ledger(&outbox).await.len(), 3, "{condition} in {table}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_unsuitable_function_is_rejected_when_the_subscription_is_created() {
     let outbox = outbox().await;
     let others = "

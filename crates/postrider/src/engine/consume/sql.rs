@@ -5,7 +5,7 @@
 //! using `Sink::deliver`. Each call has one job.
 //!
 //! An exception rolls the function's work back and fails the attempt. If the function could not be
-//! called at all, the attempt is not counted.
+//! called at all, or the database takes no writes, the attempt is not counted.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,9 +15,12 @@ use serde_json::value::RawValue;
 use super::call::{CallContext, CallExit, CallResult};
 use super::consumer::{Consumer, JobInput};
 use super::transaction::in_transaction;
-use crate::Recorder;
 use crate::engine::settle::{AttemptEnd, Unreached};
 use crate::store::{Callable, Store};
+use crate::{Error, Recorder};
+
+/// The SQLSTATEs of a full disk and of a read-only server, with which every job would fail.
+const NO_WRITES: [&str; 2] = ["53100", "25006"];
 
 /// Calls one function.
 pub(super) struct SqlConsumer {
@@ -37,19 +40,19 @@ impl Consumer for SqlConsumer {
     ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
             let Some(job) = jobs.into_iter().next() else { return CallResult::default() };
-            let uncalled = |error| AttemptEnd::Unreached(Unreached::outage(error));
+            let outage = |error| AttemptEnd::Unreached(Unreached::outage(error));
 
             // A timeout before the function is called, as in the wait for a connection, is not the
             // job's fault. `call` withdraws this end when it gets that far.
             let limit = job.policy.timeout.as_millis();
-            let too_late = uncalled(format!("the function was not called within {limit} ms"));
+            let too_late = outage(format!("the function was not called within {limit} ms"));
             context.save(|saved| saved.end = Some(too_late));
 
-            let mut is_called = false;
-            let end = match self.call(job, &context, &mut is_called).await {
+            let mut is_counted = false;
+            let end = match self.call(job, &context, &mut is_counted).await {
                 Ok(outcome) => AttemptEnd::Outcome(outcome),
-                Err(error) if is_called => AttemptEnd::Outcome(Outcome::Retry(error.to_string())),
-                Err(error) => uncalled(error.to_string()),
+                Err(error) if is_counted => AttemptEnd::Outcome(Outcome::Retry(error.to_string())),
+                Err(error) => outage(error.to_string()),
             };
             context.finish(end)
         })
@@ -74,12 +77,13 @@ impl SqlConsumer {
         Self { function, recorder: Recorder::new(&store.schema), store, cached: Mutex::default() }
     }
 
-    /// Calls the function and settles the job in one transaction.
+    /// Calls the function and settles the job in one transaction. Sets `is_counted` if a failure
+    /// uses up an attempt.
     async fn call(
         &self,
         job: JobInput,
         context: &CallContext,
-        is_called: &mut bool,
+        is_counted: &mut bool,
     ) -> Result<Outcome, HandlerError> {
         let lease = job.lease;
         let timeout = job.policy.timeout;
@@ -97,14 +101,19 @@ impl SqlConsumer {
         };
 
         in_transaction(&self.store, timeout, async |transaction| {
-            *is_called = true;
+            *is_counted = true;
             context.save(|saved| saved.end = None);
 
-            let output = callable.call(transaction, &event).await;
-            let output = output.map_err(|error| HandlerError::retry(error.chain()))?;
+            let mut failed = |error: Error| {
+                *is_counted = !error.sqlstate().is_some_and(|code| NO_WRITES.contains(&code));
+                HandlerError::retry(error.chain())
+            };
+
+            let output = callable.call(transaction, &event).await.map_err(&mut failed)?;
             let output = output.map(RawValue::from_string).transpose()?;
 
-            self.recorder.complete(&mut &*transaction, lease, output.as_deref()).await?;
+            let transaction = &mut &*transaction;
+            self.recorder.complete(transaction, lease, output.as_deref()).await.map_err(failed)?;
             context.save(|saved| saved.set_completed(0));
             Ok(())
         })
