@@ -16,6 +16,9 @@ use report::Report;
 use selection::Selection;
 use std::time::Instant;
 
+/// Holds the panics of the last run, which `.ci/run` repeats at the end of its long output.
+const PANICS: &str = "target/panics.txt";
+
 /// Sets up what is missing, builds, starts the services, runs the selected tests, and always stops
 /// the services.
 ///
@@ -48,6 +51,10 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
     };
 
     let stopped = services.stop().await;
+
+    // The output has the panics too, so the run does not depend on this file.
+    let panics = String::from_iter(report.panics.iter().flat_map(|panic| [panic, "\n"]));
+    let _ = std::fs::write(PANICS, panics);
 
     let failures: Vec<_> = [tested, stopped].into_iter().filter_map(Result::err).collect();
     ensure!(

@@ -3,8 +3,13 @@
 //! Unparsable input is ignored, because exit codes decide whether the run passes.
 
 use crate::process::run_and_read;
+use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 use tokio::process::Command;
+
+/// How much of a panic's message is repeated at the end of a run.
+const PANIC_LINES_MAX: usize = 12;
+const LINE_CHARACTERS_MAX: usize = 300;
 
 /// The test results.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -14,22 +19,35 @@ pub(super) struct Report {
     pub(super) skipped: usize,
     /// Tests that failed and then passed on a retry.
     pub(super) flaky: Vec<String>,
+    /// The first lines of each panic in a failed or flaky test.
+    pub(super) panics: BTreeSet<String>,
 }
 
 impl Report {
     /// Runs `cargo test`, and adds its results.
     pub(super) async fn run(&mut self, tests: Command) -> anyhow::Result<()> {
-        run_and_read(tests, |line| {
+        let mut output = String::new();
+        let result = run_and_read(tests, |line| {
             println!("{line}");
             self.add_line(line);
+            output.extend([line, "\n"]);
         })
-        .await
+        .await;
+
+        if result.is_err() {
+            self.add_panics(&output);
+        }
+        result
     }
 
     /// Adds cargo-nextest's JUnit report.
     pub(super) fn add_junit(&mut self, junit: &str) {
         for case in junit.split("<testcase ").skip(1) {
             let case = case.split("</testcase>").next().unwrap_or(case);
+            for printed in case.split("<system-err>").skip(1) {
+                self.add_panics(&unescape(printed.split('<').next().unwrap_or(printed)));
+            }
+
             if case.contains("<failure") || case.contains("<error") {
                 self.failed += 1;
                 continue;
@@ -40,6 +58,20 @@ impl Report {
                 let part = |name| attribute(case, name).unwrap_or_default();
                 self.flaky.push(format!("{} {}", part("classname"), part("name")));
             }
+        }
+    }
+
+    /// Adds the panics that a test has printed, without their backtraces.
+    fn add_panics(&mut self, output: &str) {
+        let panics = output.split("\nthread '").skip(1);
+        for panic in panics {
+            let ends = ["stack backtrace:", "note: run with", "---- ", "failures:"];
+            let lines = panic
+                .lines()
+                .take_while(|line| !ends.iter().any(|end| line.starts_with(end)))
+                .take(PANIC_LINES_MAX)
+                .map(|line| String::from_iter(line.chars().take(LINE_CHARACTERS_MAX)));
+            self.panics.insert(format!("thread '{}", Vec::from_iter(lines).join("\n")));
         }
     }
 
@@ -79,6 +111,13 @@ fn attribute<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
     rest.split('"').next()
 }
 
+/// Replaces the entities in a text of XML.
+fn unescape(xml: &str) -> String {
+    let entities =
+        [("&apos;", "'"), ("&quot;", "\""), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
+    entities.iter().fold(xml.to_owned(), |text, (entity, plain)| text.replace(entity, plain))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -94,7 +133,18 @@ mod tests {
         let mut report = Report::default();
         report.add_junit(junit);
         let flaky = vec!["postrider::it b".to_owned()];
-        assert_eq!(report, Report { passed: 2, failed: 1, skipped: 0, flaky });
+        assert_eq!(report, Report { passed: 2, failed: 1, flaky, ..Report::default() });
+    }
+
+    #[test]
+    fn the_panic_of_a_flaky_test_is_kept_without_its_backtrace() {
+        let junit = "<testcase name=\"b\"><flakyFailure><system-err>a log line\n\
+            thread &apos;b&apos; panicked at b.rs:1:1:\n2 &lt; 1\nstack backtrace:\n0: main\
+            </system-err></flakyFailure></testcase>";
+
+        let mut report = Report::default();
+        report.add_junit(junit);
+        assert_eq!(Vec::from_iter(report.panics), ["thread 'b' panicked at b.rs:1:1:\n2 < 1"]);
     }
 
     #[test]
