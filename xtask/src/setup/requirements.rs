@@ -107,6 +107,13 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         source: System { apt: "pgbouncer", brew: "pgbouncer" },
     },
     Requirement {
+        name: "Tinyproxy",
+        purpose: "tests of webhooks through a proxy",
+        scope: Packages(&[SERVER]),
+        is_installed: || program("tinyproxy"),
+        source: System { apt: "tinyproxy-bin", brew: "tinyproxy" },
+    },
+    Requirement {
         name: "OpenSSL",
         purpose: "creates certificates for PostgreSQL and Kafka, and keys for the Pub/Sub sink",
         scope: Packages(&[SERVER, SINKS]),
@@ -344,6 +351,13 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         scope: Packages(&[SERVER]),
         is_installed: || Path::new(TOOLS).join("bin/procrastinate").is_file(),
         source: PyPi { package: "procrastinate==3.10.0", programs: &[] },
+    },
+    Requirement {
+        name: "PyNaCl",
+        purpose: "tests the export of secrets in `docs/operating/leaving.md`",
+        scope: Packages(&[SERVER]),
+        is_installed: || runs(PYTHON, &["-c", "import nacl"]),
+        source: PyPi { package: "pynacl==1.6.2", programs: &[] },
     },
     Requirement {
         name: "xz",

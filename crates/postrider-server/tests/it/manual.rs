@@ -8,6 +8,7 @@ mod import;
 mod java_library;
 mod kubernetes;
 mod languages;
+mod leaving;
 mod old_outboxes;
 mod old_queues;
 mod operations;
