@@ -1,7 +1,7 @@
 //! The HTTP client.
 //!
-//! It follows no redirects, uses no proxy, and always returns by the deadline. It sends a request a
-//! second time only if a kept connection broke before any response.
+//! It follows no redirects, uses a proxy only if given one, and always returns by the deadline. It
+//! sends a request a second time only if a kept connection broke before any response.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -20,8 +20,8 @@ use tokio::time::{Instant, timeout_at};
 use crate::connect::Connector;
 use crate::connection::{Exchange, ObservedBody, Opener};
 use crate::{
-    Answer, CertificateFileError, Failure, FailureKind, Guard, Identity, KEPT_BYTES_MAX, Resolve,
-    SystemResolver, Target,
+    Answer, CertificateFileError, Failure, FailureKind, Guard, Identity, KEPT_BYTES_MAX, Proxy,
+    Resolve, SystemResolver, Target,
 };
 
 /// How long an idle connection is kept. Common servers close theirs after five seconds, and a
@@ -97,7 +97,7 @@ impl Client {
     /// certificates are skipped.
     #[must_use]
     pub fn with(guard: Guard, resolver: Arc<dyn Resolve>, trusted: &[Vec<u8>]) -> Self {
-        let connector = Connector { guard: Arc::new(guard), resolver };
+        let connector = Connector { guard: Arc::new(guard), resolver, proxy: None };
         let trusted = trusted.iter().cloned().map(CertificateDer::from).collect();
         Self::of(connector, postrider_tls::client_config(trusted), Arc::default())
     }
@@ -109,6 +109,15 @@ impl Client {
         let mut tls = ClientConfig::clone(&self.tls);
         identity.present_in(&mut tls);
         Self::of(self.connector.clone(), tls, Arc::clone(&self.open))
+            .body_limit(self.body_bytes_max)
+    }
+
+    /// Returns a client that makes every connection through a proxy. It has the same guard and
+    /// trust as this one, but shares no connection with it.
+    #[must_use]
+    pub fn with_proxy(&self, proxy: Proxy) -> Self {
+        let connector = Connector { proxy: Some(Arc::new(proxy)), ..self.connector.clone() };
+        Self::of(connector, ClientConfig::clone(&self.tls), Arc::clone(&self.open))
             .body_limit(self.body_bytes_max)
     }
 

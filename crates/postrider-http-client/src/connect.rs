@@ -3,6 +3,9 @@
 //! One blocked address blocks the whole host, since any of its addresses might be dialled.
 //! Connections go to a checked address, without a second lookup. Names are resolved as absolute
 //! names, so search domains do not apply.
+//!
+//! A proxy is asked for a checked address too, so that its own lookup cannot lead elsewhere. The
+//! operator chose the proxy, so its address is not checked, and its name is resolved as usual.
 
 use std::future::Future;
 use std::io;
@@ -18,10 +21,13 @@ use tokio::net::TcpStream;
 use tower_service::Service;
 
 use crate::failure::BLOCKED;
-use crate::{Failure, FailureKind, Guard, address};
+use crate::{Failure, FailureKind, Guard, Proxy, address};
 
 /// The connect timeout per address, so that a dead address leaves time for the next.
 const ADDRESS_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a proxy may take to reach the last address. The pool can go on connecting after a
+/// request has ended, so the request's deadline is not enough.
+const TUNNEL_TIMEOUT: Duration = Duration::from_secs(30);
 /// The maximum number of addresses to try.
 const ADDRESSES_MAX: usize = 4;
 
@@ -52,10 +58,11 @@ impl Resolve for SystemResolver {
 pub(crate) struct Connector {
     pub(crate) guard: Arc<Guard>,
     pub(crate) resolver: Arc<dyn Resolve>,
+    pub(crate) proxy: Option<Arc<Proxy>>,
 }
 
 impl Connector {
-    async fn connect(self, uri: Uri) -> Result<TokioIo<TcpStream>, Failure> {
+    async fn connect(self, uri: Uri) -> Result<TcpStream, Failure> {
         let host = uri.host().unwrap_or_default();
         let port = match (uri.port_u16(), uri.scheme_str()) {
             (Some(port), _) => port,
@@ -65,17 +72,24 @@ impl Connector {
         let literal = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
         let addresses = match literal.ok().or_else(|| address::localhost(host)) {
             Some(address) => vec![address],
-            None => self.resolve(host).await?,
+            None => match self.proxy.as_deref().filter(|proxy| proxy.is_guard) {
+                Some(proxy) => return dial_through(proxy, &[format!("{host}:{port}")]).await,
+                None => self.resolve(host).await?,
+            },
         };
 
         if !addresses.iter().all(|address| self.guard.admits(*address)) {
             return Err(Failure::new(FailureKind::Blocked, BLOCKED));
         }
 
-        let stream = dial(&addresses, port).await?;
-        // Requests are small and should be sent immediately, so disable Nagle's algorithm.
-        let _ = stream.set_nodelay(true);
-        Ok(TokioIo::new(stream))
+        let addresses = addresses.into_iter().map(|address| SocketAddr::new(address, port));
+        if let Some(proxy) = &self.proxy {
+            return dial_through(proxy, &destinations(addresses)).await;
+        }
+
+        let stream = dial(addresses.collect()).await;
+        stream
+            .map_err(|why| Failure::new(FailureKind::Unreachable, format!("no connection: {why}")))
     }
 
     async fn resolve(&self, host: &str) -> Result<Vec<IpAddr>, Failure> {
@@ -89,17 +103,53 @@ impl Connector {
     }
 }
 
-async fn dial(addresses: &[IpAddr], port: u16) -> Result<TcpStream, Failure> {
-    let mut problem = "timed out".to_owned();
-    for address in addresses.iter().take(ADDRESSES_MAX) {
-        let connecting = TcpStream::connect(SocketAddr::new(*address, port));
-        match tokio::time::timeout(ADDRESS_TIMEOUT, connecting).await {
+async fn dial(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
+    let mut problem = io::ErrorKind::TimedOut.into();
+    for address in addresses.into_iter().take(ADDRESSES_MAX) {
+        match tokio::time::timeout(ADDRESS_TIMEOUT, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => return Ok(stream),
-            Ok(Err(error)) => problem = error.to_string(),
-            Err(_) => "timed out".clone_into(&mut problem),
+            Ok(Err(error)) => problem = error,
+            Err(_) => problem = io::ErrorKind::TimedOut.into(),
         }
     }
-    Err(Failure::new(FailureKind::Unreachable, format!("no connection: {problem}")))
+    Err(problem)
+}
+
+/// Chooses the addresses to ask a proxy for. The resolver's order says nothing about the proxy's
+/// routes, so IPv4 and IPv6 take turns.
+fn destinations(addresses: impl Iterator<Item = SocketAddr>) -> Vec<String> {
+    let (v4, v6): (Vec<_>, Vec<_>) = addresses.partition(SocketAddr::is_ipv4);
+    let in_turns = (0..ADDRESSES_MAX).flat_map(|index| [v4.get(index), v6.get(index)]).flatten();
+    in_turns.take(ADDRESSES_MAX).map(ToString::to_string).collect()
+}
+
+/// Opens a tunnel to the first of `destinations` that the proxy reaches.
+///
+/// Every failure counts as unreachable, so that a proxy's wrong settings use no attempts.
+/// Tenants read the message, which therefore does not say where the proxy is.
+async fn dial_through(proxy: &Proxy, destinations: &[String]) -> Result<TcpStream, Failure> {
+    let failure = |problem: &str| {
+        Failure::new(FailureKind::Unreachable, format!("no connection: the proxy {problem}"))
+    };
+
+    let mut problem = String::new();
+    for (index, destination) in destinations.iter().enumerate() {
+        let stream = dial_proxy(proxy).await;
+        let stream = stream.map_err(|why| failure(&format!("cannot be reached: {why}")))?;
+
+        let is_last = index + 1 == destinations.len();
+        let timeout = if is_last { TUNNEL_TIMEOUT } else { ADDRESS_TIMEOUT };
+        match tokio::time::timeout(timeout, proxy.tunnel(stream, destination)).await {
+            Ok(Ok(stream)) => return Ok(stream),
+            Ok(Err(refusal)) => problem = refusal,
+            Err(_) => "did not answer in time".clone_into(&mut problem),
+        }
+    }
+    Err(failure(&problem))
+}
+
+async fn dial_proxy(proxy: &Proxy) -> io::Result<TcpStream> {
+    dial(tokio::net::lookup_host(&proxy.address).await?.collect()).await
 }
 
 impl Service<Uri> for Connector {
@@ -112,6 +162,12 @@ impl Service<Uri> for Connector {
     }
 
     fn call(&mut self, uri: Uri) -> Self::Future {
-        Box::pin(self.clone().connect(uri))
+        let connecting = self.clone().connect(uri);
+        Box::pin(async move {
+            let stream = connecting.await?;
+            // Requests are small and should be sent immediately, so disable Nagle's algorithm.
+            let _ = stream.set_nodelay(true);
+            Ok(TokioIo::new(stream))
+        })
     }
 }

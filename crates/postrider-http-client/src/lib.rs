@@ -11,6 +11,8 @@
 //! to checked addresses. Redirects and proxy environment variables are ignored. The deadline
 //! includes the response body, of which by default at most [`KEPT_BYTES_MAX`] bytes are read or
 //! decompressed.
+//!
+//! With a [`Proxy`] the same holds, unless the check of host names is left to that proxy.
 
 mod address;
 mod client;
@@ -19,6 +21,7 @@ mod connection;
 mod failure;
 mod guard;
 mod oauth;
+mod proxy;
 mod response;
 mod target;
 
@@ -30,5 +33,6 @@ pub use guard::Guard;
 pub use http::{HeaderMap, HeaderName, HeaderValue, Method};
 pub use oauth::{AccessToken, AccessTokens, ClientCredentials};
 pub use postrider_tls::{CertificateFileError, Identity, IdentityError};
+pub use proxy::Proxy;
 pub use response::{Answer, KEPT_BYTES_MAX};
 pub use target::{Refused, Target, URL_BYTES_MAX};

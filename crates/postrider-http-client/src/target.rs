@@ -17,7 +17,7 @@ pub const URL_BYTES_MAX: usize = 4096;
 
 /// Why a URL is rejected.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Refused(&'static str);
+pub struct Refused(pub(crate) &'static str);
 
 impl fmt::Display for Refused {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

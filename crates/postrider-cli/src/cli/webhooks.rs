@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use postrider::fields::parse_duration;
-use postrider::webhook::{Client, Guard, MasterKeys, Webhooks};
+use postrider::webhook::{Client, Guard, MasterKeys, Proxy, Webhooks};
 
 use super::config::Config;
 use super::failure::Failure;
@@ -35,6 +35,15 @@ pub(super) struct WebhookArgs {
     /// certificates.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_CA_FILE", value_name = "FILE")]
     webhook_ca_file: Option<PathBuf>,
+    /// Send webhooks, alerts and token requests through this HTTP proxy. The URL may have a user
+    /// and a password.
+    #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_PROXY_URL", hide_env_values = true)]
+    #[arg(value_name = "URL")]
+    webhook_proxy_url: Option<String>,
+    /// Pass host names to the proxy unchecked. The proxy must then block private and cloud metadata
+    /// addresses.
+    #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_PROXY_GUARDS")]
+    webhook_proxy_guards: bool,
     /// The timeout for a receiver's response, from 1s to 30s.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_TIMEOUT", value_name = "SPAN")]
     #[arg(default_value = "15s", value_parser = parse_timeout)]
@@ -68,12 +77,15 @@ impl WebhookArgs {
     /// Builds the webhook configuration.
     pub(super) fn webhooks(&self) -> Result<Webhooks, Failure> {
         let guard = self.guard()?;
-        let client = match &self.webhook_ca_file {
+        let mut client = match &self.webhook_ca_file {
             Some(path) => Client::with_ca_file(guard, path)
                 .map_err(|error| Failure::usage(format!("webhook_ca_file: {error}")))
                 .map_err(Failure::of_setting("webhook_ca_file"))?,
             None => Client::new(guard),
         };
+        if let Some(proxy) = self.proxy()? {
+            client = client.with_proxy(proxy);
+        }
 
         let webhooks = Webhooks::new(self.keys()?, client).deadline(self.webhook_timeout);
         let webhooks =
@@ -99,6 +111,21 @@ impl WebhookArgs {
             guard = guard.https_only();
         }
         Ok(guard)
+    }
+
+    fn proxy(&self) -> Result<Option<Proxy>, Failure> {
+        let Some(url) = self.webhook_proxy_url.as_deref().filter(|url| !url.is_empty()) else {
+            if self.webhook_proxy_guards {
+                let failure = Failure::usage("webhook_proxy_guards: needs --webhook-proxy-url");
+                return Err(Failure::of_setting("webhook_proxy_guards")(failure));
+            }
+            return Ok(None);
+        };
+
+        let proxy = Proxy::parse(url)
+            .map_err(|problem| Failure::usage(format!("webhook_proxy_url: {problem}")))
+            .map_err(Failure::of_setting("webhook_proxy_url"))?;
+        Ok(Some(if self.webhook_proxy_guards { proxy.guarding() } else { proxy }))
     }
 
     /// Reads the master keys.

@@ -5,6 +5,7 @@
 
 mod dns;
 mod kept_connections;
+mod proxy;
 mod receiver;
 mod responses;
 mod tls;

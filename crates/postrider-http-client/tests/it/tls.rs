@@ -16,7 +16,7 @@ use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::rustls::{ServerConfig, crypto::ring};
 
 /// Resolves every name to the loopback address.
-struct LoopbackResolver;
+pub struct LoopbackResolver;
 
 impl Resolve for LoopbackResolver {
     fn resolve(&self, _: String) -> Resolving {
@@ -25,7 +25,7 @@ impl Resolve for LoopbackResolver {
 }
 
 /// Starts a server with a self-signed certificate for `name`. Returns the port and certificate.
-async fn server(name: &str) -> (u16, Vec<u8>) {
+pub async fn server(name: &str) -> (u16, Vec<u8>) {
     let generated = rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
     let certificate = generated.cert.der().clone();
     let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();

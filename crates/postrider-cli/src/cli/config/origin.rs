@@ -12,7 +12,7 @@ use crate::cli::failure::Failure;
 use crate::cli::{Cli, variables};
 
 /// The settings that widen access.
-const GUARDS: [&str; 9] = [
+const GUARDS: [&str; 10] = [
     "incoming_listen",
     "listen",
     "oidc_admin_groups",
@@ -22,6 +22,7 @@ const GUARDS: [&str; 9] = [
     "portal_frames",
     "webhook_allow",
     "webhook_ca_file",
+    "webhook_proxy_guards",
 ];
 
 impl Config {
