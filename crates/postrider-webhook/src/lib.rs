@@ -34,6 +34,6 @@ mod verify;
 pub use generate::canonical_secret;
 pub use message::Message;
 pub use refusal::Refusal;
-pub use scheme::{Algorithm, HmacScheme, Scheme};
+pub use scheme::{Algorithm, Encoding, HmacScheme, Scheme, stripe_signature};
 pub use secret::{InvalidSecret, SigningSecret, VerifyingSecret};
 pub use verify::{Now, TOLERANCE_SECONDS, Verified, verify};

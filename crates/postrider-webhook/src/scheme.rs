@@ -3,7 +3,7 @@
 //! The signature is checked before the time, so only an authentic request is reported as too old.
 
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use hmac::{Hmac, KeyInit, Mac};
 use subtle::ConstantTimeEq as _;
 
@@ -55,6 +55,16 @@ pub enum Algorithm {
     Sha256,
     /// SHA-512.
     Sha512,
+}
+
+/// How an HMAC is written in its header.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Encoding {
+    /// Hexadecimal, in lower case.
+    Hex,
+    /// Standard base64, with padding.
+    Base64,
 }
 
 impl Scheme {
@@ -120,7 +130,35 @@ fn stripe(secrets: &[&str], header: &str, body: &[u8]) -> Result<u64, Refusal> {
     Algorithm::Sha256.check(secrets, &[timestamp.as_bytes(), b".", body], &given).map(|()| at)
 }
 
+/// Returns the value of a header in Stripe's style, with a signature for each secret. The key is a
+/// secret's whole text, including any `whsec_`.
+#[must_use]
+pub fn stripe_signature(secrets: &[&str], timestamp: &str, body: &[u8]) -> String {
+    secrets.iter().fold(format!("t={timestamp}"), |header, secret| {
+        let signature = Algorithm::Sha256.sign(secret, &[timestamp.as_bytes(), b".", body]);
+        header + ",v1=" + &hex::encode(signature)
+    })
+}
+
 impl HmacScheme {
+    /// Returns the value of the header with the signature. The key is the secret's whole text.
+    #[must_use]
+    pub fn sign(&self, secret: &str, timestamp: &str, body: &[u8], encoding: Encoding) -> String {
+        let [before, after] = self.around_body(timestamp);
+        let signature = self.algorithm.sign(secret, &[before.as_bytes(), body, after.as_bytes()]);
+        let encoded = match encoding {
+            Encoding::Hex => hex::encode(signature),
+            Encoding::Base64 => STANDARD.encode(signature),
+        };
+        format!("{}{encoded}", self.prefix)
+    }
+
+    /// Returns the signed text before the body, and that after it.
+    fn around_body(&self, timestamp: &str) -> [String; 2] {
+        let (before, after) = self.content.split_once("{body}").unwrap_or((&self.content, ""));
+        [before, after].map(|text| text.replace("{timestamp}", timestamp))
+    }
+
     fn verify(
         &self,
         secrets: &[&str],
@@ -135,8 +173,7 @@ impl HmacScheme {
         let timestamp = self.timestamp_header.as_ref().map(|name| header(name).unwrap_or_default());
         let at = timestamp.map(seconds).transpose()?;
 
-        let content = self.content.replace("{timestamp}", timestamp.unwrap_or_default());
-        let (before, after) = content.split_once("{body}").unwrap_or((&content, ""));
+        let [before, after] = self.around_body(timestamp.unwrap_or_default());
         self.algorithm.check(secrets, &[before.as_bytes(), body, after.as_bytes()], &given)?;
         Ok(at.map(|at| if at > SECONDS_MAX { at / 1000 } else { at }))
     }
@@ -145,22 +182,24 @@ impl HmacScheme {
 impl Algorithm {
     /// Succeeds if one of the `given` signatures is that of `parts` under one of the secrets.
     fn check(self, secrets: &[&str], parts: &[&[u8]], given: &[Vec<u8>]) -> Result<(), Refusal> {
-        let sign = match self {
-            Self::Sha1 => sign::<Hmac<sha1::Sha1>>,
-            Self::Sha256 => sign::<Hmac<sha2::Sha256>>,
-            Self::Sha512 => sign::<Hmac<sha2::Sha512>>,
-        };
-
         let is_given = |right: Vec<u8>| given.iter().any(|given| right.ct_eq(given).into());
-        let mut right = secrets.iter().filter_map(|secret| sign(secret, parts));
+        let mut right = secrets.iter().map(|secret| self.sign(secret, parts));
         if right.any(is_given) { Ok(()) } else { Err(Refusal::Mismatch) }
+    }
+
+    fn sign(self, secret: &str, parts: &[&[u8]]) -> Vec<u8> {
+        match self {
+            Self::Sha1 => sign::<Hmac<sha1::Sha1>>(secret, parts),
+            Self::Sha256 => sign::<Hmac<sha2::Sha256>>(secret, parts),
+            Self::Sha512 => sign::<Hmac<sha2::Sha512>>(secret, parts),
+        }
     }
 }
 
-fn sign<M: Mac + KeyInit>(secret: &str, parts: &[&[u8]]) -> Option<Vec<u8>> {
-    let mut mac = M::new_from_slice(secret.as_bytes()).ok()?;
+fn sign<M: Mac + KeyInit>(secret: &str, parts: &[&[u8]]) -> Vec<u8> {
+    let mut mac = M::new_from_slice(secret.as_bytes()).expect("HMAC takes a key of any length");
     parts.iter().for_each(|part| mac.update(part));
-    Some(mac.finalize().into_bytes().to_vec())
+    mac.finalize().into_bytes().to_vec()
 }
 
 #[cfg(test)]
@@ -169,7 +208,7 @@ mod tests {
 
     #[test]
     fn fuzzed_stripe_headers_verify_only_with_the_signed_time_and_version() {
-        let right = hex::encode(sign::<Hmac<sha2::Sha256>>("key", &[b"1000.{}"]).unwrap());
+        let right = hex::encode(sign::<Hmac<sha2::Sha256>>("key", &[b"1000.{}"]));
         let valid = format!("t=1000,v1=00,v1={right}");
         let downgraded = format!("t=1000,v0={right}");
         postrider_fuzz::text(&[&valid, &downgraded], &|text| match stripe(

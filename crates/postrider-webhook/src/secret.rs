@@ -1,7 +1,7 @@
 //! Secrets for signing and verifying.
 //!
-//! An HMAC key has 24 to 64 bytes, and the two halves of an ed25519 key pair must match. Keys are
-//! wiped when dropped, and [`InvalidSecret`] never quotes the input.
+//! An HMAC key has 24 to 64 bytes unless another sender issued it, and the two halves of an ed25519
+//! key pair must match. Keys are wiped when dropped, and [`InvalidSecret`] never quotes the input.
 
 use std::fmt;
 
@@ -102,6 +102,24 @@ impl SigningSecret {
         let key =
             key.map_err(|_| InvalidSecret("the public key in whsk_ does not match its seed"))?;
         Ok(Self(Signing::Ed25519(key)))
+    }
+
+    /// Reads a secret that another sender issued. After `whsec_`, base64 of any length is decoded.
+    /// Any other text that [`SigningSecret::parse`] rejects is itself the key.
+    ///
+    /// # Errors
+    ///
+    /// When the text is empty.
+    pub fn of_sender(text: &str) -> Result<Self, InvalidSecret> {
+        if text.is_empty() {
+            return Err(InvalidSecret("is empty"));
+        }
+
+        Ok(Self::parse(text).unwrap_or_else(|_| {
+            let key = text.strip_prefix("whsec_").and_then(|base64| decoded(base64).ok());
+            let key = key.filter(|key| !key.is_empty());
+            Self(Signing::Hmac(key.unwrap_or_else(|| Zeroizing::new(text.into()))))
+        }))
     }
 
     /// Returns the signature, `v1,…` or `v1a,…`. During a rotation, the header contains the

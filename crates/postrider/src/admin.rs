@@ -84,6 +84,9 @@ pub use citus::install_on_citus;
 pub use doctor::{Finding, Level, Limits, Report, examine, examine_with_keys};
 #[cfg(feature = "webhook")]
 pub use endpoints::{EndpointCreated, EndpointMade, Endpoints, TestSent};
+#[cfg(feature = "webhook")]
+#[doc(hidden)]
+pub use endpoints::{EndpointImport, ImportOutcome};
 pub use held_keys::{Held, HeldKey, KeyRef, KeyReleased, Release};
 #[cfg(feature = "webhook")]
 #[doc(hidden)]

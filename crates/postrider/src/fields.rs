@@ -10,6 +10,7 @@
 mod json;
 pub mod limits;
 mod source;
+mod style;
 mod tables;
 mod text;
 mod values;
@@ -18,6 +19,7 @@ pub use json::Given;
 #[cfg(feature = "webhook")]
 pub(crate) use source::default_body_limit;
 pub use source::{SOURCE, SOURCE_UPDATE};
+pub use style::STYLE;
 pub(crate) use tables::PRIORITY;
 pub use tables::{ENDPOINT, ENDPOINT_UPDATE, KIND, LOGIN, PERIODIC, SUBSCRIPTION};
 pub use text::{duration as format_millis, parse_duration, parse_rate, parse_time};

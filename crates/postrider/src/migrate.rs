@@ -210,6 +210,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ..migration!(66, "children", "0066_children")
     },
     migration!(67, "cheap_checks", "0067_cheap_checks"),
+    migration!(68, "endpoint_styles", "0068_endpoint_styles"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a

@@ -16,11 +16,14 @@ mod echo;
 mod endpoint;
 pub(crate) mod for_tenant;
 pub(crate) mod health;
+mod hmac;
 pub(crate) mod incoming;
 pub(crate) mod login;
 mod message;
 pub(crate) mod policy;
+mod secret;
 mod send;
+pub(crate) mod style;
 pub(crate) mod verdict;
 
 use std::time::Duration;
@@ -29,12 +32,13 @@ pub use endpoint::{BodyFormat, Endpoint, EndpointSettings, EndpointState, Signin
 pub use health::EndpointHealth;
 #[doc(hidden)]
 pub use incoming::{Reply, RequestBody, RequestOutcome};
-pub use postrider_http_client::{CertificateFileError, Client, Guard};
+pub use postrider_http_client::{CertificateFileError, Client, Guard, Proxy};
 
 pub(crate) use change::{SealedSettings, SecretAccess};
 pub(crate) use consent::{Consent, allowed_rate};
 pub(crate) use endpoint::refused;
 pub(crate) use message::Content;
+pub(crate) use secret::SecretText;
 pub(crate) use send::{Loaded, Sent};
 
 pub use crate::MasterKeys;
@@ -42,6 +46,8 @@ pub use crate::admin::{
     Delivered, DeliveryFilter, DeliverySearch, EndpointCreated, EndpointMade, EndpointTrail,
     Endpoints, EventReceiver, Recalled, Recovered, Recovering, Recovery, Resent, TestSent, WhyNot,
 };
+#[doc(hidden)]
+pub use crate::admin::{EndpointImport, ImportOutcome};
 pub(crate) use crate::master_keys::Sealed;
 pub use crate::model::delivery::AttemptReport;
 use crate::{Error, ErrorKind};

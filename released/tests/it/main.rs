@@ -9,6 +9,7 @@ mod children;
 mod contract;
 mod custom_sinks;
 mod data;
+mod endpoint_styles;
 mod fleet;
 mod functions;
 mod help;

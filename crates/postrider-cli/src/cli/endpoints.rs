@@ -4,6 +4,7 @@
 //! exits with code 2, an unknown endpoint with code 1.
 
 mod health;
+mod import;
 mod portal;
 mod settings;
 
@@ -30,6 +31,8 @@ const SHOW_HELP: &str = "Example:\n  postrider endpoints show 7";
 const ROTATE_HELP: &str = "\
 During the overlap, requests are signed with both secrets so that the receiver
 has time to switch. With --overlap 0s the old secret expires immediately.
+The header of the presets github and hmac has only one signature, which uses the
+old secret until the overlap ends.
 
 Examples:
   postrider endpoints rotate 7
@@ -75,6 +78,8 @@ pub(super) struct Args {
 enum Command {
     /// Create an endpoint and print its secret.
     Create(Box<settings::CreateArgs>),
+    /// Create many endpoints from a file, with the secrets that their receivers have.
+    Import(import::Args),
     /// List endpoints, newest first.
     #[command(after_help = LIST_HELP)]
     List(ListArgs),
@@ -140,6 +145,9 @@ struct RotateArgs {
     /// How long to sign with both secrets.
     #[arg(long, value_name = "SPAN", default_value = "1d", value_parser = parse_duration)]
     overlap: Duration,
+    /// Your own new secret. One is generated if omitted.
+    #[arg(long)]
+    secret: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
@@ -174,6 +182,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             context.output.print(&endpoint, |endpoint| render(endpoint, context.output))?;
             warn_about_types(&endpoint, &endpoints).await;
         }
+        Command::Import(args) => Box::pin(import::run(args, &endpoints, context)).await?,
         Command::List(args) => list(args, &endpoints, context).await?,
         Command::Show(IdArgs { id }) => {
             let endpoint = endpoints.get(id).await?;
@@ -183,9 +192,17 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         }
         Command::Rotate(args) => {
             let id = args.endpoint.id;
-            let secret = endpoints.rotate_secret(id, args.overlap, None).await?;
+            let is_delayed =
+                endpoints.get(id).await?.has_single_signature() && !args.overlap.is_zero();
+            let secret = endpoints.rotate_secret(id, args.overlap, args.secret.as_deref()).await?;
             let result = json!({ "id": id, "secret": secret });
             context.output.print(&result, |_| format!("{secret}\n"))?;
+            if is_delayed {
+                fleet::note(
+                    "warning: the preset's signature keeps the old secret until the overlap ends; \
+                     the receiver must accept both until then",
+                );
+            }
         }
         Command::Enable(IdArgs { id }) => {
             let endpoint = endpoints.enable(id).await?;

@@ -75,8 +75,8 @@ impl<I> Chunk<I> {
 
 /// Where an object starts in the input.
 #[derive(Debug, Clone, Copy)]
-struct Position {
-    line: usize,
+pub(super) struct Position {
+    pub(super) line: usize,
     /// The item number, if the input is an array.
     item: Option<usize>,
 }
@@ -161,6 +161,44 @@ impl Progress {
              line {}",
             through_line + 1
         )
+    }
+}
+
+/// Parses the whole file `source`, or standard input if it is `-`, of up to `count_max` objects.
+pub(super) async fn read_all<I>(
+    source: &str,
+    parse: Parse<I>,
+    count_max: usize,
+) -> Result<Vec<(Position, I)>, Failure> {
+    let (mut input, _) = open(source).await?;
+    let mut records = JsonRecords::default();
+    let mut buffer = vec![0; READ_BYTES];
+    let mut is_at_end = false;
+
+    let mut items = Vec::new();
+    let mut bytes = 0;
+    loop {
+        match records.next_record() {
+            Ok(Some(record)) => {
+                let position = Position { line: record.line, item: record.item };
+                bytes += record.text.len();
+                if items.len() == count_max || bytes > CHUNK_BYTES_MAX {
+                    let mib = CHUNK_BYTES_MAX >> 20;
+                    let problem = format!("the input is over {count_max} objects or {mib} MiB");
+                    return Err(at(position, Failure::operation(problem).hint("split it")));
+                }
+                items.push((position, parse(&record).map_err(|failure| at(position, failure))?));
+            }
+            Ok(None) if is_at_end => return Ok(items),
+            Ok(None) => {
+                let read = input.read(&mut buffer).await;
+                let length =
+                    read.map_err(|e| unreadable(&records, format!("cannot be read: {e}")))?;
+                records.push(&buffer[..length]);
+                is_at_end = length == 0;
+            }
+            Err(error) => return Err(unreadable(&records, error)),
+        }
     }
 }
 
@@ -312,7 +350,7 @@ fn unreadable(records: &JsonRecords, error: impl fmt::Display) -> Failure {
     at(Position { line: records.line(), item: None }, Failure::operation(error))
 }
 
-fn at(position: Position, failure: Failure) -> Failure {
+pub(super) fn at(position: Position, failure: Failure) -> Failure {
     // Drop the line from the error's position if it repeats the object's first line.
     let message =
         failure.message().replace(&format!("(line {}, column ", position.line), "(column ");

@@ -92,16 +92,24 @@ async fn confirm(
     ctx.page(title, &body)
 }
 
+/// What a rotation means if the preset's header has room for only one signature.
+const SINGLE_SIGNATURE: &str = "This endpoint's own signature header changes to the new secret \
+    only when the old one stops signing. Let the receiver accept both secrets until then.";
+
 pub(super) async fn confirm_rotate<U: EndpointUser>(
     user: U,
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?.about(id).await?;
-    ctx.endpoints.get(id).await?;
+    let endpoint = ctx.endpoints.get(id).await?;
 
     let form = html! {
-        p { "Requests are signed with both secrets for a while, so the receiver can switch \
-             without missing a webhook." }
+        @if endpoint.has_single_signature() {
+            p { (SINGLE_SIGNATURE) }
+        } @else {
+            p { "Requests are signed with both secrets for a while, so the receiver can switch \
+                 without missing a webhook." }
+        }
         label { "Keep signing with the old secret"
             select name="overlap" { @for (seconds, text) in OVERLAPS {
                 option value=(seconds) { (text) }
@@ -125,8 +133,11 @@ pub(super) async fn secret<U: EndpointUser>(
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?.about(id).await?;
     let overlap = Duration::from_secs(overlap);
+    let is_delayed = ctx.endpoints.get(id).await?.has_single_signature() && !overlap.is_zero();
     let secret = ctx.endpoints.rotate_secret(id, overlap, None).await?;
-    Ok(show_secret(&ctx, id, "New secret", &secret, &html! {}))
+
+    let warning = html! { @if is_delayed { p { strong { (SINGLE_SIGNATURE) } } } };
+    Ok(show_secret(&ctx, id, "New secret", &secret, &warning))
 }
 
 /// Renders the only page that ever shows a secret.

@@ -61,6 +61,9 @@ async fn load(
     form.fields.retain(|field| ctx.access(field) == Access::Write);
     form.custom = Some(picker::KEY);
     if !ctx.sees_tenants() {
+        // The formats are envelopes, and only an operator can give the endpoint one again.
+        let has_envelope = form.current.get("envelope").is_null();
+        form.fields.retain(|field| has_envelope || field.key != "format");
         form.advanced = &["subjects", "headers", "format", "signing"];
         // A tenant sees only its own description, so the portal calls that field `description`.
         form.renamed = Some(("tenant_description", "description"));

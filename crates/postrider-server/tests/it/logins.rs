@@ -26,10 +26,10 @@ pub(crate) fn peer(script: &str, argument: &str) -> tokio::process::Command {
 }
 
 /// A folder with `ca.pem`, and `NAME.pem` and `NAME.key` for the certificates that it has issued.
-struct Certificates(PathBuf);
+pub(crate) struct Certificates(PathBuf);
 
 impl Certificates {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let this = Self(std::env::temp_dir().join(format!("logins-{}", uuid::Uuid::new_v4())));
         std::fs::create_dir(&this.0).unwrap();
         let mut authority = CertificateParams::default();
@@ -49,7 +49,7 @@ impl Certificates {
         this
     }
 
-    fn path(&self, name: &str) -> String {
+    pub(crate) fn path(&self, name: &str) -> String {
         self.0.join(name).to_str().unwrap().to_owned()
     }
 
@@ -58,7 +58,7 @@ impl Certificates {
     }
 
     /// The settings of an endpoint with both logins.
-    fn settings(&self, origin: &str) -> Value {
+    pub(crate) fn settings(&self, origin: &str) -> Value {
         json!({
             "url": format!("{origin}/in"), "types": ["**"], "oauth_scope": "hooks",
             "oauth_token_url": format!("{origin}/token"), "oauth_client_id": "basic",
@@ -74,7 +74,7 @@ impl Drop for Certificates {
     }
 }
 
-async fn patch(served: &Served, change: &Value) -> Value {
+pub(crate) async fn patch(served: &Served, change: &Value) -> Value {
     read_json(served.send(Method::PATCH, "/v1/endpoints/1", "", change).await).await.1
 }
 

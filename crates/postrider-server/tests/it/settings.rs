@@ -1,8 +1,8 @@
 //! Every described setting can be set and read on every surface, and by tenants only if allowed.
 
 use postrider::fields::{
-    Access, Description, ENDPOINT, ENDPOINT_UPDATE, Field, FieldKind, KIND, PERIODIC, SOURCE,
-    SUBSCRIPTION, Values,
+    Access, Description, ENDPOINT, ENDPOINT_UPDATE, Field, FieldKind, KIND, LOGIN, PERIODIC,
+    SOURCE, STYLE, SUBSCRIPTION, Values,
 };
 use serde_json::{Value, json};
 
@@ -77,8 +77,9 @@ const OBJECTS: [Object; 6] = [
 impl Object {
     /// Returns each field with the text to enter.
     fn examples<'a>(&self, name: &'a str) -> Vec<(&'static Field, &'a str)> {
-        let is_used =
-            |f: &&Field| !f.flag.is_empty() && !is_of_login(f) && !self.without.contains(&f.name());
+        let is_used = |f: &&Field| {
+            !f.flag.is_empty() && !depends_on_others(f) && !self.without.contains(&f.name())
+        };
         let example = |field: &'static Field| match field.key {
             "name" => (field, name),
             "secret" => (field, SECRET),
@@ -171,9 +172,9 @@ impl Object {
     }
 }
 
-/// The settings of a login depend on each other, and have their tests in `logins.rs`.
-fn is_of_login(field: &Field) -> bool {
-    postrider::fields::LOGIN.fields().any(|own| own.key == field.key)
+/// The settings of a login and of a style have their tests in `logins.rs` and `endpoint_styles.rs`.
+fn depends_on_others(field: &Field) -> bool {
+    LOGIN.fields().chain(STYLE.fields()).any(|own| own.group == field.group)
 }
 
 pub(crate) async fn run(served: &Served, words: &[&str]) -> String {
@@ -228,7 +229,8 @@ async fn every_endpoint_setting_can_be_reset_and_set_again() {
     let served = Served::start().await;
     ENDPOINTS.create_by_api(&served, "").await;
     let before = endpoint(&served, 1).await;
-    for field in ENDPOINT_UPDATE.fields().filter(|field| !field.is_required && !is_of_login(field))
+    for field in
+        ENDPOINT_UPDATE.fields().filter(|field| !field.is_required && !depends_on_others(field))
     {
         let flag = field.flag.split(' ').next().unwrap();
         run(&served, &["endpoints", "update", "1", "--reset", &flag[2..]]).await;
@@ -274,7 +276,7 @@ async fn a_tenant_neither_sees_nor_sets_the_operators_settings() {
         "tenant_description" => Some("description"),
         key => Some(key),
     };
-    for field in ENDPOINT.fields().filter(|field| !is_of_login(field)) {
+    for field in ENDPOINT.fields().filter(|field| !depends_on_others(field)) {
         let has_input =
             in_portal(field.key).is_some_and(|name| pages.contains(&format!("name=\"{name}\"")));
         assert_eq!(has_input, field.portal == Access::Write, "{}", field.key);

@@ -3,6 +3,7 @@
 //! Settings are validated before anything is stored. A tenant's handle never reads or changes
 //! another tenant's endpoints, and reports them as [`ErrorKind::NotFound`]. A secret is shown once.
 
+mod import;
 mod values;
 
 use std::collections::BTreeMap;
@@ -14,13 +15,17 @@ use serde_json::json;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+pub use import::{EndpointImport, ImportOutcome};
+
 use super::Admin;
 use crate::fields::Values;
-use crate::fields::limits::{REASON_BYTES_MAX, check_length};
+use crate::fields::limits::{REASON_BYTES_MAX, SECRET_BYTES_MAX, check_length};
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
 use crate::store::{SecretPut, Store};
-use crate::webhook::{Content, Endpoint, EndpointSettings, Signing, Webhooks, for_tenant, refused};
+use crate::webhook::{
+    Content, Endpoint, EndpointSettings, SecretText, Signing, Webhooks, for_tenant, refused,
+};
 use crate::{Error, ErrorKind, MasterKeys};
 
 /// The maximum time for which requests are signed with both the old and the new secret.
@@ -288,8 +293,15 @@ impl Endpoints {
         }
 
         let endpoint = self.get(id).await?;
+        // The one signature would otherwise change to the secret in between, which may be lost.
+        let is_rotating = endpoint.old_secret_expires_at.is_some();
+        if is_rotating && endpoint.has_single_signature() && !overlap.is_zero() {
+            return Err(refused("overlap", "the preset still signs with an earlier secret")
+                .with_hint("wait until that has expired, or rotate without an overlap"));
+        }
+
         let signing = if endpoint.public_key.is_some() { Signing::Ed25519 } else { Signing::Hmac };
-        let new_secret = NewSecret::new(signing, secret)?;
+        let new_secret = NewSecret::new(signing, secret, endpoint.values().text("preset"))?;
         let (_, secret_id) = self.admin.store.endpoint_numbers().await?;
         let put = new_secret.put(secret_id, overlap);
 
@@ -424,35 +436,37 @@ impl Endpoints {
 
 /// A newly generated or imported secret.
 struct NewSecret {
-    text: zeroize::Zeroizing<String>,
+    text: SecretText,
     shown: String,
     public_key: Option<String>,
 }
 
 impl NewSecret {
-    fn new(signing: Signing, secret: Option<&str>) -> Result<Self, Error> {
-        let refused = |problem: postrider_webhook::InvalidSecret| {
-            Error::new(ErrorKind::Invalid, problem.to_string()).with_field("secret")
-        };
-        let text = match secret {
-            Some(text) => postrider_webhook::canonical_secret(text).map_err(refused)?,
-            None if signing == Signing::Ed25519 => SigningSecret::generate_ed25519(),
-            None => SigningSecret::generate_hmac(),
-        };
+    /// Takes the secret from the settings of a new endpoint, or generates it.
+    fn of(values: &Values) -> Result<Self, Error> {
+        Self::new(values.typed("signing")?, values.get("secret").as_str(), values.text("preset"))
+    }
 
-        let secret = SigningSecret::parse(&text).map_err(refused)?;
-        let public_key = secret.public_key();
+    fn new(signing: Signing, secret: Option<&str>, preset: &str) -> Result<Self, Error> {
+        let text = match secret {
+            Some(text) => SecretText::read(text, preset)?,
+            None if signing == Signing::Ed25519 => SecretText(SigningSecret::generate_ed25519()),
+            None => SecretText(SigningSecret::generate_hmac()),
+        };
+        check_length("secret", &text.0, SECRET_BYTES_MAX)?;
+
+        let public_key = text.key()?.public_key();
         if public_key.is_some() != (signing == Signing::Ed25519) {
             let message = "secret: does not match the signature scheme";
             return Err(Error::new(ErrorKind::Invalid, message).with_field("secret"));
         }
 
-        let shown = public_key.clone().unwrap_or_else(|| text.to_string());
+        let shown = public_key.clone().unwrap_or_else(|| text.0.to_string());
         Ok(Self { text, shown, public_key })
     }
 
     fn put(&self, id: i64, overlap: Duration) -> SecretPut<'_> {
-        SecretPut { id, text: &self.text, public_key: self.public_key.clone(), overlap }
+        SecretPut { id, text: &self.text.0, public_key: self.public_key.clone(), overlap }
     }
 }
 

@@ -7,12 +7,13 @@ use super::FieldKind::{
     Backoff, Choice, Globs, Headers, Json, Millis, Number, Pem, Rate, Secret, Sink, SinkSettings,
     Statuses, Subjects, Switch, Text,
 };
+use super::style::OF_STYLE;
 use super::{Description, Field, FieldKind};
 use crate::BATCH_MAX;
 
 /// The settings of a webhook endpoint.
 pub const ENDPOINT: Description =
-    Description { tables: &[OF_ENDPOINT, OF_LOGIN], is_update: false };
+    Description { tables: &[OF_ENDPOINT, OF_LOGIN, OF_STYLE], is_update: false };
 /// The settings of a webhook endpoint that can be updated.
 pub const ENDPOINT_UPDATE: Description = Description { is_update: true, ..ENDPOINT };
 /// The settings of a webhook endpoint that make up its login.

@@ -6,15 +6,15 @@ use std::collections::{BTreeMap, HashMap};
 
 use postrider_core::{Check, EventType, Exposure, Globs, Rate, SinkKind, Subscription, TypeName};
 use postrider_http_client::{HeaderMap, HeaderName, HeaderValue, Target};
-use postrider_webhook::SigningSecret;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
 use super::Store;
 use crate::sql;
+use crate::webhook::style::Style;
 use crate::webhook::{
     BodyFormat, DELIVERY, Endpoint, EndpointState, FANOUT, Loaded, MasterKeys, Sealed,
-    SealedSettings, Webhooks, allowed_rate, policy,
+    SealedSettings, SecretText, Webhooks, allowed_rate, policy,
 };
 use crate::{Error, ErrorKind};
 
@@ -85,6 +85,12 @@ impl Store {
         let query = sql::EndpointList { tenant: &tenant, id: &id, before: &before, limit: &limit };
         let rows = self.query(query).await?;
         rows.iter().map(stored_endpoint).collect()
+    }
+
+    /// Finds a tenant's oldest endpoint with a URL.
+    pub(crate) async fn endpoint_at(&self, tenant: &str, url: &str) -> Result<Option<i64>, Error> {
+        let rows = self.query(sql::EndpointAtUrl { tenant: &tenant, url: &url }).await?;
+        Ok(rows.first().map(|row| row.try_get("id")).transpose()?)
     }
 
     /// The endpoints whose client certificate is about to expire, with the milliseconds left.
@@ -216,7 +222,9 @@ fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
         format: format.parse().unwrap_or(BodyFormat::Standard),
         headers: header_map(&sealed.headers),
         login: webhooks.logins.get(&sealed.login, &webhooks.client)?,
-        secrets,
+        secrets: secrets.iter().map(SecretText::key).collect::<Result<_, _>>()?,
+        secret_texts: secrets,
+        style: Style::new(&sealed.style)?,
         permanent_statuses: row.try_get("permanent_statuses")?,
         disabled_reason: row.try_get("disabled_reason")?,
         is_failing: row.try_get("is_failing")?,
@@ -224,12 +232,12 @@ fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
 }
 
 /// Decrypts an endpoint's signing secrets, the current one first.
-fn open_secrets(
+pub(super) fn open_secrets(
     row: &Row,
     keys: &MasterKeys,
     id: i64,
     tenant: &str,
-) -> Result<Vec<SigningSecret>, Error> {
+) -> Result<Vec<SecretText>, Error> {
     let secret_ids: Option<Vec<i64>> = row.try_get("ids")?;
     let key_ids: Option<Vec<String>> = row.try_get("key_ids")?;
     let sealed: Option<Vec<Vec<u8>>> = row.try_get("sealed")?;
@@ -239,9 +247,7 @@ fn open_secrets(
     let mut secrets = secret_ids.zip(sealed).map(|(secret_id, (key_id, bytes))| {
         let context = sealing_context("secret", tenant, secret_id);
         let text = keys.open(&context, &Sealed { key_id, bytes })?;
-        let text = String::from_utf8_lossy(&text);
-        SigningSecret::parse(&text)
-            .map_err(|error| Error::new(ErrorKind::Conflict, error.to_string()))
+        Ok::<_, Error>(SecretText(String::from_utf8_lossy(&text).into_owned().into()))
     });
 
     // Only the current secret must decrypt, so that a rotation replaces one whose key is lost.
@@ -252,7 +258,7 @@ fn open_secrets(
     Ok(std::iter::once(current).chain(secrets.filter_map(Result::ok)).collect())
 }
 
-/// Decrypts an endpoint's custom headers and login.
+/// Decrypts an endpoint's custom headers, login and style.
 pub(super) fn open_settings(
     row: &Row,
     webhooks: &Webhooks,

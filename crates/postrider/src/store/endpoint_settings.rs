@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::json;
 use time::format_description::well_known::Rfc3339;
 
-use super::endpoint::{one, open_settings, sealing_context, stored_endpoint};
+use super::endpoint::{one, open_secrets, open_settings, sealing_context, stored_endpoint};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::StoredType;
 use super::{PooledTransaction, Store, micros};
@@ -16,7 +16,7 @@ use crate::fields::Values;
 use crate::model::request_key::RequestKey;
 use crate::sql;
 use crate::webhook::{
-    Consent, EndpointSettings, MasterKeys, SealedSettings, SecretAccess, Webhooks, login,
+    Consent, EndpointSettings, MasterKeys, SealedSettings, SecretAccess, Webhooks, login, style,
 };
 use crate::{Error, ErrorKind};
 
@@ -33,6 +33,8 @@ pub(crate) struct EndpointPut<'a> {
     pub(crate) request: Option<&'a RequestKey>,
     /// The tenant's limit on endpoints created in the portal.
     pub(crate) of_portal_max: Option<i64>,
+    /// Whether an endpoint of the tenant with the same URL makes this a repeated request.
+    pub(crate) is_import: bool,
 }
 
 /// A change of an endpoint.
@@ -85,6 +87,15 @@ impl Store {
                 return Ok(Some(before.id));
             }
             self.keep_request_key(&transaction, request, put.id).await?;
+        }
+
+        if put.is_import {
+            self.query_on(&transaction, sql::EndpointQuotaLock { tenant: &put.tenant }).await?;
+            let url = put.values.text("url");
+            let query = sql::EndpointAtUrl { tenant: &put.tenant, url: &url };
+            if let Some(before) = self.query_on(&transaction, query).await?.first() {
+                return Ok(Some(before.try_get("id")?));
+            }
         }
 
         if let Some(most) = put.of_portal_max {
@@ -157,6 +168,11 @@ impl Store {
         let (tenant, stored, allowed) = self.stored_settings(&transaction, id, webhooks).await?;
         let values = &mut stored.clone().with(change.changes);
         login::check(values, webhooks.client.guard())?;
+        style::check(values)?;
+        if change.changes.has("preset") {
+            self.check_secrets_fit(&transaction, id, values.text("preset"), keys).await?;
+        }
+
         let settings = &EndpointSettings::of(values)?;
         change.access.check(&stored, change.changes, webhooks.client.guard())?;
         self.check_filter(&transaction, settings.filter.as_deref(), stored.get("filter").as_str())
@@ -178,6 +194,28 @@ impl Store {
 
         transaction.commit().await?;
         Ok(true)
+    }
+
+    /// Rejects a preset, or the lack of one, whose receivers could not use the endpoint's secrets.
+    async fn check_secrets_fit(
+        &self,
+        transaction: &PooledTransaction<'_>,
+        id: i64,
+        preset: &str,
+        keys: &MasterKeys,
+    ) -> Result<(), Error> {
+        let rows = self.query_on(transaction, sql::EndpointRead { ids: &vec![id] }).await?;
+        let row = one(&rows)?;
+        let secrets = open_secrets(row, keys, id, row.try_get("tenant")?)?;
+        secrets.iter().try_for_each(|secret| secret.check_fit(preset))
+    }
+
+    /// Validates the filter of an endpoint that is not stored yet.
+    pub(crate) async fn check_endpoint_filter(&self, filter: &str) -> Result<(), Error> {
+        let mut connection = self.connection().await?;
+        let transaction = connection.begin().await?;
+        self.check_filter(&transaction, Some(filter), None).await?;
+        transaction.commit().await
     }
 
     /// Reads a locked endpoint's tenant, settings and permitted requests per minute. This is a
@@ -228,6 +266,7 @@ impl Store {
             ("subjects", json!(subjects)),
             ("subject_patterns", json!(subjects.map(|_| settings.subject_patterns()))),
             ("header_names", json!(Vec::from_iter(secret.headers.keys()))),
+            ("style", json!((!secret.style.is_empty()).then_some(&secret.style))),
             ("login_secrets", json!(secret.login.secret_keys())),
             (
                 "client_certificate_expires_at",

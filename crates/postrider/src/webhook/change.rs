@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::endpoint::{Endpoint, EndpointSettings, Signing, refused};
 use super::login::{LoginSettings, TOKEN_URL};
+use super::style::StyleSettings;
 use crate::Error;
 use crate::fields::{
     Described, Description, ENDPOINT, ENDPOINT_UPDATE, Field, FieldKind, LOGIN, Values,
@@ -36,17 +37,25 @@ pub(crate) struct SealedSettings {
     /// Stored beside the headers, under a key that no header can have.
     #[serde(rename = ":login", default, skip_serializing_if = "LoginSettings::is_empty")]
     pub(crate) login: LoginSettings,
+    /// Not secret. Version 0.1.1 cannot parse a document that has it, and so sends nothing rather
+    /// than a request without the style.
+    #[serde(rename = ":style", default, skip_serializing_if = "StyleSettings::is_empty")]
+    pub(crate) style: StyleSettings,
     #[serde(flatten)]
     pub(crate) headers: BTreeMap<String, String>,
 }
 
 impl SealedSettings {
     pub(crate) fn of(values: &Values) -> Result<Self, Error> {
-        Ok(Self { login: LoginSettings::of(values), headers: values.typed("headers")? })
+        Ok(Self {
+            login: LoginSettings::of(values),
+            style: StyleSettings::of(values),
+            headers: values.typed("headers")?,
+        })
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.login.is_empty() && self.headers.is_empty()
+        self.login.is_empty() && self.style.is_empty() && self.headers.is_empty()
     }
 }
 
@@ -125,6 +134,14 @@ impl Endpoint {
         self.other_settings.get("tenant_description")?.as_str()
     }
 
+    /// Returns whether the preset's header has room for only one signature, which during a rotation
+    /// is that of the old secret.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_single_signature(&self) -> bool {
+        matches!(self.values().text("preset"), "github" | "hmac")
+    }
+
     /// Formats the receiver's own rate limit if it is the stricter one, and is empty otherwise.
     #[doc(hidden)]
     #[must_use]
@@ -137,6 +154,7 @@ impl Endpoint {
         let mut values = self.values();
         values.set("headers", json!(sealed.headers));
         sealed.login.write_to(&mut values);
+        sealed.style.write_to(&mut values);
 
         // An endpoint that predates a limit is clamped to it by its next update.
         for field in ENDPOINT.fields() {

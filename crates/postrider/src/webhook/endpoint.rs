@@ -167,9 +167,7 @@ fn check_headers(headers: &BTreeMap<String, String>) -> Result<(), Error> {
             return Err(refused("headers", "a header name is invalid"));
         }
 
-        let is_reserved = RESERVED.contains(&lower.as_str())
-            || RESERVED_PREFIXES.iter().any(|prefix| lower.starts_with(prefix));
-        if is_reserved {
+        if is_reserved(&lower) {
             return Err(refused("headers", &format!("`{lower}` is set by Postrider")));
         }
 
@@ -182,6 +180,11 @@ fn check_headers(headers: &BTreeMap<String, String>) -> Result<(), Error> {
         }
     }
     Ok(())
+}
+
+/// Returns whether Postrider or the connection sets a header, given its name in lower case.
+pub(super) fn is_reserved(name: &str) -> bool {
+    RESERVED.contains(&name) || RESERVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
 }
 
 pub(crate) fn refused(field: &'static str, problem: &str) -> Error {

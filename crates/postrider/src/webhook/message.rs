@@ -23,6 +23,7 @@ const USER_AGENT: &str = concat!("Postrider/", env!("CARGO_PKG_VERSION"));
 pub(crate) struct Content {
     /// The id of the event: the same on every attempt.
     pub(crate) id: String,
+    pub(crate) message_type: String,
     /// Headers that describe the body.
     pub(crate) headers: HeaderMap,
     pub(crate) body: Bytes,
@@ -38,20 +39,29 @@ struct StandardBody<'a> {
 }
 
 impl Content {
-    /// Builds the message for an event. `source` identifies this instance in CloudEvents.
+    /// Builds the message for an event. `source` identifies this instance in CloudEvents. Without
+    /// a `format`, the body is the payload alone.
     pub(crate) fn of(
         event: &Event,
-        format: BodyFormat,
+        format: Option<BodyFormat>,
         source: &Envelopes,
         is_replay: bool,
     ) -> Self {
         let (mut headers, body) = match (&event.payload, format) {
-            (Payload::Json(data), BodyFormat::Standard) => {
+            (Payload::Json(data), None) => (HeaderMap::new(), compact(data)),
+            (_, None) => {
+                let (mut all, body) = cloud_event(event, &source.binary);
+                let name = HeaderName::from_static("content-type");
+                (HeaderMap::from_iter(all.remove(&name).map(|value| (name, value))), body)
+            }
+            (Payload::Json(data), Some(BodyFormat::Standard)) => {
                 (HeaderMap::new(), standard_body(&event.event_type, event.occurred_at, data))
             }
             // A binary payload cannot carry the event type, so the type goes into a header.
-            (_, BodyFormat::Standard | BodyFormat::Binary) => cloud_event(event, &source.binary),
-            (_, BodyFormat::Structured) => cloud_event(event, &source.structured),
+            (_, Some(BodyFormat::Standard | BodyFormat::Binary)) => {
+                cloud_event(event, &source.binary)
+            }
+            (_, Some(BodyFormat::Structured)) => cloud_event(event, &source.structured),
         };
 
         if !headers.contains_key("content-type") {
@@ -69,7 +79,7 @@ impl Content {
         if is_replay {
             headers.insert("postrider-replay", HeaderValue::from_static("true"));
         }
-        Self { id: event.id.to_string(), headers, body }
+        Self { id: event.id.to_string(), message_type: event.event_type.clone(), headers, body }
     }
 
     /// Builds a message without an event, such as a test or an alert.
@@ -81,7 +91,12 @@ impl Content {
     ) -> Self {
         let mut headers = HeaderMap::new();
         headers.insert("content-type", HeaderValue::from_static("application/json"));
-        Self { id, headers, body: standard_body(message_type, at, data) }
+        Self {
+            id,
+            message_type: message_type.to_owned(),
+            headers,
+            body: standard_body(message_type, at, data),
+        }
     }
 
     /// Returns the headers for one attempt: the endpoint's custom headers, overridden by
@@ -131,6 +146,21 @@ fn standard_body(message_type: &str, timestamp: OffsetDateTime, data: &RawValue)
     serde_json::to_vec(&body).unwrap_or_default().into()
 }
 
+/// Removes the spaces that PostgreSQL puts between the tokens of JSON, and keeps all digits. Many
+/// receivers verify a body that they have parsed and written again, which has no spaces.
+fn compact(data: &RawValue) -> Bytes {
+    let mut is_in_string = false;
+    let mut is_escaped = false;
+
+    let mut body = Vec::from(data.get());
+    body.retain(|byte| {
+        is_in_string ^= *byte == b'"' && !is_escaped;
+        is_escaped = *byte == b'\\' && !is_escaped;
+        is_in_string || !byte.is_ascii_whitespace()
+    });
+    body.into()
+}
+
 /// Encodes a CloudEvent for HTTP. Replays are not marked here, so that the body stays identical.
 fn cloud_event(event: &Event, envelope: &Envelope) -> (HeaderMap, Bytes) {
     let message = envelope.message(event, false);
@@ -171,7 +201,7 @@ mod tests {
     #[test]
     fn custom_headers_never_override_ours_and_the_timestamp_is_per_attempt() {
         let source = Envelopes::new("/x").expect("a URI reference");
-        let content = Content::of(&event(), BodyFormat::Standard, &source, true);
+        let content = Content::of(&event(), Some(BodyFormat::Standard), &source, true);
         let ours = [
             "webhook-id",
             "webhook-timestamp",
@@ -197,7 +227,8 @@ mod tests {
     #[test]
     fn the_body_keeps_the_digits_of_the_event_and_is_the_same_each_time() {
         let source = Envelopes::new("/x").expect("a URI reference");
-        let body = |is_replay| Content::of(&event(), BodyFormat::Standard, &source, is_replay).body;
+        let body =
+            |is_replay| Content::of(&event(), Some(BodyFormat::Standard), &source, is_replay).body;
         let expected = r#"{"type":"a.b","timestamp":"1970-01-01T00:00:00Z","data":{"n":  1.50}}"#;
         assert_eq!(body(false), expected);
         assert_eq!(body(true), expected);

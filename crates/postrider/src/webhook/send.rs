@@ -16,7 +16,8 @@ use super::consent::REQUEST_ORIGIN;
 use super::echo::Secrets;
 use super::endpoint::BodyFormat;
 use super::login::{HttpRequest, Login};
-use super::{Content, Webhooks};
+use super::style::Style;
+use super::{Content, SecretText, Webhooks};
 
 /// An endpoint, ready to be called.
 #[derive(Debug)]
@@ -29,6 +30,9 @@ pub(crate) struct Loaded {
     pub(crate) login: Option<Arc<Login>>,
     /// The current secret first.
     pub(crate) secrets: Vec<SigningSecret>,
+    /// The same secrets, as they are stored.
+    pub(crate) secret_texts: Vec<SecretText>,
+    pub(crate) style: Style,
     pub(crate) permanent_statuses: Vec<i16>,
     pub(crate) disabled_reason: Option<String>,
     pub(crate) is_failing: bool,
@@ -87,13 +91,17 @@ impl Webhooks {
         };
 
         let mut headers = content.signed(&endpoint.secrets, &endpoint.headers);
+        endpoint.style.add_to(&mut headers, content, &endpoint.secret_texts);
         // A receiver that gave its consent may check the origin.
         if let Some(Ok(origin)) = self.consent_origin.as_deref().map(HeaderValue::from_str) {
             headers.insert(REQUEST_ORIGIN, origin);
         }
 
         let text = |name| Some((name, storable_bytes(headers.get(name)?.as_bytes())));
-        let shown = REPORTED_HEADERS.into_iter().filter_map(text).collect();
+        let names = endpoint.style.header_names().chain(REPORTED_HEADERS);
+        // With a signature that never expires, any reader of the report could repeat the request.
+        let shown =
+            names.filter(|name| !endpoint.style.never_expires(name)).filter_map(text).collect();
 
         let started = Instant::now();
         let mut hidden = endpoint.headers.clone();

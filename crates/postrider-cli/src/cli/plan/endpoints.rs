@@ -60,9 +60,13 @@ async fn compared<'a>(
             |values| endpoints.checked(stored, values).map_err(|why| reject(why.to_string()));
         let mut desired = checked(given)?;
 
-        if let Some(stored) = stored {
+        if let Some((id, stored)) = &now {
             desired = keep_settings_of_tenant(desired, stored, entry, checked)?;
             check_fixed(SECTION, name, stored, &desired)?;
+            if stored.get("preset") != desired.get("preset") {
+                let fit = endpoints.check_preset(*id, desired.text("preset")).await;
+                fit.map_err(|why| Failure::from(why).prefixed(format!("{SECTION}.{name}: ")))?;
+            }
             instance.respell_filter(&mut desired, stored.get("filter").as_str()).await?;
         }
         all.push(Compared { name, desired, now });

@@ -101,6 +101,7 @@ impl Twins {
             plan += &format!(
                 r#"[endpoints.{tenant}]
                 url = "{}{path}"
+                preset = "stripe"
                 tenant = "{tenant}"
                 types = ["entry.*"]
                 secret = {{ env = "SECRET" }}

@@ -10,7 +10,7 @@
 select n.*, n.filter::text as filter_text, s.public_key,
   o.expires_at as old_secret_expires_at,
   n.failures >= 5 and n.disabled_at is null as is_held,
-  to_jsonb(n) - 'headers_sealed' as as_json
+  (to_jsonb(n) - 'headers_sealed') || coalesce(n.style, jsonb_build_object()) as as_json
 from {schema}.endpoint n
 left join {schema}.endpoint_secret s on s.endpoint_id = n.id and s.expires_at is null
 left join lateral (

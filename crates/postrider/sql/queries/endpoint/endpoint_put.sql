@@ -2,7 +2,7 @@
 --
 -- Parameters:
 --   :columns         jsonb    an object from column names to values
---   :headers_sealed  bytea    the sealed headers and login
+--   :headers_sealed  bytea    the sealed headers, login and style
 --   :has_consented   boolean  whether the receiver consented
 --
 -- Index: endpoint_pkey. Always one row.
@@ -11,14 +11,14 @@ insert into {schema}.endpoint as n (
   subject_patterns, filter, format, header_names, headers_key_id, permanent_statuses, running_max,
   rate_jobs, rate_per_ms, allowed_per_minute, label, tenant_description, oauth_token_url,
   oauth_client_id, oauth_client_auth, oauth_scope, oauth_audience, login_secrets,
-  client_certificate_expires_at
+  client_certificate_expires_at, style
 )
 select id, tenant, :headers_sealed,
   case when :has_consented then clock.now end,
   clock.now, url, description, globs, subjects, subject_patterns, filter, format, header_names,
   headers_key_id, permanent_statuses, running_max, rate_jobs, rate_per_ms, allowed_per_minute,
   label, tenant_description, oauth_token_url, oauth_client_id, oauth_client_auth, oauth_scope,
-  oauth_audience, login_secrets, client_certificate_expires_at
+  oauth_audience, login_secrets, client_certificate_expires_at, style
 from jsonb_populate_record(null::{schema}.endpoint, :columns), (select {now} as now) clock
 on conflict (id) do update
 set url = excluded.url,
@@ -45,6 +45,7 @@ set url = excluded.url,
   oauth_audience = excluded.oauth_audience,
   login_secrets = excluded.login_secrets,
   client_certificate_expires_at = excluded.client_certificate_expires_at,
+  style = excluded.style,
   consented_at = case
     when n.url = excluded.url then coalesce(n.consented_at, excluded.consented_at)
     else excluded.consented_at

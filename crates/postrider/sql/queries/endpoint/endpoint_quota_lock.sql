@@ -1,4 +1,4 @@
--- Serializes the creation of endpoints in a tenant's portal.
+-- Serializes the creation of a tenant's endpoints by its portal and by imports.
 --
 -- Parameters:
 --   :tenant  text

@@ -9,7 +9,9 @@ use super::{EndpointCreated, EndpointMade, Endpoints, NewSecret, not_found};
 use crate::fields::{ENDPOINT_UPDATE, Values};
 use crate::model::request_key::RequestKey;
 use crate::store::{EndpointChange, EndpointPut};
-use crate::webhook::{Endpoint, EndpointSettings, SealedSettings, SecretAccess, login, refused};
+use crate::webhook::{
+    Endpoint, EndpointSettings, SealedSettings, SecretAccess, SecretText, login, refused, style,
+};
 use crate::{Error, ErrorKind};
 
 #[doc(hidden)]
@@ -50,7 +52,7 @@ impl Endpoints {
 
         self.master_keys().await?;
         let values = &self.checked(None, values.clone())?;
-        let new_secret = NewSecret::new(values.typed("signing")?, values.get("secret").as_str())?;
+        let new_secret = NewSecret::of(values)?;
         let consent = self.webhooks.consent(values, self.is_portal()).await?;
 
         let (id, secret_id) = self.admin.store.endpoint_numbers().await?;
@@ -58,7 +60,16 @@ impl Endpoints {
         store.set_up_endpoints().await?;
 
         let of_portal_max = self.of_portal_max;
-        let put = EndpointPut { id, tenant, values, consent, file, request, of_portal_max };
+        let put = EndpointPut {
+            id,
+            tenant,
+            values,
+            consent,
+            file,
+            request,
+            of_portal_max,
+            is_import: false,
+        };
         let secret = new_secret.put(secret_id, Duration::ZERO);
         if let Some(before) = store.put_endpoint(&put, &secret, &self.webhooks).await? {
             return Ok(EndpointMade::Before(self.get(before).await?));
@@ -84,7 +95,7 @@ impl Endpoints {
         given: &Values,
         access: SecretAccess,
     ) -> Result<Endpoint, Error> {
-        let given = login::with_removals(given.clone());
+        let given = style::with_removals(login::with_removals(given.clone()));
         let before = self.values(&self.get(id).await?).await?;
         let after = self.checked(Some(&before), before.clone().with(&given))?;
         if !SealedSettings::of(&after)?.is_empty() {
@@ -120,6 +131,18 @@ impl Endpoints {
         Ok(endpoint.values_with(&sealed.map_err(|error| self.without_key_details(error))?))
     }
 
+    /// Checks ahead of an update that the endpoint's secrets fit a preset, which is empty for none.
+    pub async fn check_preset(&self, id: i64, preset: &str) -> Result<(), Error> {
+        self.secrets(id).await?.iter().try_for_each(|secret| secret.check_fit(preset))
+    }
+
+    /// Returns the secrets that sign, the current one first.
+    pub(super) async fn secrets(&self, id: i64) -> Result<Vec<SecretText>, Error> {
+        self.get(id).await?;
+        let mut loaded = self.admin.store.endpoints_to_call(&[id], &self.webhooks).await?;
+        Ok(loaded.remove(&id).ok_or_else(|| not_found(id))??.secret_texts)
+    }
+
     /// Validates settings and returns them as they would be stored, with their defaults. `before`
     /// has those of an endpoint that exists.
     pub fn checked(&self, before: Option<&Values>, values: Values) -> Result<Values, Error> {
@@ -132,6 +155,7 @@ impl Endpoints {
         EndpointSettings::of(&values)?.check()?;
         login::check(&mut values, self.webhooks.client.guard())?;
         login::check_expiry(before, &values)?;
+        style::check(&mut values)?;
         Ok(values)
     }
 }

@@ -115,12 +115,17 @@ impl Endpoints {
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn type_warning(&self, endpoint: &Endpoint) -> Result<Option<String>, Error> {
+        self.glob_warning(&endpoint.types).await
+    }
+
+    /// Returns the warning for the globs of an endpoint that need not exist yet.
+    #[doc(hidden)]
+    pub async fn glob_warning(&self, wanted: &crate::Globs) -> Result<Option<String>, Error> {
         let types = self.admin.store.types().await?;
         let (external, internal): (Vec<_>, Vec<_>) =
             types.iter().partition(|declared| declared.exposure == Exposure::External);
 
-        let unmatched: Vec<_> = endpoint
-            .types
+        let unmatched: Vec<_> = wanted
             .iter()
             .filter(|glob| !external.iter().any(|declared| glob.matches(&declared.name)))
             .collect();
@@ -131,7 +136,7 @@ impl Endpoints {
             [first, second] => format!("`{first}` or `{second}`"),
             [first, rest @ ..] => format!("`{first}` or {} others", rest.len()),
         };
-        let matches_nothing = unmatched.len() == endpoint.types.len();
+        let matches_nothing = unmatched.len() == wanted.len();
         let effect = if matches_nothing { ", so this endpoint receives nothing" } else { "" };
         if self.tenant.is_some() {
             return Ok(Some(format!("no available event type matches {globs}{effect}")));

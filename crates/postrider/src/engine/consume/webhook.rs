@@ -114,7 +114,8 @@ impl WebhookConsumer {
         };
 
         let envelopes = &self.webhooks.envelopes;
-        let content = Content::of(event, endpoint.format, envelopes, delivery.is_replay);
+        let format = (!endpoint.style.omits_envelope).then_some(endpoint.format);
+        let content = Content::of(event, format, envelopes, delivery.is_replay);
         let sent = self.webhooks.send(endpoint, &content).await;
 
         // The scheduled delay with maximum jitter, which overrides a shorter requested delay.

@@ -1,12 +1,11 @@
 //! What each known sender signs, where it puts id, type and subject, and how it tests a URL.
 
-use postrider_http_client::HeaderName;
 use postrider_webhook::{Algorithm, HmacScheme, Scheme};
 
 use super::request::{Request, header};
 use crate::Error;
 use crate::fields::Values;
-use crate::webhook::refused;
+use crate::webhook::{hmac, refused};
 
 /// The settings that only the preset `hmac` takes.
 const OF_HMAC: [&str; 5] =
@@ -113,7 +112,7 @@ pub(super) fn of(values: &Values) -> Result<(&'static Preset, Scheme), Error> {
         "slack" => {
             (&SLACK, sha256("x-slack-signature", "v0=", slack_time, "v0:{timestamp}:{body}"))
         }
-        "hmac" => return Ok((&HMAC, Scheme::Hmac(hmac(values)?))),
+        "hmac" => return Ok((&HMAC, Scheme::Hmac(hmac::scheme(values)?))),
         _ => return Err(refused("preset", "is unknown to this version")),
     };
 
@@ -121,37 +120,6 @@ pub(super) fn of(values: &Values) -> Result<(&'static Preset, Scheme), Error> {
         Some(key) => Err(refused(key, "is only for the preset hmac")),
         None => Ok(found),
     }
-}
-
-fn hmac(values: &Values) -> Result<HmacScheme, Error> {
-    let name = |key| match values.get(key).as_str().map(HeaderName::try_from).transpose() {
-        Ok(name) => Ok(name.map(|name| name.to_string())),
-        Err(_) => Err(refused(key, "is not a valid header name")),
-    };
-    let missing = || refused("signature_header", "is required with the preset hmac");
-    let header = name("signature_header")?.ok_or_else(missing)?;
-    let timestamp_header = name("timestamp_header")?;
-
-    let content = values.get("signed_content").as_str().unwrap_or("{body}").to_owned();
-    let rest = content.replacen("{body}", "", 1).replace("{timestamp}", "");
-    if !content.contains("{body}") || rest.contains(['{', '}']) {
-        return Err(refused("signed_content", "must have {body} once, and may have {timestamp}"));
-    }
-    // A timestamp header must be signed, because anybody could change it otherwise.
-    if content.contains("{timestamp}") != timestamp_header.is_some() {
-        return Err(refused(
-            "signed_content",
-            "{timestamp} and a timestamp header need each other",
-        ));
-    }
-
-    let algorithm = match values.text("algorithm") {
-        "sha1" => Algorithm::Sha1,
-        "sha512" => Algorithm::Sha512,
-        _ => Algorithm::Sha256,
-    };
-    let prefix = values.text("signature_prefix").to_owned();
-    Ok(HmacScheme { header, prefix, algorithm, timestamp_header, content })
 }
 
 /// A sender that tests a URL with a request that is no event.
