@@ -35,6 +35,7 @@ mod mcp;
 mod migrate;
 mod ndjson;
 mod oidc;
+mod once;
 mod output;
 mod periodic;
 mod pipe;
@@ -243,9 +244,9 @@ pub fn main(pages: Pages) -> ExitCode {
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
 
     if matches!(cli.command, Command::Demo(_) | Command::Bench(_))
-        && let Some(Err(error)) = cli.global.url().map(postrider::Database::new)
+        && let Err(failure) = demo::check_database(&cli.global)
     {
-        return config.with_origin(Failure::of_setting("database_url")(error)).report();
+        return config.with_origin(failure).report();
     }
 
     let scope = Scope::of(&matches);

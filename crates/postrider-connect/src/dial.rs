@@ -18,7 +18,7 @@ use super::environment::Environment;
 use super::hosts::Host;
 use super::target::Target;
 use super::{refusal, tls, warn_once};
-use crate::{Error, ErrorKind};
+use crate::{DatabaseLogin, Error, ErrorKind, PasswordSource};
 
 type TlsStream = <tls::Connector as MakeTlsConnect<Socket>>::Stream;
 /// The half of a connection that the caller must poll.
@@ -28,6 +28,7 @@ pub type Connection = tokio_postgres::Connection<Socket, TlsStream>;
 #[derive(Clone)]
 pub struct Server {
     pub(crate) target: Arc<Target>,
+    password_source: Option<PasswordSource>,
 }
 
 impl std::fmt::Debug for Server {
@@ -50,7 +51,8 @@ impl Server {
     /// [`ErrorKind::Configuration`] when a parameter is malformed or unsupported, a certificate
     /// cannot be read, or TLS is required in a build without the feature `tls`.
     pub fn new(text: &str) -> Result<Self, Error> {
-        Self::in_environment(text, &Environment::of_process())
+        let server = Self::in_environment(text, &Environment::of_process())?;
+        Ok(server.with_password_source(PasswordSource::of_process()))
     }
 
     /// Like [`Server::new`], but ignores the `PG*` variables and the home directory.
@@ -62,7 +64,19 @@ impl Server {
     }
 
     pub(crate) fn in_environment(text: &str, environment: &Environment) -> Result<Self, Error> {
-        Ok(Self { target: Arc::new(Target::new(text, environment)?) })
+        Ok(Self { target: Arc::new(Target::new(text, environment)?), password_source: None })
+    }
+
+    /// Sets where passwords come from, unless the connection string has one.
+    #[must_use]
+    pub fn with_password_source(self, password_source: Option<PasswordSource>) -> Self {
+        Self { password_source, ..self }
+    }
+
+    /// Returns where passwords come from, unless the connection string has one.
+    #[must_use]
+    pub fn password_source(&self) -> Option<&PasswordSource> {
+        self.password_source.as_ref()
     }
 
     /// Returns the first host, its port and the database, as `host:port/database`. Safe to print.
@@ -82,13 +96,19 @@ impl Server {
         dbname: Option<&str>,
     ) -> Result<Self, Error> {
         let parameters = self.target.parameters.at(host, port, dbname)?;
-        Ok(Self { target: Arc::new(Target::of(parameters)?) })
+        Ok(Self { target: Arc::new(Target::of(parameters)?), ..self.clone() })
     }
 
     /// Returns the first host: its name, or the directory of its socket.
     #[must_use]
     pub fn host(&self) -> &str {
         &self.target.hosts[0].name
+    }
+
+    /// Whether `hostaddr` replaces the address of a host.
+    #[must_use]
+    pub fn has_host_address(&self) -> bool {
+        self.target.hosts.iter().any(|host| host.address.is_some())
     }
 
     /// Returns the name of the database.
@@ -133,20 +153,56 @@ impl Server {
 
         let mut errors = Vec::new();
         for host in hosts {
-            // A host may accept the connection and then stay silent.
-            let attempt = Box::pin(self.dial_host(host, name));
-            match tokio::time::timeout(self.target.connect_timeout(), attempt).await {
-                Ok(Ok(connected)) => return Ok(connected),
-                Ok(Err(error)) => errors.push(error),
-                Err(_) => errors.push(refusal::timed_out(&self.target.location(host))),
+            match Box::pin(self.try_passwords(host, name)).await {
+                Ok(connected) => return Ok(connected),
+                Err(error) => errors.push(error),
             }
         }
         Err(refusal::of_all_hosts(errors))
     }
 
-    async fn dial_host(&self, host: &Host, name: &str) -> Result<(Client, Connection), Error> {
+    /// Connects to one host. If it rejects a password from the source, a newer one gets a try.
+    async fn try_passwords(&self, host: &Host, name: &str) -> Result<(Client, Connection), Error> {
+        let source = self.password_source().filter(|_| !self.target.parameters.has_own_password());
+        let Some(source) = source else { return self.dial_in_time(host, name, None).await };
+        let user = self.user().to_owned();
+        let passwords = source.of(DatabaseLogin { host: host.name.clone(), port: host.port, user });
+
+        let first = passwords.current(None).await?;
+        let mut connected = self.dial_in_time(host, name, Some(&first)).await;
+        if connected.as_ref().is_err_and(refusal::rejects_password) {
+            let second = passwords.current(Some(&first)).await?;
+            if second != first {
+                connected = self.dial_in_time(host, name, Some(&second)).await;
+            }
+        }
+
+        match connected {
+            Err(error) if refusal::rejects_password(&error) => Err(passwords.rejection(error)),
+            connected => connected.inspect(|_| passwords.note_login()),
+        }
+    }
+
+    /// Limits an attempt, because a host may accept the connection and then stay silent.
+    async fn dial_in_time(
+        &self,
+        host: &Host,
+        name: &str,
+        password: Option<&str>,
+    ) -> Result<(Client, Connection), Error> {
+        let attempt = Box::pin(self.dial_host(host, name, password));
+        let connected = tokio::time::timeout(self.target.connect_timeout(), attempt).await;
+        connected.unwrap_or_else(|_| Err(refusal::timed_out(&self.target.location(host))))
+    }
+
+    async fn dial_host(
+        &self,
+        host: &Host,
+        name: &str,
+        password: Option<&str>,
+    ) -> Result<(Client, Connection), Error> {
         let location = self.target.location(host);
-        let (client, mut connection) = self.log_in(host, &location, name).await?;
+        let (client, mut connection) = self.log_in(host, &location, name, password).await?;
         if let Some(role @ ("primary" | "standby")) =
             self.target.parameters.text("target_session_attrs")
         {
@@ -172,11 +228,16 @@ impl Server {
         host: &Host,
         location: &str,
         name: &str,
+        password: Option<&str>,
     ) -> Result<(Client, Connection), Error> {
         let mut with_certificate = true;
         loop {
             let (mut config, tls) = read_files(&self.target, host, with_certificate).await?;
             config.application_name(name);
+            if let Some(password) = password {
+                config.password(password);
+            }
+
             let error = match connect(config, tls, location).await {
                 Ok(connected) => {
                     self.target.accepts_certificate.store(with_certificate, Ordering::Relaxed);

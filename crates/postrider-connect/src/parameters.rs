@@ -215,6 +215,12 @@ impl Parameters {
         path.filter(|_| self.text("sslcertmode") != Some("disable"))
     }
 
+    /// Whether the connection string itself has a password.
+    pub(crate) fn has_own_password(&self) -> bool {
+        let password = self.values.get("password");
+        password.is_some_and(|password| password.origin == URL && !password.bytes.is_empty())
+    }
+
     pub(crate) fn ssl_mode(&self) -> &str {
         self.text("sslmode").unwrap_or("prefer")
     }

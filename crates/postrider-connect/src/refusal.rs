@@ -72,6 +72,18 @@ pub(crate) fn is_from_hba(error: &tokio_postgres::Error) -> bool {
     error.as_db_error().is_some_and(|report| report.message().contains("pg_hba.conf"))
 }
 
+/// Whether another password might be accepted. Logins through PAM fail with 28000, and those of
+/// PgBouncer with 08P01, but both codes have other causes too.
+pub(crate) fn rejects_password(error: &Error) -> bool {
+    let ErrorKind::Refused(sqlstate) = &error.0.kind else { return false };
+    match sqlstate.as_str() {
+        "28P01" => true,
+        "28000" => !error.0.message.contains("pg_hba.conf"),
+        "08P01" => error.0.message.contains("authentication failed"),
+        _ => false,
+    }
+}
+
 pub(crate) fn no_answer(location: &str, reason: &str) -> Error {
     Error::new(ErrorKind::Unreachable, format!("no PostgreSQL answers at {location}: {reason}"))
         .with_hint(CHECK_SERVER)

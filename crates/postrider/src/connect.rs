@@ -16,6 +16,7 @@ use deadpool::managed::QueueMode;
 use deadpool_postgres::Runtime;
 pub(crate) use postrider_connect::TOO_MANY_CONNECTIONS;
 use postrider_connect::{Connection, Server};
+pub use postrider_connect::{DatabaseLogin, PasswordSource};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use tokio_postgres::{CancelToken, Client, GenericClient, SimpleQueryMessage};
@@ -110,6 +111,32 @@ impl Database {
             full_wait: FULL_WAIT,
             settings: Arc::default(),
         }
+    }
+
+    /// Gets the passwords of new connections from `source`, also for the databases of its fleet.
+    /// A connection string that has a password keeps it. [`Database::new`] defaults to the command
+    /// in `POSTRIDER_PASSWORD_COMMAND`.
+    ///
+    /// ```
+    /// # async fn token(_: &str, _: u16, _: &str) -> std::io::Result<String> { Ok(String::new()) }
+    /// use postrider::{Database, DatabaseLogin, PasswordSource};
+    /// let tokens = PasswordSource::callback(async |login: DatabaseLogin| {
+    ///     token(&login.host, login.port, &login.user).await
+    /// });
+    /// let database = Database::new("postgres://app@localhost/shop")?.password_source(tokens);
+    /// # Ok::<(), postrider::Error>(())
+    /// ```
+    #[must_use]
+    pub fn password_source(mut self, source: PasswordSource) -> Self {
+        self.server = self.server.with_password_source(Some(source));
+        self
+    }
+
+    /// Uses the password source of `other`, unless this database has one.
+    pub(crate) fn or_password_source_of(mut self, other: &Self) -> Self {
+        let source = self.server.password_source().or(other.server.password_source()).cloned();
+        self.server = self.server.with_password_source(source);
+        self
     }
 
     /// Sets the maximum number of pooled connections, not counting the one dedicated to listening

@@ -37,7 +37,7 @@ pub use consume::{Batch, Children, Delivery, FailedAttempt, Job, Steps};
 pub use lifecycle::Handle;
 pub use observer::Observer;
 pub use pipe::Pipe;
-pub use signals::{ATTEMPT_BUCKETS_MS, Counts, Health, Part, Trouble};
+pub use signals::{ATTEMPT_BUCKETS_MS, Counts, Health, Part, RunReport, Trouble};
 
 /// The engine of Postrider: build it, start it, run it until shutdown.
 ///

@@ -55,11 +55,13 @@ pub use record::{
 pub use schema::{DEFAULT_SCHEMA, Schema};
 
 #[cfg(feature = "engine")]
-pub use connect::{Database, Fleet, FleetDatabase, FleetList};
+pub use connect::{Database, DatabaseLogin, Fleet, FleetDatabase, FleetList, PasswordSource};
 #[cfg(feature = "engine")]
 pub use engine::{ATTEMPT_BUCKETS_MS, Children, Counts, FailedAttempt, Job, Observer, Pipe, Steps};
 #[cfg(feature = "engine")]
-pub use engine::{Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
+pub use engine::{
+    Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, RunReport, Trouble,
+};
 #[cfg(feature = "engine")]
 pub use master_keys::MasterKeys;
 #[cfg(feature = "engine")]

@@ -136,7 +136,7 @@ pub(crate) use lease_batches::RecentEvents;
 pub(crate) use master_key::NeededKey;
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
-pub(crate) use poll::{PollRequest, Polled};
+pub(crate) use poll::{Outlook, OutlookRequest, PollRequest, Polled};
 use pool_limit::PoolLimit;
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;

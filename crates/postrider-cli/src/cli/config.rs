@@ -23,7 +23,7 @@ const VARIABLE: &str = "POSTRIDER_CONFIG";
 const SERVER: &str = "serve";
 
 /// Suffixes of keys whose values must not be shown. A URL may contain a password.
-const SECRETS: [&str; 5] = ["_url", "_query", "_secret", "master_key", "alert_webhook"];
+const SECRETS: [&str; 6] = ["_url", "_command", "_query", "_secret", "master_key", "alert_webhook"];
 
 /// The contents of a configuration file.
 #[derive(Debug, Clone, Default)]

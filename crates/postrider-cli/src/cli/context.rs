@@ -6,7 +6,7 @@
 use std::io::IsTerminal as _;
 
 use postrider::admin::{Admin, Via};
-use postrider::{Database, EventType, Fleet, FleetDatabase, Glob, Invalid, Schema};
+use postrider::{Database, EventType, Fleet, FleetDatabase, Glob, Invalid, PasswordSource, Schema};
 use postrider_http::Pages;
 
 use super::config::Config;
@@ -47,6 +47,7 @@ pub(super) fn misplaced_url(error: &clap::Error, config: &Config) -> Option<Fail
 #[derive(Debug, Clone)]
 pub(super) struct Context {
     url: DatabaseUrl,
+    password_command: Option<PasswordSource>,
     databases: Databases,
     pub(super) schema: Schema,
     pub(super) output: Output,
@@ -73,6 +74,7 @@ impl Context {
         Self {
             databases: global.fleet().map_or(Databases::Only, Databases::Fleet),
             url: config.development.url().cloned().or(global.database_url).unwrap_or_default(),
+            password_command: global.password_command,
             schema: global.schema,
             output,
             config,
@@ -129,13 +131,19 @@ impl Context {
             return Ok(listed.database().clone());
         }
 
-        match self.url.database() {
+        match self.database_at(&self.url) {
             Err(error) if error.field() == Some("url") => Err(Failure::usage(error).hint(
                 "set DATABASE_URL or pass --database-url postgres://user:password@host/database; \
                  PGHOST, PGDATABASE and PGSERVICE work too",
             ).hint(self.config.development.hint())),
             database => Ok(database.map_err(Failure::of_setting("database_url"))?.pool_size(2)),
         }
+    }
+
+    /// Returns the database at `url`, with the password command.
+    pub(super) fn database_at(&self, url: &DatabaseUrl) -> Result<Database, postrider::Error> {
+        let command = self.password_command.clone();
+        Ok(command.into_iter().fold(url.database()?, Database::password_source))
     }
 
     /// Connects an admin client on behalf of the current user.

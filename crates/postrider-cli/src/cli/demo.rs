@@ -6,7 +6,9 @@ use postrider_demo::bench::{self, Program};
 use postrider_demo::demo;
 use postrider_http::Pages;
 
+use super::failure::Failure;
 use super::global::Global;
+use super::variables;
 use crate::database_url::DatabaseUrl;
 use crate::telemetry::{self, Spans};
 
@@ -18,6 +20,19 @@ pub(super) struct Args {
     database_url: Option<DatabaseUrl>,
     #[command(flatten)]
     options: demo::Args,
+}
+
+/// Checks the settings of a database that was given. The demo and the benchmarks open it in other
+/// processes too, which get only its URL and the environment.
+pub(super) fn check_database(global: &Global) -> Result<(), Failure> {
+    let Some(url) = global.url() else { return Ok(()) };
+    postrider::Database::new(url).map_err(Failure::of_setting("database_url"))?;
+
+    if global.password_command.is_some() && variables::get("POSTRIDER_PASSWORD_COMMAND").is_none() {
+        let message = "`demo` and `bench` take a password command only from the environment";
+        return Err(Failure::usage(message).hint("set POSTRIDER_PASSWORD_COMMAND"));
+    }
+    Ok(())
 }
 
 /// Runs the demo.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
-use postrider::{DEFAULT_SCHEMA, Fleet, Schema};
+use postrider::{DEFAULT_SCHEMA, Fleet, PasswordSource, Schema};
 
 use crate::database_url::DatabaseUrl;
 
@@ -15,6 +15,11 @@ pub(super) struct Global {
     /// The PostgreSQL connection URL: postgres://user:password@host:5432/database.
     #[arg(long, global = true, env = "DATABASE_URL", hide_env_values = true, value_name = "URL")]
     pub(super) database_url: Option<DatabaseUrl>,
+    /// A shell command that prints the password for PGHOST, PGPORT and PGUSER, if the URL has none.
+    #[arg(long, global = true, env = "POSTRIDER_PASSWORD_COMMAND", hide_env_values = true)]
+    #[arg(value_name = "CMD")]
+    #[arg(value_parser = NonEmptyStringValueParser::new().map(PasswordSource::command))]
+    pub(super) password_command: Option<PasswordSource>,
     /// The schema that Postrider is installed in.
     #[arg(long, global = true, env = "POSTRIDER_SCHEMA", default_value = DEFAULT_SCHEMA)]
     #[arg(value_name = "NAME", hide_env_values = true)]

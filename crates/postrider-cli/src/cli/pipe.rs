@@ -13,6 +13,7 @@ use postrider::{Engine, EngineBuilder, ErrorKind, Pipe};
 
 use super::context::Context;
 use super::failure::Failure;
+use super::once::OnceArgs;
 use super::serve::EngineArgs;
 use super::signals::Signals;
 use super::webhooks::WebhookArgs;
@@ -42,11 +43,13 @@ pub(super) struct Args {
     #[arg(long)]
     migrate: bool,
     /// Store the worker's declarations, and exit.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "once")]
     declare_only: bool,
     /// Exit once no job is due. Works only in a database with the word "test" in its name.
-    #[arg(long, conflicts_with_all = ["declare_only", "sinks"])]
+    #[arg(long, conflicts_with_all = ["declare_only", "sinks", "once"])]
     until_idle: bool,
+    #[command(flatten)]
+    once: OnceArgs,
     /// Leave fan-out, periodic jobs, retention and alerts to other processes.
     #[arg(long)]
     no_relay: bool,
@@ -115,6 +118,8 @@ async fn serve(
     // drain.
     let ended = if args.until_idle {
         pipe.run_due(builder).await
+    } else if let Some(deadline) = args.once.deadline() {
+        Box::pin(pipe.run_once(builder, deadline, signals.next())).await
     } else {
         pipe.run(builder, signals.next()).await
     };
@@ -134,7 +139,7 @@ fn builder(args: &Args, context: &Context) -> Result<EngineBuilder, Failure> {
         builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
         builder = builder.webhooks(args.webhooks.webhooks()?);
     }
-    args.engine.with_session_mode(args.engine.with_fleet(builder, context))
+    args.engine.configure(builder, context)
 }
 
 /// Waits until `parent` has exited, which gives this process another parent.

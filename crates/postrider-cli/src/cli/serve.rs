@@ -23,6 +23,7 @@ use super::config::Config;
 use super::context::Context;
 use super::failure::Failure;
 use super::logs;
+use super::once::{self, OnceArgs};
 use super::signals::Signals;
 use super::web::{WebArgs, databases};
 use super::webhooks::WebhookArgs;
@@ -38,6 +39,7 @@ Examples:
   postrider serve
   postrider serve --migrate -v
   postrider serve --listen 0.0.0.0:8340          after: postrider tokens create
+  postrider serve --once --deadline 4m           from cron: run what is due, and exit
   postrider serve --poll-only                    behind a pooler in transaction mode
   postrider serve --session-url postgres://…     with a direct connection that bypasses the pooler
   postrider serve --also-database-url postgres://…   for a second database
@@ -47,6 +49,8 @@ Examples:
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
+    #[command(flatten)]
+    once: OnceArgs,
     #[command(flatten)]
     pub(super) engine: EngineArgs,
     #[command(flatten)]
@@ -196,24 +200,27 @@ impl EngineArgs {
     }
 
     /// Adds the context's fleet to the builder, if there is one.
-    pub(super) fn with_fleet(&self, builder: EngineBuilder, context: &Context) -> EngineBuilder {
+    fn with_fleet(&self, builder: EngineBuilder, context: &Context) -> EngineBuilder {
         let Some(fleet) = context.fleet() else { return builder };
         let fleet = fleet.connections(usize::from(self.fleet_connections));
         builder.fleet(fleet.sleep_after(self.fleet_sleep_after))
     }
 
-    /// Applies `--poll-only` or `--session-url` to the builder.
-    pub(super) fn with_session_mode(
+    /// Applies the fleet, and `--poll-only` or `--session-url`, to the builder.
+    pub(super) fn configure(
         &self,
         builder: EngineBuilder,
+        context: &Context,
     ) -> Result<EngineBuilder, Failure> {
+        let builder = self.with_fleet(builder, context);
         if self.poll_only {
             return Ok(builder.poll_only());
         }
-        let Some(url) = self.session_url.as_deref().filter(|url| !url.is_empty()) else {
+
+        let Some(url) = self.session_url.as_ref().filter(|url| !url.is_empty()) else {
             return Ok(builder);
         };
-        let database = Database::new(url).map_err(Failure::of_setting("session_url"));
+        let database = context.database_at(url).map_err(Failure::of_setting("session_url"));
         Ok(builder.session_database(database.map_err(|error| error.prefixed("--session-url: "))?))
     }
 }
@@ -234,7 +241,7 @@ fn other_databases(urls: &[DatabaseUrl]) -> Result<Vec<&DatabaseUrl>, Failure> {
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let signals = Signals::new();
-    let Args { engine, webhooks, web, migrate, also_database_url } = &args;
+    let Args { once, engine, webhooks, web, migrate, also_database_url } = &args;
     let others = other_databases(also_database_url)
         .map_err(Failure::of_setting("also_database_url"))
         .map_err(|error| error.prefixed("--also-database-url: "))?;
@@ -242,6 +249,14 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if !others.is_empty() && engine.session_url.as_deref().is_some_and(|url| !url.is_empty()) {
         let message = "--session-url cannot be used with --also-database-url";
         return Err(Failure::usage(message).hint("use --poll-only, or one `serve` per database"));
+    }
+
+    if let Some(deadline) = once.deadline() {
+        if !others.is_empty() {
+            let message = "--once cannot be used with --also-database-url";
+            return Err(Failure::usage(message).hint("use --fleet, or one run per database"));
+        }
+        return Box::pin(run_once(&args, deadline, signals, context)).await;
     }
 
     let mut serving = start(engine, webhooks, web, *migrate, context).await?;
@@ -263,6 +278,22 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     tokio::spawn(reload(context.config.clone(), site));
     ready(context, None, "relay and maintenance are running; stop with Ctrl-C", &serving)?;
     serving.run(signals).await?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Runs what is due, without the HTTP server, and prints the report.
+async fn run_once(
+    args: &Args,
+    deadline: Duration,
+    signals: Signals,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let webhooks = args.web.with_alert_webhook(args.webhooks.webhooks()?)?;
+    let builder = builder(&args.engine, &webhooks, args.migrate, context)?;
+    tokio::spawn(warn_of_omitted_sinks(context.database()?, context.schema.clone()));
+
+    let report = builder.run_once(deadline, signals.first()).await?;
+    context.output.print(&report, once::describe)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -306,21 +337,29 @@ fn reload_once(config: &Config, site: Option<&ReloadedSite>) -> Result<(), Failu
     Ok(())
 }
 
-/// Starts an engine with every sink and without handlers.
-async fn start_engine(
+/// Describes an engine with every sink and without handlers.
+fn builder(
     args: &EngineArgs,
     webhooks: &Webhooks,
     migrate: bool,
     context: &Context,
-) -> Result<Handle, Failure> {
+) -> Result<EngineBuilder, Failure> {
     let mut builder = Engine::builder(args.database(context)?).schema(context.schema.clone());
     if migrate {
         builder = builder.migrate_on_start();
     }
 
     builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
-    builder = args.with_fleet(builder, context);
-    let engine = args.with_session_mode(builder)?.webhooks(webhooks.clone()).start().await?;
+    Ok(args.configure(builder, context)?.webhooks(webhooks.clone()))
+}
+
+async fn start_engine(
+    args: &EngineArgs,
+    webhooks: &Webhooks,
+    migrate: bool,
+    context: &Context,
+) -> Result<Handle, Failure> {
+    let engine = builder(args, webhooks, migrate, context)?.start().await?;
     tokio::spawn(warn_of_omitted_sinks(context.database()?, context.schema.clone()));
     Ok(engine)
 }

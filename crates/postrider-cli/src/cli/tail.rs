@@ -117,7 +117,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let mut builder = Engine::builder(args.engine.database(context)?)
         .schema(context.schema.clone())
         .queue(subscription.policy.queue.clone(), concurrency);
-    builder = args.engine.with_session_mode(args.engine.with_fleet(builder, context))?;
+    builder = args.engine.configure(builder, context)?;
 
     let main = context.is_in_fleet().then_some(Fleet::MAIN);
     let printer = Arc::new(print::Printer::new());

@@ -71,7 +71,8 @@ async fn lend_database(context: &Context) -> Result<(), Failure> {
 
     let lent = async {
         let url = context.url().with_database(&name);
-        migrate::apply(&mut connect_to(&url.database()?, &name).await?, &context.schema).await?;
+        let database = context.database_at(&url)?;
+        migrate::apply(&mut connect_to(&database, &name).await?, &context.schema).await?;
         context.output.print(&serde_json::json!({ "url": *url }), |_| url.to_string())?;
         let _ = tokio::io::copy(&mut tokio::io::stdin(), &mut tokio::io::sink()).await;
         Ok(())

@@ -84,7 +84,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let signals = Signals::new();
     let admin = Admin::connect(&context.database()?, &context.schema).await?;
     let builder = Engine::builder(args.engine.database(context)?).schema(context.schema.clone());
-    let mut builder = args.engine.with_session_mode(args.engine.with_fleet(builder, context))?;
+    let mut builder = args.engine.configure(builder, context)?;
 
     for name in &args.names {
         builder = add_handler(builder, declaration(&admin, name).await?, &args)?;

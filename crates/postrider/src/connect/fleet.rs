@@ -295,12 +295,16 @@ impl FleetDatabase {
             ));
         }
 
+        // With `hostaddr`, an entry could have the token for one host sent to another.
+        let is_redirected = url.is_some() && server.has_host_address();
+        let password_source = main.server.password_source().filter(|_| !is_redirected).cloned();
+
         let entry = Arc::new(Entry { name: name.to_owned(), url: url.map(str::to_owned) });
         let database = Database {
             listed: Some(Arc::clone(&entry)),
             pool_size: main.pool_size,
             answer_limit: main.answer_limit,
-            ..Database::of(server)
+            ..Database::of(server.with_password_source(password_source))
         };
         Ok(Self { entry, database, is_chosen_by_user: false })
     }

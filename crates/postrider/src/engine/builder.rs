@@ -20,7 +20,9 @@ use super::consume::{Batch, Delivery, FailedAttempt, FailureHooks, Handler, Job}
 use super::lease::LEASE;
 use super::relay::RelayConfig;
 use crate::model::duration::bounded;
-use crate::{Database, Error, ErrorKind, Fleet, MasterKeys, Periodic, Schema, admin};
+use crate::{
+    Database, Error, ErrorKind, Fleet, MasterKeys, PasswordSource, Periodic, Schema, admin,
+};
 
 /// A boxed future. The alias is private, so that the documentation spells it out.
 type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -249,6 +251,13 @@ impl EngineBuilder {
         self
     }
 
+    /// Gets the passwords of all the engine's connections from `source`.
+    pub(super) fn password_source(mut self, source: &PasswordSource) -> Self {
+        self.database = self.database.password_source(source.clone());
+        self.sessions = self.sessions.map(|direct| direct.password_source(source.clone()));
+        self
+    }
+
     /// Declares a subscription or job kind whose jobs go to `handler`.
     pub(super) fn consume(mut self, subscription: Subscription, handler: Handler) -> Self {
         self.subscriptions.push((subscription, handler));
@@ -439,7 +448,7 @@ impl EngineBuilder {
     /// mode. Both must refer to the same database.
     #[must_use]
     pub fn session_database(mut self, database: Database) -> Self {
-        self.sessions = Some(database);
+        self.sessions = Some(database.or_password_source_of(&self.database));
         self
     }
 

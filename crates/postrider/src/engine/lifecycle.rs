@@ -49,6 +49,13 @@ pub(super) struct EngineParts {
 }
 
 impl EngineParts {
+    /// Shares the limits and the counters of the engine of a fleet's main database.
+    pub(super) fn share_process_with(&mut self, main: &Self) {
+        self.config.process_limits.clone_from(&main.config.process_limits);
+        self.config.isolation.clone_from(&main.config.isolation);
+        self.counters = Arc::clone(&main.counters);
+    }
+
     /// The names of the sinks whose jobs the engine takes without a handler.
     pub(super) fn sinks(&self) -> Vec<&'static str> {
         let sinks = self.config.sinks.iter().map(|sink| sink.kind);

@@ -77,22 +77,10 @@ impl Pipe {
         builder: EngineBuilder,
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), Error> {
-        if builder.fleet.is_some() && !self.declarations.knows_fleets {
-            let message = "a fleet is configured, but the worker does not say that it serves one";
-            return Err(Error::new(ErrorKind::Configuration, message).with_hint(
-                "upgrade its package and give its `App` the option `fleet`; a worker of your own \
-                 sends `\"fleet\": true` in its first line",
-            ));
-        }
+        self.check_fleet(&builder)?;
 
         let link = Arc::clone(&self.link);
-        let mut stop = std::pin::pin!(async {
-            tokio::select! {
-                () = shutdown => {}
-                () = link.until_closed() => {}
-            }
-        });
-
+        let mut stop = std::pin::pin!(until_stop(&link, shutdown));
         let ended = tokio::select! {
             () = &mut stop => Ok(()),
             engine = Box::pin(self.configure(builder).start()) => {
@@ -101,6 +89,24 @@ impl Pipe {
                 engine.run_until(stop).await
             }
         };
+        self.finish(ended).await
+    }
+
+    /// Runs an engine for the worker as [`EngineBuilder::run_once`] does, and sends it the report.
+    ///
+    /// # Errors
+    /// Those of [`EngineBuilder::run_once`] and [`Pipe::run`].
+    pub async fn run_once(
+        mut self,
+        builder: EngineBuilder,
+        deadline: Duration,
+        shutdown: impl Future<Output = ()> + Send,
+    ) -> Result<(), Error> {
+        self.check_fleet(&builder)?;
+
+        let stop = until_stop(&self.link, shutdown);
+        let report = self.configure(builder).run_once(deadline, stop).await;
+        let ended = report.map(|report| self.link.send(&ToWorker::Report(report)));
         self.finish(ended).await
     }
 
@@ -115,6 +121,17 @@ impl Pipe {
             ended = Box::pin(self.configure(builder).run_due()) => ended.map(drop),
         };
         self.finish(ended).await
+    }
+
+    fn check_fleet(&self, builder: &EngineBuilder) -> Result<(), Error> {
+        if builder.fleet.is_some() && !self.declarations.knows_fleets {
+            let message = "a fleet is configured, but the worker does not say that it serves one";
+            return Err(Error::new(ErrorKind::Configuration, message).with_hint(
+                "upgrade its package and give its `App` the option `fleet`; a worker of your own \
+                 sends `\"fleet\": true` in its first line",
+            ));
+        }
+        Ok(())
     }
 
     /// Sends the last lines. Returns the worker's fault if there was one, and otherwise `ended`.
@@ -143,6 +160,14 @@ impl Drop for Pipe {
         self.link.hang_up(CloseReason::ByWorker);
         self.reading.abort();
         self.writing.abort();
+    }
+}
+
+/// Waits until `shutdown` resolves, or the worker stops or exits.
+async fn until_stop(link: &Link, shutdown: impl Future<Output = ()>) {
+    tokio::select! {
+        () = shutdown => {}
+        () = link.until_closed() => {}
     }
 }
 

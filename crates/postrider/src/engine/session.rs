@@ -142,6 +142,7 @@ impl Sessions {
         let lease = self.connectivity.lease();
         let renewal = self.store.open_session(id, &self.config.new_session(), lease).await?;
         self.connectivity.renewed(renewal);
+        self.signals.session.send_replace(id);
         self.signals.wakes.note_commit(opened_at.elapsed());
 
         let ids = self.config.register(&self.store, id).await?;

@@ -9,9 +9,10 @@ use std::sync::{Arc, Weak};
 
 use tokio::sync::{Mutex, Notify, watch};
 use tokio_postgres::Client;
+use uuid::Uuid;
 
 pub(super) use counts::Counters;
-pub use counts::{ATTEMPT_BUCKETS_MS, Counts};
+pub use counts::{ATTEMPT_BUCKETS_MS, Counts, RunReport};
 pub use health::{Health, Part, Trouble};
 
 /// The connection on which the engine listens, and on which its relay holds session locks.
@@ -30,6 +31,8 @@ pub(super) struct Signals {
     pub(super) connection: watch::Sender<Weak<ListeningConnection>>,
     /// The relay's watermark while it is idle, for the poll. The saved one can be seconds older.
     pub(super) idle_watermark: watch::Sender<Option<i64>>,
+    /// The id of the engine's newest session.
+    pub(super) session: watch::Sender<Uuid>,
     pub(super) health: health::HealthRegistry,
     pub(super) counters: Arc<Counters>,
     /// Whether the engine stops while its process goes on, so that attempts may take their time.

@@ -1,6 +1,9 @@
-//! The one statement with which an idle engine looks for all kinds of work.
+//! The statements with which an engine looks for all kinds of work at once.
 
 use std::time::Duration;
+
+use time::OffsetDateTime;
+use uuid::Uuid;
 
 use super::{Store, micros};
 use crate::{Error, sql};
@@ -30,7 +33,34 @@ pub(crate) struct Polled {
     pub(crate) is_read_only: bool,
 }
 
+/// Whose work a single run waits for.
+pub(crate) struct OutlookRequest<'a> {
+    pub(crate) session: Uuid,
+    /// The subscriptions and job kinds that the process has handlers for.
+    pub(crate) names: &'a [String],
+    pub(crate) sinks: &'a [&'static str],
+    pub(crate) relays: bool,
+}
+
+/// Whether a single run may end, and when the next has work.
+pub(crate) struct Outlook {
+    pub(crate) is_idle: bool,
+    pub(crate) next_due_at: Option<OffsetDateTime>,
+}
+
 impl Store {
+    pub(crate) async fn outlook(&self, request: OutlookRequest<'_>) -> Result<Outlook, Error> {
+        let query = sql::EngineOutlook {
+            session: &request.session,
+            names: &request.names,
+            sinks: &request.sinks,
+            relays: &request.relays,
+        };
+
+        let row = self.only_row(query).await?;
+        Ok(Outlook { is_idle: row.try_get("is_idle")?, next_due_at: row.try_get("next_due_at")? })
+    }
+
     pub(crate) async fn poll(&self, request: PollRequest<'_>) -> Result<Polled, Error> {
         let query = sql::EnginePoll {
             subscriptions: &request.subscriptions,

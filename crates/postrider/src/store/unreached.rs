@@ -6,6 +6,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use time::OffsetDateTime;
+use uuid::Uuid;
 
 use super::Store;
 use crate::Error;
@@ -31,6 +32,11 @@ impl Store {
             (*id, Duration::try_from(*now - *since).unwrap_or_default().saturating_sub(rest))
         };
         Ok(found.iter().map(lasted).collect())
+    }
+
+    /// Notes that an ended session was a single run, so that the pause after it is no downtime.
+    pub(crate) async fn mark_single_run(&self, session: Uuid) -> Result<(), Error> {
+        self.query(sql::SessionMarkSingleRun { session: &session }).await.map(drop)
     }
 
     /// The total time without a running engine since each of these moments.

@@ -128,6 +128,7 @@ mod retention_rules;
 #[cfg(feature = "webhook")]
 mod retry_after;
 mod retry_limits;
+mod run_once;
 mod scale;
 mod schema;
 mod schema_violations;

@@ -1,12 +1,18 @@
 -- The microseconds without a running engine since each of `:moments`. They are derived from a scan
 -- of the sessions, which are few and kept for two weeks; earlier time counts as downtime.
 --
+-- A single run counts as running for a further day. Otherwise, under a scheduler, the outage of a
+-- receiver would never last long enough to fail a job or to disable an endpoint.
+--
 -- Parameters:
 --   :moments  timestamptz[]
 --
 -- One row per moment.
 with ran as materialized (
-  select range_agg(tstzrange(s.started_at, least(s.ended_at, s.expires_at))) as times
+  select range_agg(tstzrange(
+    s.started_at,
+    least(s.ended_at, s.expires_at)
+      + case s.client when 'single run' then interval '24 hours' else interval '0' end)) as times
   from {schema}.session s
   where s.version <> 'pull' and s.started_at < least(s.ended_at, s.expires_at)
 )

@@ -9,7 +9,7 @@ use crate::engine::claim::ProcessLimits;
 use crate::engine::fleet;
 use crate::engine::lifecycle::{self, Handle};
 use crate::engine::loops::Loop;
-use crate::{Database, Error, Fleet};
+use crate::{Database, Error, Fleet, FleetDatabase};
 
 /// How many databases get their declarations at once.
 const DECLARING_MAX: usize = 4;
@@ -60,8 +60,7 @@ impl EngineBuilder {
         let declaring = futures_util::stream::iter(list.databases).map(|listed| async move {
             let builder = template.copy_for(listed.database().clone());
             let error = builder.prepare(Some(main)).await.err()?;
-            let message = format!("database {}: {}", listed.name(), error.chain());
-            Some(error.hint().into_iter().fold(Error::new(error.kind(), message), Error::with_hint))
+            Some(in_database(&listed, &error))
         });
         let errors: Vec<_> = declaring.buffered(DECLARING_MAX).collect().await;
 
@@ -70,7 +69,7 @@ impl EngineBuilder {
     }
 
     /// Returns a builder with the same declarations and handlers, for one database of the fleet.
-    fn copy_for(&self, database: Database) -> Self {
+    pub(super) fn copy_for(&self, database: Database) -> Self {
         Self {
             database,
             sessions: None,
@@ -92,4 +91,10 @@ impl EngineBuilder {
             ..*self
         }
     }
+}
+
+/// Returns `error` with the name of the database that it is about.
+pub(super) fn in_database(listed: &FleetDatabase, error: &Error) -> Error {
+    let message = format!("database {}: {}", listed.name(), error.chain());
+    error.hint().into_iter().fold(Error::new(error.kind(), message), Error::with_hint)
 }

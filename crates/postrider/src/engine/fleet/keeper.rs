@@ -149,9 +149,7 @@ impl Keeper {
         let service = &*self.service;
         let database = self.listed.database();
         let mut parts = (service.prepare)(database.clone()).await?;
-        parts.config.process_limits.clone_from(&service.main.config.process_limits);
-        parts.config.isolation.clone_from(&service.main.config.isolation);
-        parts.counters = Arc::clone(&service.main.counters);
+        parts.share_process_with(&service.main);
 
         let store = &parts.store;
         let session = Uuid::new_v4();

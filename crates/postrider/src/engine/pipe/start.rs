@@ -16,7 +16,7 @@ use crate::engine::consume::Handler;
 use crate::engine::consume::pipe::{Link, PipedHandler};
 use crate::fields::Given;
 use crate::model::duration::bounded;
-use crate::{Error, ErrorKind, Periodic};
+use crate::{Error, ErrorKind, PasswordSource, Periodic};
 
 /// The version of the protocol. It rises only with a change that older workers cannot ignore.
 const PROTOCOL: u32 = 1;
@@ -28,6 +28,7 @@ struct StartLine {
     r#type: IgnoredAny,
     protocol: IgnoredAny,
     fleet: bool,
+    password_callback: bool,
     name: Option<String>,
     concurrency: usize,
     queues: BTreeMap<String, usize>,
@@ -51,6 +52,7 @@ impl Default for StartLine {
             r#type: IgnoredAny,
             protocol: IgnoredAny,
             fleet: false,
+            password_callback: false,
             name: None,
             concurrency: 10,
             queues: BTreeMap::new(),
@@ -71,6 +73,7 @@ impl Default for StartLine {
 pub(super) struct WorkerDeclarations {
     /// Whether the worker can tell the databases of a fleet apart.
     pub(super) knows_fleets: bool,
+    has_password_callback: bool,
     name: Option<String>,
     /// The limit of each queue that has a handler.
     queues: BTreeMap<String, usize>,
@@ -105,6 +108,7 @@ impl WorkerDeclarations {
         let periodic = |given: Given<Periodic>| given.values.into_periodic();
         Ok(Self {
             knows_fleets: line.fleet,
+            has_password_callback: line.password_callback,
             name: line.name,
             queues,
             drain_limit: bounded(Duration::from_millis(line.grace_ms)),
@@ -117,6 +121,14 @@ impl WorkerDeclarations {
 
     pub(super) fn configure(&self, mut builder: EngineBuilder, link: &Arc<Link>) -> EngineBuilder {
         builder.fleet = builder.fleet.filter(|_| self.knows_fleets);
+
+        if self.has_password_callback {
+            let link = Arc::clone(link);
+            builder = builder.password_source(&PasswordSource::callback(move |login| {
+                let link = Arc::clone(&link);
+                async move { link.password(&login).await }
+            }));
+        }
 
         for declared in &self.handlers {
             let handler = Handler::piped(PipedHandler {

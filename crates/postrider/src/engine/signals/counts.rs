@@ -1,7 +1,10 @@
-//! Monotonic counters of one engine, for metrics.
+//! Monotonic counters of one engine, for metrics and for the report of a single run.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+
+use serde::Serialize;
+use time::OffsetDateTime;
 
 use crate::model::attempt::AttemptOutcome;
 
@@ -30,6 +33,24 @@ pub struct Counts {
     pub attempt_buckets: [u64; 11],
     /// The total duration of all attempts, in milliseconds.
     pub attempt_ms: u64,
+}
+
+/// The result of [`crate::EngineBuilder::run_once`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct RunReport {
+    /// Whether the run did all its work. False if the deadline or a stop came first.
+    pub is_finished: bool,
+    /// When the next such run has work, or `None` if nothing is scheduled. It is the present if
+    /// work is left.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub next_due_at: Option<OffsetDateTime>,
+    /// Events fanned out.
+    pub fanned_out: u64,
+    /// Attempts that succeeded.
+    pub completed: u64,
+    /// Attempts that failed, whether or not the job is retried.
+    pub failed: u64,
 }
 
 /// The live counters behind [`Counts`].

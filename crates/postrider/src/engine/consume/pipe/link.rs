@@ -14,6 +14,7 @@ use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use super::message::{FromWorker, MessageType, StepReply, ToWorker};
 use super::origin::{Origin, PipeJobId};
+use crate::DatabaseLogin;
 use crate::engine::consume::consumer::JobInput;
 
 /// The longest line from a worker. The first has all of its declarations.
@@ -59,6 +60,9 @@ struct LinkState {
     running: HashMap<PipeJobId, RunningCall>,
     /// For each job of a running batch, the id of the batch's first job.
     first_ids: HashMap<PipeJobId, PipeJobId>,
+    /// The unanswered requests for a password, by their numbers.
+    password_requests: HashMap<u64, oneshot::Sender<FromWorker>>,
+    last_password_request: u64,
     is_gone: bool,
     /// How many calls of handlers were unanswered when the worker went.
     unanswered: usize,
@@ -114,6 +118,31 @@ impl Link {
         Ok(receiver)
     }
 
+    /// Gets a password from the worker's callback, or the reason why it gave none.
+    pub(crate) async fn password(&self, login: &DatabaseLogin) -> Result<String, String> {
+        let answer = self.request_password(login).await.map_err(|_| "the worker has exited")?;
+        let password = answer.output.ok_or(answer.error)?;
+        // The parser's error would quote the value.
+        serde_json::from_str(password.get()).map_err(|_| "it gave no string".to_owned())
+    }
+
+    fn request_password(&self, login: &DatabaseLogin) -> oneshot::Receiver<FromWorker> {
+        let (request, answer) = oneshot::channel();
+        let mut state = self.state();
+        if state.is_gone {
+            return answer;
+        }
+
+        state.last_password_request += 1;
+        let call = state.last_password_request;
+        state.password_requests.retain(|_, earlier| !earlier.is_closed());
+        state.password_requests.insert(call, request);
+
+        let DatabaseLogin { host, port, user, .. } = login;
+        self.queue(&mut state, &ToWorker::Password { call, host, port: *port, user });
+        answer
+    }
+
     fn queue(&self, state: &mut LinkState, message: &ToWorker<'_>) {
         // Writing these types to memory cannot fail.
         let _ = serde_json::to_writer(&mut state.unsent, message);
@@ -163,6 +192,7 @@ impl Link {
         state.is_gone = true;
         state.unanswered += state.running.len();
         state.running.clear();
+        state.password_requests.clear();
         self.has_unsent.notify_one();
     }
 
@@ -212,6 +242,13 @@ impl Link {
         match line.r#type {
             MessageType::Stop => self.close(CloseReason::ByWorker),
             MessageType::Quiet => self.is_quiet.store(true, Ordering::Relaxed),
+            MessageType::Password => {
+                let call = line.call.ok_or("missing field `call`")?;
+                // The request may have timed out.
+                if let Some(request) = self.state().password_requests.remove(&call) {
+                    drop(request.send(line));
+                }
+            }
             MessageType::Done | MessageType::Failed | MessageType::Snoozed => {
                 let id = id?;
                 if line.call.is_some() {

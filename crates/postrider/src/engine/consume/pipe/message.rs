@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::origin::{Origin, PipeJobId};
 use crate::engine::consume::call::StopReason;
 use crate::engine::consume::consumer::JobInput;
+use crate::engine::signals::RunReport;
 use crate::store::JobPayload;
 
 /// A line from the engine. `type` and `id` come first, so that a worker whose parser rejects a
@@ -72,6 +73,13 @@ pub(crate) enum ToWorker<'a> {
         #[serde(flatten)]
         reply: StepReply,
     },
+    Password {
+        call: u64,
+        host: &'a str,
+        port: u16,
+        user: &'a str,
+    },
+    Report(RunReport),
 }
 
 /// The fields that a job has only in a fleet.
@@ -220,6 +228,8 @@ pub(super) enum MessageType {
     Stop,
     /// Asks for no further jobs, and concerns no job.
     Quiet,
+    /// Answers a request for a password, with `output` or `error`.
+    Password,
     Step,
     Save,
     Saved,

@@ -1,0 +1,34 @@
+//! `postrider serve --once`.
+
+use serde_json::json;
+
+use crate::program::{Program, Running, end};
+use crate::webhooks::KEY;
+
+#[tokio::test]
+async fn a_single_run_sends_webhooks_and_leaves_the_jobs_of_workers() {
+    let program = Program::migrated().await;
+    let run = async |arguments: &[&str]| {
+        let mut command = program.command(arguments);
+        command.env("POSTRIDER_MASTER_KEY", KEY).env("POSTRIDER_WEBHOOK_ALLOW", "127.0.0.1");
+        end(command).await.code(0)
+    };
+
+    let receiver = Running::spawn(program.command(&["listen", "--address", "127.0.0.1:0"]));
+    let line = receiver.wait_for("listening on http://").await;
+    let url = line.split_whitespace().nth(2).unwrap().trim_end_matches(';');
+    run(&["types", "declare", "order.placed", "--external"]).await;
+    run(&["endpoints", "create", url, "--type", "**"]).await;
+    run(&["subscriptions", "create", "mail", "--type", "**"]).await;
+    run(&["record", "order.placed", "order:1"]).await;
+
+    let report = run(&["serve", "--once", "--json"]).await.json();
+    let expected = json!({
+        "is_finished": true, "next_due_at": null, "fanned_out": 1, "completed": 1, "failed": 0,
+    });
+    assert_eq!(report, expected);
+    receiver.wait_for("order.placed").await;
+    assert_eq!(program.count("select count(*) from postrider.job").await, 1);
+
+    program.run(&["serve", "--deadline", "1m"]).await.code(2).complains("--once");
+}

@@ -1,0 +1,73 @@
+-- Tells whether a single run of an engine may end, and when the next has work. It is one statement,
+-- so that work cannot slip from a table not yet read to one already read.
+--
+-- Parameters:
+--   :session  uuid     the engine's session
+--   :names    text[]   the subscriptions and kinds that it has handlers for
+--   :sinks    text[]   the sinks that it delivers to
+--   :relays   boolean  whether it runs a relay
+--
+-- Indexes: those of the part `due_work`; session_live; lease_of_session; job_pkey. Always one row.
+with {watermark_checkpoint},
+
+{due_work(
+  sinks => :sinks,
+  is_registered => s.sink = 'handler' and s.name = any(:names),
+  relays => :relays,
+  watermark => select seq from watermark,
+  with_others => false)},
+
+-- Unlike now(), clock_timestamp() is later than the snapshot, so a job that has just become due is
+-- seen as due.
+moment as materialized (
+  select clock_timestamp() + :clock_shift * interval '1 microsecond' as at
+),
+
+-- The sessions that run jobs which concern this engine.
+busy as materialized (
+  select s.id, s.expires_at, s.ended_at
+  from {schema}.lease l
+  join {schema}.session s on s.id = l.session_id
+  where exists (
+    select from {schema}.job j
+    where j.id = any(l.job_ids) and j.lease_token = l.token and j.state = 'running'
+      and (s.id = :session
+        or s.ended_at is not null
+        or j.subscription_id in (select a.id from active a)))
+),
+
+-- A run waits up to a second for work that is *paced*, by a rate or by the pauses of a replay.
+-- Otherwise each run would do only one piece of it.
+work(at, is_paced) as materialized (
+  select w.at, w.condition = 'due_job'
+  from due_work w
+  -- A new wait is matched only after the owed events are fanned out.
+  where :relays or w.condition <> 'wait_call'
+
+  union all
+
+  -- A replay that has stopped advancing waits for jobs, which may not be due for hours.
+  select r.due_at, r.advanced_at > {now} - interval '3 seconds'
+  from {schema}.replay r
+  where :relays and r.finished_at is null and r.paused_at is null
+
+  union all
+
+  -- The jobs of another session need a rescue if that session expires.
+  select case when b.id = :session or b.ended_at is not null then now() else b.expires_at end, false
+  from busy b
+
+  union all
+
+  -- Only an engine that stays for a whole lease can end a dead session.
+  select s.expires_at, false
+  from {schema}.session s
+  where s.ended_at is null and s.expires_at <= now()
+)
+
+select
+  not exists (
+    select from work w where w.at <= m.at + w.is_paced::integer * interval '1 second'
+  ) as is_idle,
+  (select min(greatest(w.at, m.at)) from work w where w.at < '9999-01-01') as next_due_at
+from moment m
