@@ -46,7 +46,9 @@ def command(*arguments: str) -> Any:
 class Database:
     def __init__(self, url: str) -> None:
         self.connection = psycopg.connect(url, autocommit=True, row_factory=dict_row)
-        self.connection.execute("create table public.written (name text, text text)")
+        self.connection.execute(
+            "create table public.written (name text, text text check (text <> 'REFUSED'))"
+        )
 
         self._jobs: dict[str, Fields] = {}
         self._deliveries: dict[str, Fields] | None = None

@@ -67,6 +67,8 @@ export class Run {
   /** Made on demand, because it costs more than the rest of a short job. */
   #controller: AbortController | undefined;
   #hasHandlerSettled = false;
+  /** Whether the handler has tried to complete the job. Then only a commit does. */
+  #completesItself = false;
   #leave: End | undefined;
 
   constructor(line: WorkLine, shared: Shared, loopBlockedAtStartMs: number) {
@@ -175,6 +177,7 @@ export class Run {
     const stop = this.checkpoints?.calls.halt ?? this.fault;
     if (stop) throw stop;
 
+    this.#completesItself = true;
     const call = `complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
     await this.callHeld(tx, call, { output: completedOutput(output) });
@@ -184,6 +187,7 @@ export class Run {
   async completeMany(tx: Transaction, ids: number[]): Promise<void> {
     if (this.fault) throw this.fault;
 
+    this.#completesItself = true;
     const call = `complete_many(
       array(select jsonb_array_elements_text(input -> 'ids')::bigint),
       (input ->> 'token')::bigint)`;
@@ -251,6 +255,10 @@ export class Run {
   #afterHandler(ending: Ending, end: End): void {
     const finish = () => {
       this.hasThrown = false;
+
+      if ("output" in ending && this.#completesItself && !this.isInTransaction) {
+        this.fault ??= new Error("the handler returned, but its `complete` had not succeeded");
+      }
 
       const stop = this.checkpoints?.calls.halt ?? this.fault;
       end(stop ? { thrown: stop } : ending);

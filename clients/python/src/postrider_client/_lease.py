@@ -43,6 +43,8 @@ class Lease:
     can_renew: bool = False
     """Whether this last attempt earns the job more if it stores a step or is suspended."""
     is_used: bool = False
+    completes_itself: bool = False
+    """Whether the handler has tried to complete the job. Then only a commit does."""
     is_cut: bool = False
     """Whether an interruption has stopped a step or wait, so that the job's work is not done."""
     thread: int | None = None
@@ -72,10 +74,12 @@ class Lease:
             self.opened.close(reason)
 
     def completion(self, output: object) -> Call:
+        self.completes_itself = True
         fields = {} if output is None else {"output": storable_output(output, self.encode)}
         return self._call(f"complete({HELD}, input -> 'output')", **fields)
 
     def completion_of(self, job_ids: list[int]) -> Call:
+        self.completes_itself = True
         ids = "array(select jsonb_array_elements_text(input -> 'jobs')::bigint)"
         return self._call(f"complete_many({ids}, (input ->> 'token')::bigint)", jobs=job_ids)
 

@@ -28,6 +28,10 @@ def answer_line(call: Call, encode: Encode | None) -> str:
 
     if (lease.opened or lease.is_cut) and (error := hidden_error(call)) is not None:
         call.output, call.error = None, error
+    if call.error is None and lease.completes_itself and not lease.is_used:
+        call.output = None
+        call.error = RuntimeError("the handler returned, but its `complete` had not succeeded")
+
     if call.error is None and call.output is None and not lease.is_used and not call.batch:
         return f'{{"type":"done","id":{lease.id_json}}}'
 

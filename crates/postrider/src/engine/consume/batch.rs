@@ -61,6 +61,7 @@ impl Batch {
     /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted.
     pub async fn complete<T: Transaction>(&self, transaction: &mut T) -> Result<(), Error> {
         let leases: Vec<JobLease> = self.deliveries.iter().map(|delivery| delivery.lease).collect();
+        self.context.save(|saved| (0..leases.len()).rev().for_each(|at| saved.set_completing(at)));
         complete_rest(&self.recorder, transaction, &leases, &self.context).await
     }
 }

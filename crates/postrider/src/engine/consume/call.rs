@@ -49,6 +49,8 @@ pub(crate) struct CallResult {
     own_ends: Vec<Option<AttemptEnd>>,
     /// Whether the consumer completed each job in a transaction, which may not have committed.
     completed: Vec<bool>,
+    /// By index, whether the handler has called `complete`, with or without success.
+    completing: Vec<bool>,
     /// Details to store with the failed attempt of a call's only job, such as a webhook's response.
     pub(super) report: Option<Box<RawValue>>,
 }
@@ -76,6 +78,15 @@ impl CallResult {
 
     pub(super) fn has_own_end(&self, index: usize) -> bool {
         self.own_ends.get(index).is_some_and(Option::is_some)
+    }
+
+    /// Notes that the handler is about to complete the job at `index` in a transaction.
+    pub(super) fn set_completing(&mut self, index: usize) {
+        *entry(&mut self.completing, index) = true;
+    }
+
+    pub(super) fn has_failed_to_complete(&self, index: usize) -> bool {
+        self.completing.get(index) == Some(&true) && !self.is_completed(index)
     }
 
     /// Notes that the consumer completed the job at `index` in a transaction.

@@ -120,6 +120,7 @@ impl Delivery {
         output: Option<&RawValue>,
     ) -> Result<(), Error> {
         self.steps.check_awake()?;
+        self.context.save(|saved| saved.set_completing(self.index));
         self.steps.recorder.complete(transaction, self.lease, output).await?;
         self.context.save(|saved| saved.set_completed(self.index));
         Ok(())

@@ -121,6 +121,7 @@ impl<A> Job<A> {
         A: Sync,
     {
         self.steps.check_awake()?;
+        self.context.save(|saved| saved.set_completing(0));
         self.steps.recorder.complete(transaction, self.lease, output).await?;
         self.context.save(|saved| saved.set_completed(0));
         Ok(())

@@ -461,6 +461,12 @@ impl Supervisor {
             // Only a webhook's call has a report, and it has one job.
             job.result.report = call.result.report.take();
 
+            let has_returned = matches!(job.result.end, AttemptEnd::Outcome(Outcome::Done(_)));
+            if has_returned && call.result.has_failed_to_complete(index) {
+                let error = "the handler returned, but its `complete` had not succeeded";
+                job.result.end = AttemptEnd::Outcome(Outcome::Retry(error.to_owned()));
+            }
+
             // A handler that called `complete` has settled the job if its transaction committed.
             job.result.may_be_settled = call.result.is_completed(index);
             if job.result.may_be_settled {
