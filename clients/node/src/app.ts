@@ -20,11 +20,13 @@ import { checkFleet, type Fleet, fleetOfEnvironment } from "./fleet.js";
 import { flushHooks, type Hook } from "./hooks.js";
 import { stringify } from "./json.js";
 import type { Delivery, Received } from "./messages.js";
+import type { PasswordCallback } from "./passwords.js";
 import { checkSchema, checkStored, type StandardSchema, validated } from "./payloads.js";
 import type { Target } from "./program.js";
 import { Recorder } from "./recorder.js";
 import type { Logger } from "./report.js";
 import type { Handler } from "./run.js";
+import { type RunReport, toRunReport } from "./run-report.js";
 import type { RunningBatch, RunningBatchOf, RunningDelivery, RunningJob } from "./running.js";
 import { SentryReporter, type SentrySdk } from "./sentry.js";
 import { Session, type Work } from "./session.js";
@@ -37,6 +39,8 @@ const EXIT_WITHIN_MS = 3_000;
 export interface AppOptions {
   /** Defaults to DATABASE_URL. */
   databaseUrl?: string | undefined;
+  /** Gives the engine the password for new connections, if the URL has none. */
+  password?: PasswordCallback | undefined;
   /** Defaults to POSTRIDER_SCHEMA, or else `postrider`. */
   schema?: string | undefined;
   /** Defaults to the POSTRIDER_FLEET variables. */
@@ -66,6 +70,11 @@ export interface RunOptions {
   name?: string;
   /** Called when the declarations are stored, and the worker takes jobs. */
   onReady?: () => void;
+}
+
+export interface RunOnceOptions extends Omit<RunOptions, "onReady"> {
+  /** After this time no job starts, and those that run get the grace; 5 minutes by default. */
+  deadlineMs?: number | undefined;
 }
 
 /** An event type, or a glob such as `order.*`. */
@@ -127,8 +136,13 @@ export class App {
   }
 
   constructor(options: AppOptions = {}) {
+    const { password } = options;
+    if (password !== undefined && typeof password !== "function") {
+      throw invalid("password", "must be a function that returns the password");
+    }
+
     const schema = options.schema || process.env.POSTRIDER_SCHEMA || "postrider";
-    this.#database = { url: options.databaseUrl, schema };
+    this.#database = { url: options.databaseUrl, schema, password };
     if (options.fleet !== undefined) checkFleet(options.fleet);
     this.#fleet = options.fleet;
     this.#logger = options.logger ?? new Console(process.stderr);
@@ -257,11 +271,25 @@ export class App {
    * Works until SIGTERM, Ctrl-C or `stop`. A signal over a second later ends the process.
    * So does a handler that is still running then, because its job will start elsewhere.
    */
-  run(options: RunOptions = {}): Promise<void> {
+  async run(options: RunOptions = {}): Promise<void> {
+    await this.#run(options, []);
+  }
+
+  /** Like `run`, but resolves once nothing is due. Use it under a scheduler such as cron. */
+  async runOnce({ deadlineMs = 300_000, ...options }: RunOnceOptions = {}): Promise<RunReport> {
+    const deadline = milliseconds("deadlineMs", deadlineMs, 1, DAY);
+    const session = await this.#run(options, ["--once", `--deadline=${deadline}ms`]);
+    return toRunReport(session?.reportLine);
+  }
+
+  /** Works in a process of its own, and returns the session that has ended. */
+  async #run(options: RunOptions, flags: string[]): Promise<Session | undefined> {
     const stopped = new AbortController();
     let wasSignalled = false;
+    let ended: Session | undefined;
 
     const exit = (session: Session, error: unknown) => {
+      ended = session;
       if (session.running.size > 0) {
         if (error) this.#logger.error(`${error}`);
         this.#logger.error(`exiting while these still run: ${namesOfRunning(session)}`);
@@ -272,11 +300,12 @@ export class App {
       if (wasSignalled && session.hasCutJobs) this.#exitSoon();
     };
 
-    const serve = () => this.#work(options, stopped, { ownsProcess: true, onEnd: exit });
-    return runUntilSignal(serve, () => {
+    const serve = () => this.#work(options, stopped, { ownsProcess: true, flags, onEnd: exit });
+    await runUntilSignal(serve, () => {
       wasSignalled = true;
       stopped.abort();
     });
+    return ended;
   }
 
   /**
@@ -389,6 +418,7 @@ export class App {
       "--kill-stuck-parent": role.ownsProcess,
     };
     const flags = Object.entries(wanted).flatMap(([flag, isWanted]) => (isWanted ? [flag] : []));
+    flags.push(...(role.flags ?? []));
     const session = await this.#session(flags, handled, settings, {
       onReady() {
         role.onReady?.();
@@ -437,7 +467,8 @@ export class App {
       types: [...this.#types.values()],
       kinds: declaredIn("kinds"),
       subscriptions: declaredIn("subscriptions"),
-      // Only if needed, because an older program refuses these three.
+      // Only if needed, because an older program refuses these four.
+      password_callback: this.#database.password && true,
       fleet: more.database?.fleet && true,
       batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
       completes_in_transaction: completing.length > 0 ? completing : undefined,
@@ -453,6 +484,8 @@ export class App {
 /** What a worker may do with its process. */
 interface Role {
   ownsProcess: boolean;
+  /** Further flags of the engine. */
+  flags?: string[];
   onReady?: () => void;
   onEnd?: (session: Session, error: unknown) => void;
 }

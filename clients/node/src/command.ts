@@ -14,6 +14,9 @@ async function main(): Promise<number> {
 
   const { processes, maxJobs, maxMemory, reload, declareOnly } = options;
   const needsSupervisor = !declareOnly && Boolean(processes || maxJobs || maxMemory || reload);
+  if (needsSupervisor && options.once) {
+    throw new UsageError("--once excludes --processes, --max-jobs, --max-memory and --reload");
+  }
   if (needsSupervisor && !isSupervised) return new Supervisor(options).run();
 
   await work(options);

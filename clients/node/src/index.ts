@@ -1,6 +1,6 @@
 import { markEndOfPackage } from "./location.js";
 
-export { App, type AppOptions, type RunOptions } from "./app.js";
+export { App, type AppOptions, type RunOnceOptions, type RunOptions } from "./app.js";
 export type {
   EventType,
   JobKind,
@@ -46,6 +46,7 @@ export {
   StepFailed,
   Suspended,
 } from "./outcomes.js";
+export type { DatabaseLogin, PasswordCallback } from "./passwords.js";
 export type { StandardSchema } from "./payloads.js";
 export {
   type Cancellation,
@@ -61,6 +62,7 @@ export {
   Recorder,
 } from "./recorder.js";
 export type { Logger } from "./report.js";
+export type { RunReport } from "./run-report.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./running.js";
 export type { SentrySdk } from "./sentry.js";
 export type {

@@ -6,6 +6,7 @@ import type { Readable, Writable } from "node:stream";
 import { EngineError } from "./errors.js";
 import { type Fleet, variablesOf } from "./fleet.js";
 import { ownPath, requireFrom } from "./location.js";
+import type { PasswordCallback } from "./passwords.js";
 
 export type Child = ChildProcessByStdio<Writable, Readable, null>;
 
@@ -13,6 +14,7 @@ export interface Target {
   url: string | undefined;
   schema: string;
   fleet?: Fleet | undefined;
+  password?: PasswordCallback | undefined;
 }
 
 /** Prefers the program of this project to one on the PATH. */

@@ -9,10 +9,12 @@ import { EngineError } from "./errors.js";
 import type { Hook } from "./hooks.js";
 import { parse } from "./json.js";
 import { Interrupted } from "./outcomes.js";
+import { type PasswordRequest, Passwords } from "./passwords.js";
 import { type Child, exited, notStarted, startProgram, type Target } from "./program.js";
 import type { Logger } from "./report.js";
 import { type LineId, type Reply, Requests } from "./requests.js";
 import { type Handler, Run, type Shared } from "./run.js";
+import type { ReportLine } from "./run-report.js";
 import type { WorkLine } from "./running.js";
 import { loopClock, Scope, type StrayEvent, stolenMsMax } from "./scope.js";
 import type { Ending } from "./unwinding.js";
@@ -34,6 +36,8 @@ type Line =
   | WorkLine
   | Reply
   | Interrupt
+  | PasswordRequest
+  | ReportLine
   | { type: "ready" }
   | { type: "error"; message: string; hint: string | null };
 
@@ -56,10 +60,12 @@ export class Session {
   readonly ended: Promise<void>;
   /** Whether a handler was interrupted because the worker stops. */
   hasCutJobs = false;
+  reportLine: ReportLine | undefined;
 
   readonly #work: Work;
   readonly #shared: Shared;
   readonly #child: Child;
+  readonly #passwords: Passwords;
   readonly #stolenMsMax: number;
   readonly #unanswered = new Set<Run>();
   /** The calls that were interrupted before they had their time. */
@@ -76,6 +82,7 @@ export class Session {
 
   constructor(work: Work) {
     this.#work = work;
+    this.#passwords = new Passwords(work.database.password);
     this.#stolenMsMax = stolenMsMax(work.stuckAfterMs);
     this.#shared = {
       ...work,
@@ -170,6 +177,8 @@ export class Session {
       for (const line of parse(`[${lines.replaceAll("\n", ",")}]`) as Line[]) {
         if (line.type === "ready") this.#takeReady();
         else if (line.type === "error") this.#takeError(line.message, line.hint);
+        else if (line.type === "password") void this.#takePasswordRequest(line);
+        else if (line.type === "report") this.reportLine = line;
         // One job gets as far as it can, and is answered, before the next may block the loop.
         else setImmediate(() => this.#take(line, loopBlockedMs));
       }
@@ -183,7 +192,12 @@ export class Session {
   }
 
   #takeError(message: string, hint: string | null): void {
-    this.#fail(new EngineError(message, { hint: hint ?? undefined }));
+    const cause = this.#passwords.lastError;
+    this.#fail(new EngineError(message, { hint: hint ?? undefined, ...(cause ? { cause } : {}) }));
+  }
+
+  async #takePasswordRequest(request: PasswordRequest): Promise<void> {
+    this.#send(await this.#passwords.answer(request));
   }
 
   #take(line: WorkLine | Reply | Interrupt, loopBlockedMs: number): void {

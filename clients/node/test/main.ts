@@ -6,6 +6,7 @@ import "./command.js";
 import "./drivers.js";
 import "./errors.js";
 import "./fleet.js";
+import "./hosted.js";
 import "./interruptions.js";
 import "./keys.js";
 import "./order-process.js";

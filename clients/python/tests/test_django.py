@@ -259,3 +259,22 @@ def test_a_failed_step_leaves_its_atomic_block_usable(project: Project) -> None:
     assert [event.subject for event in Testing(app).recorded(connection)] == committed == ["refund"]
     """
     run(project, script, DATABASES={"default": DATABASE})
+
+
+def test_a_password_callback_replaces_the_password_of_the_settings(project: Project) -> None:
+    stale = {**DATABASE, "PASSWORD": "stale"}
+    script = f"""
+    import django
+    from django.conf import settings
+    from django.core.management import call_command
+
+    settings.configure(
+        INSTALLED_APPS=["postrider_client.django"],
+        DATABASES={{"default": {stale!r}}},
+        POSTRIDER={{"PASSWORD": lambda login: {GIVEN.get("password", "unused")!r}}},
+    )
+    django.setup()
+    call_command("postrider_worker", "--once", "--no-migrate", "--no-relay")
+    """
+    project.write("script.py", script)
+    assert '"is_finished": true' in project.run("script.py")

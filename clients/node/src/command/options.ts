@@ -19,6 +19,8 @@ Options:
   --grace SECONDS        Time for handlers to finish at a stop (20)
   --stuck-after SECONDS  Time for an interrupted handler (600)
   --name NAME            The worker's name in the panel (host and process id)
+  --once                 Run what is due, print a report as JSON, and exit
+  --deadline SECONDS     With --once, start no job after this (300)
   --processes N          Run this many processes, and replace any that ends
   --max-jobs N           Replace a process after this many jobs
   --max-memory SIZE      Replace a process above this, such as 512MiB
@@ -35,6 +37,8 @@ const FLAGS = {
   grace: { type: "string" },
   "stuck-after": { type: "string" },
   name: { type: "string" },
+  once: { type: "boolean" },
+  deadline: { type: "string" },
   processes: { type: "string" },
   "max-jobs": { type: "string" },
   "max-memory": { type: "string" },
@@ -59,6 +63,8 @@ export interface Options {
   file: string;
   exportName: string | undefined;
   run: RunOptions;
+  once: boolean;
+  deadlineMs: number | undefined;
   processes: number | undefined;
   maxJobs: number | undefined;
   /** In bytes. */
@@ -91,10 +97,15 @@ export function parseOptions(words: string[]): Options | undefined {
   if (stuckAfter !== undefined) run.stuckAfterMs = milliseconds("stuck-after", stuckAfter);
   if (name !== undefined) run.name = name;
 
+  const { once = false, deadline } = values;
+  if (deadline !== undefined && !once) throw new UsageError("--deadline needs --once");
+
   return {
     file,
     exportName,
     run,
+    once,
+    deadlineMs: deadline === undefined ? undefined : milliseconds("deadline", deadline),
     processes: count("processes", values.processes),
     maxJobs: count("max-jobs", values["max-jobs"]),
     maxMemory: bytes("max-memory", values["max-memory"]),

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { App } from "../app.js";
+import { reportJson } from "../run-report.js";
 import { type Options, UsageError } from "./options.js";
 import { isSupervised, READY } from "./supervisor.js";
 
@@ -11,6 +12,7 @@ export async function work(options: Options): Promise<void> {
   const app = await load(options);
 
   if (options.declareOnly) return app.declare({ migrate: options.run.migrate ?? true });
+  if (options.once) return workOnce(app, options);
   if (!isSupervised) return app.run(options.run);
 
   // The supervisor disconnects to stop this process, and also by dying.
@@ -20,6 +22,13 @@ export async function work(options: Options): Promise<void> {
   retireAtLimits(app, options);
   const onReady = () => process.send?.(READY, () => {});
   await app.run({ ...options.run, onReady });
+}
+
+async function workOnce(app: App, { run, deadlineMs }: Options): Promise<void> {
+  const report = await app.runOnce({ ...run, deadlineMs });
+
+  // The process exits next, which could cut off a write to a pipe.
+  await new Promise((written) => process.stdout.write(`${reportJson(report)}\n`, written));
 }
 
 async function load({ file, exportName }: Options): Promise<App> {

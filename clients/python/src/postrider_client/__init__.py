@@ -25,7 +25,9 @@ from ._inbox import AsyncInbox, Inbox
 from ._json import dumps, loads
 from ._messages import Batch, Delivery, Job
 from ._outcomes import ChildFailed, Discard, Interrupted, Retry, Snooze, StepFailed, Suspended
+from ._passwords import DatabaseLogin
 from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewEvent, NewJob, Recorder
+from ._run_report import RunReport
 from ._status import GroupStatus, JobStatus
 from ._worker import Worker
 
@@ -39,6 +41,7 @@ __all__ = [
     "ChildOptions",
     "Children",
     "Database",
+    "DatabaseLogin",
     "Delivery",
     "Discard",
     "EngineError",
@@ -66,6 +69,7 @@ __all__ = [
     "RejectedError",
     "Retry",
     "RunOptions",
+    "RunReport",
     "SchemaError",
     "Snooze",
     "StaleError",

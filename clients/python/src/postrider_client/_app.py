@@ -9,6 +9,7 @@ import signal
 import socket
 import threading
 from collections.abc import AsyncIterator, Callable, Mapping
+from dataclasses import replace
 from typing import Any, Literal, TypedDict, TypeVar, Unpack, overload
 
 from ._call import Handler, Hook, Hooks, log, log_by_default
@@ -29,7 +30,9 @@ from ._fleet import Fleet, fleet_of_environment
 from ._json import Encode, dumps, exact_float
 from ._messages import Batch, Delivery, Job
 from ._models import annotated_parser, parser, unchanged
+from ._passwords import PasswordCallback
 from ._program import Program
+from ._run_report import RunReport, to_run_report
 from ._session import Session, Work
 from ._signals import exit_despite_threads, exit_now, exit_soon, noticing_signals, run_until_signal
 from ._supervised import Supervised
@@ -39,6 +42,7 @@ R = TypeVar("R")
 F = TypeVar("F", bound=Callable[[Any], object])
 
 GRACE = 20
+DEADLINE = 300
 
 
 class RunOptions(TypedDict, total=False):
@@ -65,6 +69,8 @@ class App:
 
     `database_url` defaults to DATABASE_URL, `schema` to POSTRIDER_SCHEMA, and `fleet` to the
     POSTRIDER_FLEET variables. Nothing connects until `run`, `running`, `serve` or `declare`.
+
+    If the URL has no password, the engine gets one from `password`, which runs in a thread.
     """
 
     def __init__(
@@ -73,12 +79,17 @@ class App:
         *,
         schema: str | None = None,
         fleet: Fleet | None = None,
+        password: PasswordCallback | None = None,
         parse_float: Callable[[str], object] = exact_float,
         encode: Encode | None = None,
     ) -> None:
         if not isinstance(fleet, Fleet | None):
             raise invalid("fleet", 'must be like Fleet(file="fleet.txt")')
+        if not (password is None or callable(password)) or inspect.iscoroutinefunction(password):
+            raise invalid("password", "must be a function that returns the password, and not async")
+
         self.database_url, self.fleet = database_url, fleet
+        self._password = password
         self.schema = schema or os.environ.get("POSTRIDER_SCHEMA") or "postrider"
         quote(self.schema)
         self._parse_float, self._encode = parse_float, encode
@@ -245,7 +256,28 @@ class App:
 
         So does a handler that is still running then, because its job will start elsewhere.
         """
-        session = self._session(options, owns_process=True)
+        self._run(self._session(options, owns_process=True), options)
+
+    def run_once(
+        self, *, deadline: Duration = DEADLINE, **options: Unpack[RunOptions]
+    ) -> RunReport:
+        """Like `run`, but returns once nothing is due. Use it under a scheduler such as cron.
+
+        After `deadline` no job starts, and those that run get the `grace`.
+        """
+        session = self._session(options, *once_flags(deadline), owns_process=True)
+        self._run(session, options)
+        return to_run_report(session.report_line)
+
+    async def run_once_async(
+        self, *, deadline: Duration = DEADLINE, **options: Unpack[RunOptions]
+    ) -> RunReport:
+        """Like `run_once`, and leaves signals and the process to the caller, as `serve` does."""
+        session = self._session(options, *once_flags(deadline), owns_process=False)
+        await self._serve(session, options)
+        return to_run_report(session.report_line)
+
+    def _run(self, session: Session, options: RunOptions) -> None:
         threads = threading.enumerate()
 
         def abandon(error: BaseException | None) -> None:
@@ -327,7 +359,8 @@ class App:
         self._handlers[declared["name"]] = handler
 
     def _program(self) -> Program:
-        return Program(self.schema, self.database_url, self.fleet or fleet_of_environment())
+        fleet = self.fleet or fleet_of_environment()
+        return Program(self.schema, self.database_url, fleet, self._password)
 
     def _store(self, program: Program, *, migrate: bool) -> None:
         program.declare(self._start_line(self._handlers), migrate=migrate)
@@ -355,8 +388,9 @@ class App:
             raise invalid("queues", f"no handler is in the queue {unknown}")
         return {n: h for n, h in self._handlers.items() if not queues or queue_of[n] in queues}
 
-    def _session(self, options: RunOptions, *, owns_process: bool) -> Session:
-        return Session(self._work(options, owns_process=owns_process))
+    def _session(self, options: RunOptions, *flags: str, owns_process: bool) -> Session:
+        work = self._work(options, owns_process=owns_process)
+        return Session(replace(work, flags=[*work.flags, *flags]))
 
     def _work(self, options: RunOptions, *, owns_process: bool) -> Work:
         reject_unknown(options, RunOptions)
@@ -403,6 +437,10 @@ class App:
             await session.serve()
         finally:
             self._sessions.discard(session)
+
+
+def once_flags(deadline: Duration) -> list[str]:
+    return ["--once", f"--deadline={round(seconds('deadline', deadline, 0.001, DAY) * 1000)}ms"]
 
 
 def named(name: object) -> str:

@@ -1,15 +1,19 @@
 """The worker command: its options, and the processes that it runs."""
 
 import argparse
+import json
 import re
 import sys
 import threading
 from collections.abc import Callable, Iterable
+from dataclasses import asdict
+from datetime import datetime
 from pathlib import Path
 from typing import Any, cast
 
-from ._app import GRACE, App, RunOptions
+from ._app import DEADLINE, GRACE, App, RunOptions
 from ._call import log_by_default
+from ._errors import invalid
 from ._reload import Sources
 from ._signals import exit_despite_threads
 from ._supervised import Supervised, supervisor_socket
@@ -51,6 +55,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--grace", "time for handlers to finish at a stop (20)", type=float, metavar="SECONDS")
     add("--stuck-after", "time for an interrupted handler (600)", type=float, metavar="SECONDS")
     add("--name", "the worker's name in the panel (host and process id)")
+    add("--once", "run what is due, print a report as JSON, and exit", action="store_true")
+    add("--deadline", "with --once, start no job after this (300)", type=float, metavar="SECONDS")
 
     add(
         "--processes", "run this many processes, and replace any that ends", type=count, metavar="N"
@@ -67,10 +73,29 @@ def run_options(parsed: dict[str, Any]) -> RunOptions:
     return cast(RunOptions, options)
 
 
+def needs_supervisor(parsed: dict[str, Any]) -> bool:
+    return any(parsed[key] for key in ("processes", "max_jobs", "max_memory", "reload"))
+
+
+def work_once(parsed: dict[str, Any], load: Callable[[], App]) -> None:
+    if needs_supervisor(parsed):
+        raise invalid("--once", "excludes --processes, --max-jobs, --max-memory and --reload")
+
+    deadline = DEADLINE if parsed["deadline"] is None else parsed["deadline"]
+    report = load().run_once(deadline=deadline, **run_options(parsed))
+    sys.stdout.write(f"{json.dumps(asdict(report), default=datetime.isoformat)}\n")
+
+
 def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path]) -> None:
     """Runs the app here, or supervises processes that do. `folders` may hold its code."""
+    if parsed["once"]:
+        work_once(parsed, load)
+        return
+    if parsed["deadline"] is not None:
+        raise invalid("--deadline", "needs --once")
+
     link = supervisor_socket()
-    if not link and any(parsed[key] for key in ("processes", "max_jobs", "max_memory", "reload")):
+    if not link and needs_supervisor(parsed):
         log_by_default()
         sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None
         sys.exit(Supervisor(parsed["processes"] or 1, sources).run())

@@ -1,5 +1,6 @@
 """Finds the `postrider` program, and runs it for a database."""
 
+import contextlib
 import json
 import os
 import shutil
@@ -9,6 +10,7 @@ from dataclasses import dataclass, field, replace
 
 from ._errors import EngineError
 from ._fleet import Fleet, fleet_variables
+from ._passwords import PasswordCallback, Passwords
 
 
 def find_program() -> str:
@@ -34,6 +36,9 @@ class Program:
     schema: str
     database_url: str | None = field(repr=False)
     fleet: Fleet | None = None
+    password: PasswordCallback | None = field(default=None, repr=False)
+    fallback_password: str | None = field(default=None, repr=False)
+    """For the commands other than `pipe`, which cannot ask the callback."""
 
     def without_fleet(self) -> "Program":
         return replace(self, fleet=None)
@@ -42,6 +47,9 @@ class Program:
         # The URL stays out of the arguments, which every user of the machine can read.
         url = {"DATABASE_URL": self.database_url} if self.database_url else {}
         variables = {**os.environ, "POSTRIDER_SCHEMA": self.schema, **url}
+        if self.fallback_password:
+            variables["PGPASSWORD"] = self.fallback_password
+
         if self.fleet:
             self.fleet._apply(variables)
         else:
@@ -50,7 +58,9 @@ class Program:
         return variables
 
     def first_line(self, start: str) -> str:
-        """Asks for a fleet only if there is one, because an older program refuses the field."""
+        """Adds fields only if they are needed, because an older program refuses them."""
+        if self.password:
+            start = f'{start[:-1]},"password_callback":true}}'
         return f'{start[:-1]},"fleet":true}}' if self.fleet else start
 
     def start(self, *arguments: str) -> "subprocess.Popen[bytes]":
@@ -73,10 +83,23 @@ class Program:
             raise EngineError(ended.stderr.strip().removeprefix("error: "))
 
     def declare(self, start: str, *, migrate: bool) -> None:
-        with self.start("pipe", "--declare-only", *(["--migrate"] if migrate else [])) as process:
-            output, _ = process.communicate(f"{self.first_line(start)}\n".encode())
-        if output:
-            error = json.loads(output)
-            raise EngineError(error["message"], hint=error["hint"])
-        if process.returncode:
-            raise failure(process.returncode)
+        process = self.start("pipe", "--declare-only", *(["--migrate"] if migrate else []))
+
+        def write(line: str) -> None:
+            assert process.stdin
+            # If the engine has exited, its output or its code says why.
+            with contextlib.suppress(OSError, ValueError):
+                process.stdin.write(f"{line}\n".encode())
+                process.stdin.flush()
+
+        passwords, error = Passwords(self.password, write), None
+        with contextlib.suppress(BrokenPipeError), process:
+            write(self.first_line(start))
+            for line in map(json.loads, process.stdout or ()):
+                if line["type"] == "password":
+                    passwords.take(line)
+                elif line["type"] == "error":
+                    error = passwords.engine_error(line)
+
+        if error or process.returncode:
+            raise error or failure(process.returncode)

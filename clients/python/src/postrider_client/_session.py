@@ -21,7 +21,6 @@ from typing import IO, Any, TypeVar, cast
 from ._call import Call, Handler, Hooks, log
 from ._channel import Reply, Waiter, wake
 from ._drivers import quote
-from ._errors import EngineError
 from ._fleet import Database, to_database
 from ._flow import ENDED
 from ._json import Encode, loads
@@ -30,6 +29,7 @@ from ._loop import Watch, Watched
 from ._messages import Batch, Delivery, Job, to_delivery, to_job
 from ._monitoring import flush
 from ._outcomes import Interrupted
+from ._passwords import Passwords
 from ._program import Program, failure
 from ._threads import Threads, start_thread
 from ._verdict import answer_line
@@ -74,6 +74,7 @@ class Session:
         self._outbox: SimpleQueue[str | None] = SimpleQueue()
         self._outbox.put(work.program.first_line(work.start))
         self._main = Database(url=work.program.variables().get("DATABASE_URL", ""))
+        self._passwords = Passwords(work.program.password, self._outbox.put)
         self._threads = Threads()
         self._tasks: set[asyncio.Task[None]] = set()
         self._unstarted: dict[Call, bool] = {}
@@ -85,6 +86,7 @@ class Session:
         self.has_given_back = False
         """Whether the stop has interrupted a job."""
         self.error: BaseException | None = None
+        self.report_line: dict[str, Any] | None = None
         self.running: dict[int | str, Call] = {}
         self.on_abandon: Callable[[], None] | None = None
         """Learns that handlers outlast the engine. It is called even if one blocks the loop."""
@@ -222,8 +224,12 @@ class Session:
                 self._on_loop(self.ready.set)
                 if self._work.on_ready:
                     self._work.on_ready()
+            case "password":
+                self._passwords.take(fields)
+            case "report":
+                self.report_line = fields
             case "error":
-                self.error = EngineError(fields["message"], hint=fields["hint"])
+                self.error = self._passwords.engine_error(fields)
         return None
 
     def _give_back(self, call: Call, reason: str) -> None:

@@ -1,7 +1,5 @@
 """The `App` of a Django project, which takes its database from the settings."""
 
-from dataclasses import replace
-
 from asgiref.sync import sync_to_async
 from django.db import connections
 from django.db.backends.base.base import BaseDatabaseWrapper
@@ -13,28 +11,27 @@ from .._session import Session
 from .._threads import CLEANUPS
 from . import _request
 from ._aliases import DATABASE, SETTINGS
-from ._connection import database_url
+from ._connection import connected_as
 
 
 class DjangoApp(App):
     def _program(self) -> Program:
         # Read each time, because the test runner changes the database's name.
-        return replace(super()._program(), database_url=self.database_url or database_url(DATABASE))
+        program = super()._program()
+        return program if self.database_url else connected_as(DATABASE, program)
 
     def _install(self, alias: str) -> None:
         """Leaves out the fleet, whose list does not name the databases of a test."""
-        program = (
-            self._program() if alias == DATABASE else Program(self.schema, database_url(alias))
-        )
+        program = self._program() if alias == DATABASE else connected_as(alias, super()._program())
         self._store(program.without_fleet(), migrate=True)
 
-    def _session(self, options: RunOptions, *, owns_process: bool) -> Session:
+    def _session(self, options: RunOptions, *flags: str, owns_process: bool) -> Session:
         if self._program().fleet and "ALIASES" not in SETTINGS:
             raise InvalidError(
                 "a fleet is configured, but Django cannot tell which connection a job needs",
                 hint='Set POSTRIDER["ALIASES"] to the alias of each database, by its name.',
             )
-        return super()._session(options, owns_process=owns_process)
+        return super()._session(options, *flags, owns_process=owns_process)
 
     def _require_commit(self) -> None:
         """Fails a test whose rows the engine and the handlers cannot see."""
@@ -61,7 +58,9 @@ def has_uncommitted_rows(connection: BaseDatabaseWrapper) -> bool:
         return bool(cursor.fetchone()[0])
 
 
-app = DjangoApp(schema=SETTINGS.get("SCHEMA"), fleet=SETTINGS.get("FLEET"))
+app = DjangoApp(
+    schema=SETTINGS.get("SCHEMA"), fleet=SETTINGS.get("FLEET"), password=SETTINGS.get("PASSWORD")
+)
 app.around(_request.like_a_request)
 app.around(_request.like_an_async_request)
 app._hooks.context = _request.context_without_locals

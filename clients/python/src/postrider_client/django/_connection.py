@@ -2,11 +2,14 @@
 
 import os
 import re
+from dataclasses import replace
 from typing import Any
 from urllib.parse import quote, urlencode
 
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
+
+from .._program import Program
 
 # The arguments that are for psycopg, and not for libpq.
 DRIVER_ARGUMENTS = {
@@ -22,7 +25,8 @@ DRIVER_ARGUMENTS = {
 }
 
 
-def database_url(alias: str) -> str:
+def connected_as(alias: str, program: Program) -> Program:
+    """Returns `program` with the database and the login of an alias."""
     connection = connections[alias]
     if connection.vendor != "postgresql":
         raise ImproperlyConfigured(f"Postrider needs PostgreSQL in DATABASES[{alias!r}]")
@@ -35,7 +39,11 @@ def database_url(alias: str) -> str:
         escaped = re.sub(r"[\\\s]", r"\\\g<0>", role)
         parameters["options"] = f"{options} -c role={escaped}".lstrip()
 
-    return f"postgresql://?{urlencode(parameters, quote_via=quote)}"
+    # A password in the URL would win over the callback or the command.
+    has_source = program.password or os.environ.get("POSTRIDER_PASSWORD_COMMAND")
+    fallback = parameters.pop("password", None) if has_source else None
+    url = f"postgresql://?{urlencode(parameters, quote_via=quote)}"
+    return replace(program, database_url=url, fallback_password=fallback)
 
 
 def libpq_parameters(arguments: dict[str, Any]) -> dict[str, Any]:

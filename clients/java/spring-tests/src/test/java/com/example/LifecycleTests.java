@@ -1,10 +1,13 @@
 package com.example;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
 import com.example.Applications.Numbered;
+import io.github.postrider.PasswordCallback;
+import io.github.postrider.RunReport;
 import io.github.postrider.spring.PostriderJob;
 import io.github.postrider.spring.PostriderWorker;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,6 +20,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.annotation.Transactional;
 
+import static com.example.Applications.SQL;
 import static com.example.Applications.application;
 import static com.example.Applications.await;
 import static com.example.Applications.clear;
@@ -52,6 +56,29 @@ class LifecycleTests {
 			await("the second job has run", () -> ids("receipt").equals(List.of(1L, 2L)));
 		});
 		assertThat(engines()).isEmpty();
+	}
+
+	@Test
+	void aSingleRunLogsInWithTheCallbackAndDrainsWithTheContext() {
+		String role = "iam_" + SQL.queryForObject("select current_database()", String.class);
+		SQL.execute("create role " + role + " login superuser password 'token'");
+		ApplicationContextRunner hosted = running().withBean(PasswordCallback.class, () -> (login) -> "token")
+			.withPropertyValues("postrider.worker.auto-startup=false", "postrider.migrations=auto",
+					"postrider.username=" + role, "postrider.password=stale");
+
+		hosted.run((context) -> {
+			Slow slow = context.getBean(Slow.class);
+			PostriderWorker worker = context.getBean(PostriderWorker.class);
+			enqueue(context, "slow", 1);
+			CompletableFuture<RunReport> run = CompletableFuture.supplyAsync(() -> worker.runOnce(Duration.ofHours(1)));
+			await("the handler has begun", slow.gate::hasQueuedThreads);
+
+			slow.gate.release();
+			context.stop();
+			assertThat(engines()).isEmpty();
+			assertThat(run.join().completed()).isEqualTo(1);
+		});
+		SQL.execute("reassign owned by " + role + " to current_user; drop role " + role);
 	}
 
 	@Test

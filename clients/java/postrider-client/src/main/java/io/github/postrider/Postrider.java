@@ -59,7 +59,13 @@ public final class Postrider {
 
 	/** Installs or upgrades the schema. Several processes may do so at once. */
 	public void migrate() {
-		program.run("migrate");
+		if (program.passwordCallback == null) {
+			program.run("migrate");
+		}
+		else {
+			// Only a worker's engine can ask the callback.
+			worker().declare();
+		}
 	}
 
 	/** Returns a script that brings a schema of any version up to date. */

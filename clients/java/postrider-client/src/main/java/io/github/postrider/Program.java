@@ -27,14 +27,17 @@ public final class Program {
 
 	private final Map<String, String> environment;
 
-	private Program(@Nullable Path path, Map<String, String> environment) {
+	final @Nullable PasswordCallback passwordCallback;
+
+	private Program(@Nullable Path path, Map<String, String> environment, @Nullable PasswordCallback passwordCallback) {
 		this.path = path;
 		this.environment = environment;
+		this.passwordCallback = passwordCallback;
 	}
 
 	/** Passes on this process's environment, such as {@code DATABASE_URL}. */
 	public static Program create() {
-		return new Program(null, Map.of());
+		return new Program(null, Map.of(), null);
 	}
 
 	/** Sets the database, by a JDBC URL or any other that the program reads. */
@@ -48,6 +51,11 @@ public final class Program {
 		return environment("DATABASE_URL", Urls.withParameter(withUser, "password", password));
 	}
 
+	/** Gives workers and migrations their passwords, if the database's login has none. */
+	public Program password(PasswordCallback callback) {
+		return new Program(path, environment, callback);
+	}
+
 	/** Returns the engine's database as a URL for JDBC, with the user and password. */
 	public String jdbcUrl() {
 		return Urls.forJdbc(url());
@@ -58,7 +66,7 @@ public final class Program {
 	}
 
 	public Program path(Path executable) {
-		return new Program(executable, environment);
+		return new Program(executable, environment, passwordCallback);
 	}
 
 	/** Sets one of the program's variables, such as {@code POSTRIDER_POOL_SIZE}. */
@@ -70,7 +78,7 @@ public final class Program {
 
 		Map<String, String> copy = new HashMap<>(environment);
 		copy.put(name, value);
-		return new Program(path, copy);
+		return new Program(path, copy, passwordCallback);
 	}
 
 	/**

@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -32,6 +33,8 @@ final class Session {
 
 	private final Dispatcher dispatcher;
 
+	private final Passwords passwords;
+
 	private final CountDownLatch readyOrEnded = new CountDownLatch(1);
 
 	private final CountDownLatch stopping = new CountDownLatch(1);
@@ -40,19 +43,30 @@ final class Session {
 
 	private volatile String version = "";
 
+	/** An engine that a signal stops at its very start sends no report. */
+	private volatile RunReport report = new RunReport(false, Instant.now(), 0, 0, 0);
+
 	private volatile @Nullable PostriderException failure;
 
 	Session(Dispatcher.Setup setup, List<String> flags, JsonObject start) {
 		this.process = setup.postrider().program.start(Stream.concat(Stream.of("pipe"), flags.stream()).toList());
 		this.writer = new LineWriter(process);
 		this.dispatcher = new Dispatcher(setup, writer::send);
-		writer.send(start.toString());
+
+		PasswordCallback callback = setup.postrider().program.passwordCallback;
+		this.passwords = new Passwords(callback, writer::send);
+		writer.send(((callback != null) ? start.with("password_callback", true) : start).toString());
 	}
 
 	/** Serves an engine that ends by itself, and throws its failure. */
 	void runToEnd() {
-		Threads.daemon("reader", () -> serve(false)).start();
+		beginOnce();
 		await();
+	}
+
+	/** Serves an engine that ends by itself. */
+	void beginOnce() {
+		Threads.daemon("reader", () -> serve(false)).start();
 	}
 
 	/** Serves an engine that runs until it is stopped. */
@@ -107,9 +121,11 @@ final class Session {
 				version = line.text("version");
 				readyOrEnded.countDown();
 			}
+			case "password" -> passwords.take(line);
+			case "report" -> report = RunReport.of(line);
 			case "error" -> {
 				String hint = line.has("hint") ? "\nhint: " + line.text("hint") : "";
-				failure = new PostriderException(Kind.ENGINE, line.text("message") + hint);
+				failure = new PostriderException(Kind.ENGINE, line.text("message") + hint, passwords.lastError);
 			}
 			default -> dispatcher.take(line);
 		}
@@ -197,6 +213,10 @@ final class Session {
 
 	@Nullable PostriderException failure() {
 		return failure;
+	}
+
+	RunReport report() {
+		return report;
 	}
 
 	String version() {

@@ -21,7 +21,7 @@ public final class Worker implements AutoCloseable {
 	/** What the engine gets after the grace, to give back its jobs. */
 	private static final Duration EXIT_WITHIN = Duration.ofSeconds(20);
 
-	private final Session session;
+	final Session session;
 
 	private final Duration grace;
 
@@ -280,7 +280,25 @@ public final class Worker implements AutoCloseable {
 
 		/** Runs a worker until the JVM shuts down, as on SIGTERM, or the worker fails. */
 		public void run() {
-			Worker worker = launch(Objects.requireNonNullElse(killsWhenStuck, true));
+			awaitOrShutdown(launch(Objects.requireNonNullElse(killsWhenStuck, true)));
+		}
+
+		/**
+		 * Like {@link #run}, but returns once nothing is due. After the deadline no job
+		 * starts, and those that run get the grace.
+		 */
+		public RunReport runOnce(Duration deadline) {
+			SingleRun run = launchOnce(deadline, Objects.requireNonNullElse(killsWhenStuck, true));
+			awaitOrShutdown(run.worker);
+			return run.await();
+		}
+
+		/** Starts what {@link #runOnce} does, and leaves its stop to the caller. */
+		public SingleRun startOnce(Duration deadline) {
+			return launchOnce(deadline, Objects.requireNonNullElse(killsWhenStuck, false));
+		}
+
+		private static void awaitOrShutdown(Worker worker) {
 			Thread hook = Threads.daemon("shutdown", worker::close);
 
 			try (worker) {
@@ -297,12 +315,25 @@ public final class Worker implements AutoCloseable {
 		}
 
 		private Worker launch(boolean kills) {
+			Session session = workerSession(List.of(), kills);
+			session.begin(onFailure);
+			return new Worker(session, grace);
+		}
+
+		private SingleRun launchOnce(Duration deadline, boolean kills) {
+			long millis = Limits.millis("deadline", deadline, 1, Limits.DAY);
+			Session session = workerSession(List.of("--once", "--deadline=" + millis + "ms"), kills);
+			session.beginOnce();
+			return new SingleRun(new Worker(session, grace));
+		}
+
+		private Session workerSession(List<String> mode, boolean kills) {
 			if (!onlyQueues.isEmpty()) {
 				onlyQueues.forEach(declarations::checkQueue);
 				declare();
 			}
 
-			List<String> flags = new ArrayList<>();
+			List<String> flags = new ArrayList<>(mode);
 			if (!relays) {
 				flags.add("--no-relay");
 			}
@@ -313,10 +344,8 @@ public final class Worker implements AutoCloseable {
 				flags.add("--kill-stuck-parent");
 			}
 
-			Session session = session(flags, onlyQueues, (call) -> {
+			return session(flags, onlyQueues, (call) -> {
 			});
-			session.begin(onFailure);
-			return new Worker(session, grace);
 		}
 
 		private Session session(List<String> mode, Set<String> chosenQueues, Consumer<Call> onEnd) {

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.Properties;
 
 import javax.sql.DataSource;
 
+import io.github.postrider.PasswordCallback;
 import io.github.postrider.Program;
 import org.jspecify.annotations.Nullable;
 
@@ -39,27 +41,43 @@ final class EngineSettings {
 	private static final String ADVICE = "Set postrider.url, postrider.username and postrider.password, "
 			+ "or mark another data source with @PostriderDataSource.";
 
+	private static final String PASSWORD_COMMAND = "POSTRIDER_PASSWORD_COMMAND";
+
 	private EngineSettings() {
 	}
 
-	static Program program(PostriderProperties properties, DataSource dataSource) {
-		Program program = withLogin(properties, dataSource);
+	static Program program(PostriderProperties properties, DataSource dataSource, @Nullable PasswordCallback callback) {
+		Map<String, String> variables = variables(properties);
+		String command = variables.getOrDefault(PASSWORD_COMMAND, System.getenv(PASSWORD_COMMAND));
+
+		Program program = engineLogin(properties, dataSource).program(callback != null || StringUtils.hasText(command));
+		if (callback != null) {
+			program = program.password(callback);
+		}
 		if (StringUtils.hasText(properties.program())) {
 			program = program.path(Path.of(properties.program()));
 		}
 
-		for (Map.Entry<String, String> variable : properties.environment().entrySet()) {
-			// Spring turns a key that comes from the environment into lower case with
-			// dots.
-			String name = variable.getKey().toUpperCase(Locale.ROOT).replaceAll("[.-]", "_");
-			program = program.environment(name, variable.getValue());
+		for (Map.Entry<String, String> variable : variables.entrySet()) {
+			program = program.environment(variable.getKey(), variable.getValue());
 		}
 		return program;
 	}
 
-	private static Program withLogin(PostriderProperties properties, DataSource dataSource) {
+	private static Map<String, String> variables(PostriderProperties properties) {
+		Map<String, String> variables = new HashMap<>();
+		for (Map.Entry<String, String> variable : properties.environment().entrySet()) {
+			// Spring turns a key that comes from the environment into lower case with
+			// dots.
+			String name = variable.getKey().toUpperCase(Locale.ROOT).replaceAll("[.-]", "_");
+			variables.put(name, variable.getValue());
+		}
+		return variables;
+	}
+
+	private static EngineLogin engineLogin(PostriderProperties properties, DataSource dataSource) {
 		if (StringUtils.hasText(properties.url())) {
-			return Program.create().database(properties.url(), properties.username(), properties.password());
+			return new EngineLogin(properties.url(), properties.username(), properties.password());
 		}
 
 		AbstractDriverBasedDataSource login = login(dataSource);
@@ -67,11 +85,10 @@ final class EngineSettings {
 		if (properties.username() != null) {
 			// A login in the URL would win over that of the properties.
 			String anonymous = url.replaceAll("(?<=[?&])(user|password)=[^&]*&?", "");
-			return Program.create().database(anonymous, properties.username(), properties.password());
+			return new EngineLogin(anonymous, properties.username(), properties.password());
 		}
-		return Program.create()
-			.database(url, login.getUsername(),
-					(properties.password() != null) ? properties.password() : login.getPassword());
+		return new EngineLogin(url, login.getUsername(),
+				(properties.password() != null) ? properties.password() : login.getPassword());
 	}
 
 	private static AbstractDriverBasedDataSource login(DataSource dataSource) {
@@ -132,6 +149,22 @@ final class EngineSettings {
 			}
 		}
 		return result.toString();
+	}
+
+	private record EngineLogin(String url, @Nullable String user, @Nullable String password) {
+
+		Program program(boolean hasPasswordSource) {
+			if (!hasPasswordSource) {
+				return Program.create().database(this.url, this.user, this.password);
+			}
+
+			// A password in the URL would win over the callback or the command.
+			String bare = this.url.replaceAll("(?<=[?&])password=[^&]*&?", "").replaceFirst("[?&]$", "");
+			Program program = Program.create().database(bare, this.user, null);
+
+			// The test helpers cannot ask the callback.
+			return (this.password != null) ? program.environment("PGPASSWORD", this.password) : program;
+		}
 	}
 
 }

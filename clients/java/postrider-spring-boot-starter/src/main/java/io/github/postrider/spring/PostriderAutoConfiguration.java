@@ -5,6 +5,7 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 import io.github.postrider.JsonCodec;
+import io.github.postrider.PasswordCallback;
 import io.github.postrider.Postrider;
 import io.github.postrider.Program;
 import io.github.postrider.Worker;
@@ -82,10 +83,12 @@ public final class PostriderAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	Postrider postrider(PostriderProperties properties, SpringTransactions transactions, Observations observations,
-			ObjectProvider<Program> program, ObjectProvider<JsonCodec> json, BeanFactory beans) {
+			ObjectProvider<Program> program, ObjectProvider<PasswordCallback> password, ObjectProvider<JsonCodec> json,
+			BeanFactory beans) {
 		return Postrider.builder()
 			.schema(properties.schema())
-			.program(program.getIfAvailable(() -> EngineSettings.program(properties, transactions.dataSource())))
+			.program(program.getIfAvailable(
+					() -> EngineSettings.program(properties, transactions.dataSource(), password.getIfAvailable())))
 			.json(json.getIfAvailable(() -> new ApplicationJson(beans)))
 			.headers(observations::headers)
 			.build();

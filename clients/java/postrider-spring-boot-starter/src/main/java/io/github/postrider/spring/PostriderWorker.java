@@ -1,5 +1,6 @@
 package io.github.postrider.spring;
 
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executors;
@@ -8,6 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import io.github.postrider.PostriderException;
+import io.github.postrider.RunReport;
+import io.github.postrider.SingleRun;
 import io.github.postrider.Testing;
 import io.github.postrider.Worker;
 import org.apache.commons.logging.Log;
@@ -45,6 +48,8 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 
 	private volatile @Nullable ScheduledExecutorService supervisor;
 
+	private volatile @Nullable SingleRun singleRun;
+
 	PostriderWorker(Supplier<Worker.Builder> builder, boolean isAutoStartup) {
 		this.builder = SingletonSupplier.of(builder);
 		this.isAutoStartup = isAutoStartup;
@@ -53,6 +58,31 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 	/** Returns the library's test helpers for the application's handlers. */
 	public Testing testing() {
 		return new Testing(this.builder.get());
+	}
+
+	/**
+	 * Runs what is due, and returns. After the deadline no job starts. Call it from an
+	 * {@code ApplicationRunner}, with {@code postrider.worker.auto-startup=false}.
+	 */
+	public RunReport runOnce(Duration deadline) {
+		SingleRun run = startOnce(deadline);
+		try (run) {
+			return run.await();
+		}
+		finally {
+			this.singleRun = null;
+		}
+	}
+
+	private synchronized SingleRun startOnce(Duration deadline) {
+		if (isRunning()) {
+			throw new SetupException("Postrider's worker is already running.",
+					"Set postrider.worker.auto-startup=false, and start one run at a time.");
+		}
+
+		SingleRun run = this.builder.get().startOnce(deadline);
+		this.singleRun = run;
+		return run;
 	}
 
 	@Override
@@ -97,6 +127,11 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 	 */
 	@Override
 	public synchronized void stop() {
+		SingleRun run = this.singleRun;
+		if (run != null) {
+			run.close();
+		}
+
 		if (this.supervisor != null && this.worker != null) {
 			this.supervisor.shutdown();
 			this.supervisor = null;
@@ -106,7 +141,7 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 
 	@Override
 	public boolean isRunning() {
-		return this.supervisor != null;
+		return this.supervisor != null || this.singleRun != null;
 	}
 
 	@Override
@@ -121,7 +156,7 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 
 	Report report() {
 		Worker worker = this.worker;
-		if (worker == null || !isRunning()) {
+		if (worker == null || this.supervisor == null) {
 			return new Report(this.isAutoStartup ? "OUT_OF_SERVICE" : "UP", Map.of("worker", Worker.State.STOPPED));
 		}
 
@@ -140,7 +175,7 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 
 	private synchronized void replaceEndedWorker() {
 		Worker old = this.worker;
-		if (!isRunning() || old == null) {
+		if (this.supervisor == null || old == null) {
 			return;
 		}
 
