@@ -8,7 +8,7 @@ from ._annotations import output_type
 from ._arrival import checked_payload
 from ._drivers import AsyncConnection, Connection
 from ._duration import DAY, Duration, seconds
-from ._errors import InvalidError, invalid
+from ._errors import InvalidError, invalid, reject_unknown
 from ._json import Encode, exact_float
 from ._messages import Job
 from ._models import Parser, parser
@@ -193,7 +193,13 @@ class JobKind(Definition, Generic[T, R]):
         return self._parse_output
 
     def _jobs(self, arguments: Iterable[T | None], options: JobOptions) -> list[NewJob]:
-        checked = (self._checked(each, "arguments") for each in arguments)
+        try:
+            checked = [self._checked(each, "arguments") for each in arguments]
+        except InvalidError:
+            # Arguments that were passed as keywords, as in Celery, are the likelier mistake.
+            reject_unknown(options, JobOptions)
+            raise
+
         return [{"kind": self.name, "arguments": each, **options} for each in checked]
 
 

@@ -41,7 +41,7 @@ def our_backend(path: str) -> Any:
 
     # By name, because our module needs django-tasks before Django 6.
     bases = (f"{base.__module__}.{base.__name__}" for base in getattr(backend, "__mro__", ()))
-    return backend if BACKEND in bases else None
+    return backend if f"{__package__}._backend.PostriderBackend" in bases else None
 
 
 def declare_all(using: str, **_: object) -> None:
