@@ -258,6 +258,7 @@ CREATE TABLE session (
   host text,
   sinks text[],
   is_piped boolean,
+  is_single_run boolean,
   CONSTRAINT session_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
   CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))

@@ -211,6 +211,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     },
     migration!(67, "cheap_checks", "0067_cheap_checks"),
     migration!(68, "endpoint_styles", "0068_endpoint_styles"),
+    migration!(69, "single_runs", "0069_single_runs"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a

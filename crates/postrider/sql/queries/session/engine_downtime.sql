@@ -12,7 +12,7 @@ with ran as materialized (
   select range_agg(tstzrange(
     s.started_at,
     least(s.ended_at, s.expires_at)
-      + case s.client when 'single run' then interval '24 hours' else interval '0' end)) as times
+      + case when s.is_single_run then interval '24 hours' else interval '0' end)) as times
   from {schema}.session s
   where s.version <> 'pull' and s.started_at < least(s.ended_at, s.expires_at)
 )

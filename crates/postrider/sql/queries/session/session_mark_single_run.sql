@@ -5,5 +5,5 @@
 --
 -- Index: session_pkey. No rows.
 update {schema}.session s
-set client = 'single run'
+set is_single_run = true
 where s.id = :session and s.ended_at is not null
