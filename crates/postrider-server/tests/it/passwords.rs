@@ -1,8 +1,9 @@
-//! `--password-command`, with a role whose password changes.
+//! Password commands and callbacks, with a role whose password changes.
 
 use std::path::PathBuf;
 
 use nix::sys::signal::Signal;
+use postrider::{Database, Engine, Fleet, PasswordSource};
 use postrider_testkit::wait_until;
 use tokio::process::Command;
 
@@ -58,6 +59,17 @@ impl Stage {
         command
     }
 
+    fn database_with_callback(&self) -> Database {
+        let source = PasswordSource::callback(async |_| Ok::<_, String>("hunter1".to_owned()));
+        Database::new(&self.url_of(&self.program)).unwrap().password_source(source)
+    }
+
+    async fn wait_for_direct_connection(&self) {
+        let direct = "select count(*) from pg_stat_activity
+            where datname = current_database() and application_name like 'direct%'";
+        self.program.wait_for_count("the listener has connected", direct, 1).await;
+    }
+
     async fn clean_up(self) {
         std::fs::remove_dir_all(&self.folder).unwrap();
         let sql = format!("reassign owned by {0} to current_user; drop role {0}", self.role);
@@ -85,9 +97,7 @@ async fn a_server_outlasts_a_failing_command_and_reconnects_with_the_new_passwor
     program.ok(&["record", "order.placed", "order:1"]).await;
     stage.write("token", "hunter2\n");
     program.wait_for_count("the fan-out", "select count(*) from postrider.fanout", 1).await;
-    let listeners = "select count(*) from pg_stat_activity
-        where datname = current_database() and application_name like 'direct%'";
-    program.wait_for_count("the listener is back", listeners, 1).await;
+    stage.wait_for_direct_connection().await;
 
     server.signal(Signal::SIGTERM);
     assert_eq!(server.exit_code().await, 0);
@@ -127,5 +137,34 @@ async fn a_single_run_serves_a_fleet_with_a_call_for_each_host_despite_a_missing
     assert!(calls.contains("127.0.0.1") && calls.contains("localhost"), "{calls}");
     let disown = format!("reassign owned by {} to current_user", stage.role);
     other.client.batch_execute(&disown).await.unwrap();
+    stage.clean_up().await;
+}
+
+#[tokio::test]
+async fn a_callback_also_serves_the_direct_connection() {
+    let stage = Stage::new().await;
+    let direct = format!("{}?application_name=direct", stage.url_of(&stage.program));
+    let builder = Engine::builder(stage.database_with_callback());
+
+    let engine = builder.session_database(Database::new(&direct).unwrap()).start().await.unwrap();
+    stage.wait_for_direct_connection().await;
+
+    engine.shutdown().await;
+    stage.clean_up().await;
+}
+
+#[tokio::test]
+async fn a_listed_database_that_names_its_own_address_gets_no_password() {
+    let stage = Stage::new().await;
+    let url = stage.url_of(&stage.program).replace("127.0.0.1", "localhost");
+
+    for (suffix, is_accepted) in [("", true), ("?hostaddr=127.0.0.1", false)] {
+        stage.write("fleet", &format!("acme {url}{suffix}"));
+        let fleet = Fleet::file(stage.folder.join("fleet"));
+        let list = fleet.list(&stage.database_with_callback()).await.unwrap();
+
+        let connected = list.databases[0].database().connect().await;
+        assert_eq!(connected.is_ok(), is_accepted, "{suffix}: {connected:?}");
+    }
     stage.clean_up().await;
 }
