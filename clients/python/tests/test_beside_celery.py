@@ -1,10 +1,12 @@
 """An application that is moving over from Celery."""
 
+import os
 import subprocess
 import sys
 from unittest.mock import Mock
 
 import pytest
+from conftest import compiled_package
 from postrider_client import App, InvalidError, Job
 
 DISCOVERY = """
@@ -23,7 +25,8 @@ assert "postrider_client.django.tasks" in sys.modules
 
 
 def test_another_queue_can_discover_tasks_without_django_tasks() -> None:
-    subprocess.run([sys.executable, "-c", DISCOVERY], check=True)
+    variables = os.environ | {"PYTHONPATH": compiled_package()}
+    subprocess.run([sys.executable, "-c", DISCOVERY], env=variables, check=True)
 
 
 def test_an_argument_that_is_passed_as_a_keyword_is_named() -> None:
