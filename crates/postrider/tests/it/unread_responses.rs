@@ -1,6 +1,7 @@
 //! Processes that stop reading mid-response, like a lost host: their claimed jobs hold no locks,
 //! and are released when the lease expires.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use postrider::admin::{Admin, PullRequest, Pulled};
@@ -61,8 +62,8 @@ async fn silent_engine(
 }
 
 /// A healthy process handles new events at once, whatever the silent one took, and all that was
-/// taken when its lease is over.
-async fn others_go_on(fixture: &Fixture, silent: Handle, subscription: Subscription) {
+/// taken when its lease is over. Returns what it has handled.
+async fn others_go_on(fixture: &Fixture, silent: Handle, subscription: Subscription) -> Seen {
     let seen = Seen::default();
     let healthy = fixture.engine().subscribe(subscription, seen.handler()).start().await.unwrap();
     fixture.record_many("a.b", "small", 5).await;
@@ -77,9 +78,9 @@ async fn others_go_on(fixture: &Fixture, silent: Handle, subscription: Subscript
     let lost = "select count(*) from postrider.session
         where name = 'silent' and end_reason = 'lost'";
     assert_eq!(fixture.count(lost).await, 1);
-    assert_eq!(seen.subjects("s").len(), 5 + usize::try_from(LARGE).unwrap());
     drop(silent);
     healthy.shutdown().await;
+    seen
 }
 
 /// The same after a claim of `subscription` was answered in part.
@@ -91,7 +92,8 @@ async fn a_claim_that_nobody_reads_holds_nobody_up(subscription: Subscription) {
     fixture.record_large().await;
     let relay = fixture.engine().start().await.unwrap();
     wait_silent(&proxy).await;
-    others_go_on(&fixture, silent, subscription).await;
+    let by_healthy = others_go_on(&fixture, silent, subscription).await;
+    assert_eq!(by_healthy.subjects("s").len(), 5 + usize::try_from(LARGE).unwrap());
     assert_eq!(seen.runs(), []);
     relay.shutdown().await;
 }
@@ -131,7 +133,12 @@ async fn a_fan_out_whose_started_jobs_nobody_reads_holds_nobody_up() {
     fixture.record_large().await;
     wait_silent(&proxy).await;
     // It declares a subscription first, which waits for every fan-out that is under way.
-    others_go_on(&fixture, silent, subscription).await;
+    let by_healthy = others_go_on(&fixture, silent, subscription).await;
+
+    // The event that wakes the relay is fanned out alone, and may be done before the silence.
+    let handled =
+        BTreeSet::from_iter(seen.subjects("s").into_iter().chain(by_healthy.subjects("s")));
+    assert_eq!(handled.len(), 1 + 5 + usize::try_from(LARGE).unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread")]
