@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 19] = [
+const ALLOWED: [(&str, &[&str]); 20] = [
     ("postrider-core", &[]),
     (
         "postrider",
@@ -21,16 +21,17 @@ const ALLOWED: [(&str, &[&str]); 19] = [
         ],
     ),
     ("postrider-sql", &[]),
-    ("postrider-connect", &["postrider-core", "postrider-tls"]),
+    ("postrider-connect", &["postrider-core", "postrider-system", "postrider-tls"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
     ("postrider-tls", &["postrider-core"]),
     ("postrider-webhook", &[]),
     ("postrider-http-client", &["postrider-tls"]),
-    ("postrider-embedded", &[]),
-    ("postrider-harness", &[]),
+    ("postrider-system", &[]),
+    ("postrider-embedded", &["postrider-system"]),
+    ("postrider-harness", &["postrider-system"]),
     ("postrider-checker", &[]),
     ("postrider-torture", &["postrider-checker", "postrider-embedded", "postrider-harness"]),
-    ("postrider-http", &["postrider", "postrider-http-client"]),
+    ("postrider-http", &["postrider", "postrider-http-client", "postrider-system"]),
     ("postrider-panel", &["postrider", "postrider-http"]),
     ("postrider-mcp", &["postrider", "postrider-http"]),
     (
@@ -42,6 +43,7 @@ const ALLOWED: [(&str, &[&str]); 19] = [
             "postrider-http",
             "postrider-http-client",
             "postrider-sinks",
+            "postrider-system",
             "postrider-webhook",
         ],
     ),
@@ -55,6 +57,7 @@ const ALLOWED: [(&str, &[&str]); 19] = [
             "postrider-http",
             "postrider-mcp",
             "postrider-sinks",
+            "postrider-system",
             "postrider-tls",
             "postrider-torture",
             "postrider-webhook",
