@@ -57,5 +57,16 @@ async fn lint_python() -> anyhow::Result<()> {
             run_command(python).await?;
         }
     }
+    check_python_for_other_systems().await
+}
+
+/// Only the standard library differs between systems, so this leaves out the slow types of others.
+async fn check_python_for_other_systems() -> anyhow::Result<()> {
+    for platform in ["win32", "darwin"] {
+        let mut mypy = command(PYTHON, &["-m", "mypy", "--python-version=3.11"]);
+        mypy.args(["--no-site-packages", "--ignore-missing-imports", "--platform", platform]);
+        mypy.arg(format!("--cache-dir=target/mypy/{platform}")).arg("clients/python/src");
+        run_command(mypy).await?;
+    }
     Ok(())
 }

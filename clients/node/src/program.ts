@@ -7,8 +7,9 @@ import { EngineError } from "./errors.js";
 import { type Fleet, variablesOf } from "./fleet.js";
 import { ownPath, requireFrom } from "./location.js";
 import type { PasswordCallback } from "./passwords.js";
+import { apartFromTerminal, PROGRAM_FILE, PROGRAM_PACKAGE } from "./platform.js";
 
-export type Child = ChildProcessByStdio<Writable, Readable, null>;
+export type Child = ChildProcessByStdio<Writable, Readable, Readable | null>;
 
 export interface Target {
   url: string | undefined;
@@ -23,13 +24,24 @@ export function findProgram(): string {
 
   // The second is for a bundle outside its project.
   for (const from of [ownPath() ?? "", join(process.cwd(), "package.json")]) {
-    try {
-      return requireFrom(from).resolve("postrider-server/bin/postrider");
-    } catch {
-      // Not installed there.
-    }
+    // pnpm and Yarn show a package only to the one that depends on it.
+    const server = resolveFrom(from, "postrider-server/package.json") ?? from;
+
+    // Older versions of `postrider-server` hold the program themselves.
+    const found =
+      resolveFrom(server, `${PROGRAM_PACKAGE}/bin/${PROGRAM_FILE}`) ??
+      resolveFrom(from, `postrider-server/bin/${PROGRAM_FILE}`);
+    if (found) return found;
   }
-  return "postrider";
+  return PROGRAM_FILE;
+}
+
+function resolveFrom(path: string, request: string): string | undefined {
+  try {
+    return requireFrom(path).resolve(request);
+  } catch {
+    return undefined;
+  }
 }
 
 export function variables(database: Target): NodeJS.ProcessEnv {
@@ -46,7 +58,8 @@ export function variables(database: Target): NodeJS.ProcessEnv {
 /** Runs a command to its end, and throws what it says if it fails. */
 export function runProgram(database: Target, words: readonly string[]): Promise<void> {
   return new Promise((resolve, reject) => {
-    execFile(findProgram(), words, { env: variables(database) }, (error, _, said) => {
+    const options = { env: variables(database), windowsHide: true };
+    execFile(findProgram(), words, options, (error, _, said) => {
       if (!error) resolve();
       else reject(said ? new EngineError(said.trim().replace(/^error: /, "")) : notStarted(error));
     });
@@ -54,9 +67,10 @@ export function runProgram(database: Target, words: readonly string[]): Promise<
 }
 
 export function startProgram(database: Target, words: readonly string[]): Child {
-  const env = variables(database);
-  // In a session of its own, the engine gets no Ctrl-C before the worker has decided.
-  return spawn(findProgram(), words, { env, detached: true, stdio: ["pipe", "pipe", "inherit"] });
+  // The engine must get no Ctrl-C before the worker has decided.
+  const child = spawn(findProgram(), words, { env: variables(database), ...apartFromTerminal() });
+  child.stderr?.on("data", (chunk) => process.stderr.write(chunk));
+  return child as Child;
 }
 
 export function notStarted(cause: Error): EngineError {

@@ -10,6 +10,7 @@ import type { Hook } from "./hooks.js";
 import { parse } from "./json.js";
 import { Interrupted } from "./outcomes.js";
 import { type PasswordRequest, Passwords } from "./passwords.js";
+import { writeNow } from "./platform.js";
 import { type Child, exited, notStarted, startProgram, type Target } from "./program.js";
 import type { Logger } from "./report.js";
 import { type LineId, type Reply, Requests } from "./requests.js";
@@ -159,7 +160,7 @@ export class Session {
   }
 
   #flush(): void {
-    if (this.#unsent && this.#child.stdin.writable) this.#child.stdin.write(this.#unsent);
+    if (this.#unsent && this.#child.stdin.writable) writeNow(this.#child.stdin, this.#unsent);
     this.#unsent = "";
   }
 

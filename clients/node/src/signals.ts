@@ -1,9 +1,7 @@
 // Turns signals into one graceful stop, and ends a process that would work on after it.
 
-import { readFileSync } from "node:fs";
-import { constants } from "node:os";
+import { commandOf, exitFor, raise, STOP_SIGNALS } from "./platform.js";
 
-const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 /** npm and other wrappers pass on a signal that their child has already received. */
 const REPEATS_WITHIN_MS = 1_000;
 const PARENT_CHECK_MS = 500;
@@ -31,11 +29,11 @@ export async function runUntilSignal(
   };
 
   const stopListening = () => {
-    for (const signal of SIGNALS) process.off(signal, onSignal);
+    for (const signal of STOP_SIGNALS) process.off(signal, onSignal);
   };
 
   ownListeners.add(onSignal);
-  for (const signal of SIGNALS) process.on(signal, onSignal);
+  for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
   const stopWatching = watchNpmShell(() => repeatsOver ?? onSignal("SIGTERM"));
 
   try {
@@ -57,10 +55,6 @@ function afterRepeats(): Promise<void> {
   });
 }
 
-export function exitFor(signal: NodeJS.Signals): never {
-  process.exit(128 + constants.signals[signal]);
-}
-
 /**
  * Calls `onEnd` if the shell dies in which npm runs this process as its script. npm passes SIGTERM
  * only to that shell, and dash does not pass it on. Returns a function that ends the watch.
@@ -78,12 +72,8 @@ function isNpmShell(pid: number): boolean {
   // A script that starts something in the background means it to outlive the shell.
   if (!script || /(?<![&>])&(?!&)/.test(script)) return false;
 
-  try {
-    const [, flag, command] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
-    return flag === "-c" && command?.startsWith(script) === true;
-  } catch {
-    return false;
-  }
+  const [, flag, command] = commandOf(pid);
+  return flag === "-c" && command?.startsWith(script) === true;
 }
 
 /** The signals of a process that a worker shares with an application, such as a web server. */
@@ -102,7 +92,7 @@ export class SharedSignals {
     SharedSignals.#open.add(this);
 
     // First and once, so that a listener which ends the process only if it is alone still does.
-    for (const signal of SIGNALS) {
+    for (const signal of STOP_SIGNALS) {
       process.off(signal, SharedSignals.#onSignal);
       process.prependOnceListener(signal, SharedSignals.#onSignal);
     }
@@ -113,7 +103,7 @@ export class SharedSignals {
     SharedSignals.#open.delete(this);
     if (SharedSignals.#open.size > 0) return;
 
-    for (const signal of SIGNALS) process.off(signal, SharedSignals.#onSignal);
+    for (const signal of STOP_SIGNALS) process.off(signal, SharedSignals.#onSignal);
   }
 
   /** Asks the process to end. */
@@ -137,11 +127,4 @@ export class SharedSignals {
     // Where another worker's `run` listens, the code after that call ends the process.
     if (listeners.length === 0) void stopped.then(() => exitFor(signal));
   };
-}
-
-/** Sends this process a signal. A container's first process gets only those that it handles. */
-function raise(signal: NodeJS.Signals): void {
-  if (process.pid === 1 && process.listenerCount(signal) === 0) exitFor(signal);
-
-  process.kill(process.pid, signal);
 }

@@ -6,6 +6,7 @@
 
 import { MessageChannel, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
 import { fleetVariables } from "./fleet.js";
+import { apartFromTerminal } from "./platform.js";
 import { exited, findProgram, notStarted, variables } from "./program.js";
 
 type Report =
@@ -16,8 +17,9 @@ type Report =
  * this thread has gone, and with it the pipe. It is a text so that it survives bundlers.
  */
 const LENDER = `
-  const { port, reported, program, env } = process.getBuiltinModule("worker_threads").workerData;
+  const { port, reported, program, options } = process.getBuiltinModule("worker_threads").workerData;
   const { spawn } = process.getBuiltinModule("child_process");
+  const { writeSync } = process.getBuiltinModule("fs");
   const { createInterface } = process.getBuiltinModule("readline");
 
   function report(message) {
@@ -27,8 +29,8 @@ const LENDER = `
   }
   process.on("uncaughtException", (error) => report({ startError: error.message }));
 
-  const options = { env, detached: true, stdio: ["pipe", "pipe", "inherit"] };
   const child = spawn(program, ["testing", "database"], options);
+  child.stderr?.on("data", (chunk) => writeSync(2, chunk));
   child.on("close", (exitCode, signal) => report({ exitCode, signal }));
   createInterface(child.stdout).once("line", (url) => report({ url }));
 `;
@@ -36,8 +38,8 @@ const LENDER = `
 function borrowDatabase(schema: string): string {
   const { port1: reports, port2: port } = new MessageChannel();
   const reported = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  const env = variables({ url: undefined, schema });
-  const workerData = { port, reported, program: findProgram(), env };
+  const options = { env: variables({ url: undefined, schema }), ...apartFromTerminal() };
+  const workerData = { port, reported, program: findProgram(), options };
 
   // Without the process's options, the thread does not preload this module again.
   const isolated = { eval: true, execArgv: [], env: {} };

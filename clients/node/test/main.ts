@@ -10,6 +10,7 @@ import "./hosted.js";
 import "./interruptions.js";
 import "./keys.js";
 import "./order-process.js";
+import "./program.js";
 import "./recorder.js";
 import "./sentry.js";
 import "./steps.js";

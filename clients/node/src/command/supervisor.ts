@@ -1,11 +1,12 @@
 // Runs the worker command in several processes, and replaces each one that ends.
 //
 // Each process is the same command again. It says when it is ready, and stops gracefully when its
-// channel closes, so also if the supervisor is killed.
+// channel closes, so also if the supervisor is killed. On Windows, Node kills it with the supervisor.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { dirname, resolve } from "node:path";
-import { exitFor, runUntilSignal } from "../signals.js";
+import { exitFor } from "../platform.js";
+import { runUntilSignal } from "../signals.js";
 import type { Options } from "./options.js";
 import { watchSources } from "./sources.js";
 

@@ -6,7 +6,7 @@ import inspect
 import sys
 import typing
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
-from types import NoneType, UnionType
+from types import FunctionType, MethodType, NoneType, UnionType
 from typing import Any, ForwardRef, Never, NoReturn, TypeVar, Union, get_args, get_origin
 
 from ._errors import invalid
@@ -111,15 +111,28 @@ def is_required(model: Any, name: str) -> bool:
     return name in model.__required_keys__
 
 
-def signature_of(handler: Callable[..., object]) -> inspect.Signature:
+def signature_of(handler: Callable[..., object], **options: Any) -> inspect.Signature:
     """Evaluates no annotation, because some may need `TYPE_CHECKING`."""
-    options: dict[str, Any] = {}
     if sys.version_info >= (3, 14):
         import annotationlib
 
         options["annotation_format"] = annotationlib.Format.FORWARDREF
 
     return inspect.signature(handler, **options)
+
+
+def call_problem(handler: Callable[..., object]) -> str | None:
+    """Says why a handler cannot be called with one argument, if that is certain."""
+    # A decorator or a proxy may supply arguments, and still show the signature that it wraps.
+    function = handler.__func__ if type(handler) is MethodType else handler
+    if type(function) is not FunctionType or hasattr(function, "__signature__"):
+        return None
+
+    try:
+        signature_of(handler, follow_wrapped=False).bind(None)
+    except (TypeError, ValueError) as error:
+        return str(error)
+    return None
 
 
 def output_type(handler: Callable[..., object]) -> Any:

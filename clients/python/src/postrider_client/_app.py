@@ -5,7 +5,6 @@ import contextlib
 import functools
 import inspect
 import os
-import signal
 import socket
 import threading
 from collections.abc import AsyncIterator, Callable, Mapping
@@ -31,6 +30,7 @@ from ._json import Encode, dumps, exact_float
 from ._messages import Batch, Delivery, Job
 from ._models import annotated_parser, parser, unchanged
 from ._passwords import PasswordCallback
+from ._platform import terminate_self
 from ._program import Program
 from ._run_report import RunReport, to_run_report
 from ._session import Session, Work
@@ -319,7 +319,7 @@ class App:
             if not session.was_stopped and not serving.cancelled() and not signals:
                 why = serving.exception() or "the engine was stopped"
                 log.error("stopping this process, because its worker has ended: %s", why)
-                os.kill(os.getpid(), signal.SIGTERM)
+                terminate_self()
 
         session.on_abandon = abandon
         serving = asyncio.create_task(self._serve(session, options))

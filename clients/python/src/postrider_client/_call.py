@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, TypeVar
 
+from ._annotations import call_problem
 from ._errors import InvalidError, invalid
 from ._failures import logged_failure, unwrapped
 from ._fleet import MAIN
@@ -88,6 +89,15 @@ class Handler:
         takes_batch: bool = False,
         completes_in_transaction: bool = False,
     ) -> "Handler":
+        # Not an error, because a process that only enqueues never calls the handler.
+        if problem := call_problem(function):
+            log.warning(
+                "every call of the handler %s will fail (%s): give it one parameter, and read the "
+                "payload from `job.arguments` or `delivery.event.data`",
+                f"{function.__module__}.{function.__qualname__}",
+                problem,
+            )
+
         is_async = inspect.iscoroutinefunction(function)
         return cls(function, is_async, prepare, takes_batch, completes_in_transaction)
 

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from ._children import Page
 from ._json import dumps, loads
+from ._platform import run_on_new_loop
 from ._report import describe
 
 if TYPE_CHECKING:
@@ -31,7 +32,7 @@ class InlineChildren:
             try:
                 output = self.kind(job)
                 if inspect.iscoroutine(output):
-                    output = asyncio.run(output)
+                    output = run_on_new_loop(output)
             except Exception as error:
                 page.append({"job_id": job.id, "error": describe(error)})
             else:

@@ -7,10 +7,12 @@ import shutil
 import subprocess
 import sysconfig
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 
 from ._errors import EngineError
 from ._fleet import Fleet, fleet_variables
 from ._passwords import PasswordCallback, Passwords
+from ._platform import APART_FROM_TERMINAL, PROGRAM_FILE
 
 
 def find_program() -> str:
@@ -19,9 +21,14 @@ def find_program() -> str:
         if found := shutil.which(chosen):
             return found
         raise EngineError(f"POSTRIDER_PROGRAM is {chosen}, which is not an executable file")
-    path = os.pathsep.join([sysconfig.get_path("scripts"), *os.get_exec_path()])
-    if found := shutil.which("postrider", path=path):
-        return found
+
+    # `pip install --user` uses a folder that is seldom on the PATH of macOS and Windows.
+    of_user = sysconfig.get_path("scripts", sysconfig.get_preferred_scheme("user"))
+    for folder in [sysconfig.get_path("scripts"), *os.get_exec_path(), of_user]:
+        # With a bare name, Windows would look in the working directory first.
+        if found := shutil.which(str(Path(folder, PROGRAM_FILE).absolute())):
+            return found
+
     hint = "Install the package postrider-server, or set POSTRIDER_PROGRAM."
     raise EngineError("cannot find the program `postrider`", hint=hint)
 
@@ -64,23 +71,21 @@ class Program:
         return f'{start[:-1]},"fleet":true}}' if self.fleet else start
 
     def start(self, *arguments: str) -> "subprocess.Popen[bytes]":
-        # In a session of its own, the engine gets no Ctrl-C before the worker has decided.
+        # The engine must get no Ctrl-C before the worker has decided.
         return subprocess.Popen(
             [find_program(), *arguments],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env=self.variables(),
-            start_new_session=True,
+            **APART_FROM_TERMINAL,
         )
 
     def run(self, *arguments: str) -> None:
         """Runs a command to its end, and raises what it says if it fails."""
         command = [find_program(), *arguments]
-        ended = subprocess.run(
-            command, env=self.variables(), capture_output=True, text=True, check=False
-        )
+        ended = subprocess.run(command, env=self.variables(), capture_output=True, check=False)
         if ended.returncode:
-            raise EngineError(ended.stderr.strip().removeprefix("error: "))
+            raise EngineError(ended.stderr.decode(errors="replace").strip().removeprefix("error: "))
 
     def declare(self, start: str, *, migrate: bool) -> None:
         process = self.start("pipe", "--declare-only", *(["--migrate"] if migrate else []))
@@ -93,7 +98,8 @@ class Program:
                 process.stdin.flush()
 
         passwords, error = Passwords(self.password, write), None
-        with contextlib.suppress(BrokenPipeError), process:
+        # Closing a broken pipe raises EINVAL on Windows, and not `BrokenPipeError`.
+        with contextlib.suppress(OSError), process:
             write(self.first_line(start))
             for line in map(json.loads, process.stdout or ()):
                 if line["type"] == "password":

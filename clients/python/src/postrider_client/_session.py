@@ -9,7 +9,6 @@ import contextlib
 import io
 import json
 import re
-import signal
 import threading
 import time
 from collections.abc import Callable, Mapping
@@ -30,6 +29,7 @@ from ._messages import Batch, Delivery, Job, to_delivery, to_job
 from ._monitoring import flush
 from ._outcomes import Interrupted
 from ._passwords import Passwords
+from ._platform import STOPPED_CODE
 from ._program import Program, failure
 from ._threads import Threads, start_thread
 from ._verdict import answer_line
@@ -152,7 +152,7 @@ class Session:
             with stream:
                 self._read_lines(cast(io.BufferedReader, stream))
             # A stop that goes to all processes can reach the engine before it handles signals.
-            if not self.error and self._process.wait() not in (0, -signal.SIGTERM):
+            if not self.error and self._process.wait() not in (0, STOPPED_CODE):
                 self.error = failure(self._process.returncode)
         except BaseException as error:
             self.error = error

@@ -16,6 +16,7 @@ from typing import Any, NoReturn
 
 from ._call import log
 from ._monitoring import flush
+from ._platform import STOP_SIGNALS, die_of, new_runner
 from ._threads import EXIT_REFUSES_THREADS, LastingExecutor, is_refused_at_exit
 
 # One stop can arrive twice: from a terminal or systemd, and again from a wrapper such as uv.
@@ -27,14 +28,7 @@ EXIT_WITHIN = 1
 def stop_signals() -> list[signal.Signals]:
     """Returns the signals that stop a worker, or none if this thread cannot handle them."""
     is_main = threading.current_thread() is threading.main_thread()
-    return [signal.SIGINT, signal.SIGTERM] if is_main else []
-
-
-def die_of(number: int) -> NoReturn:
-    signal.signal(number, signal.SIG_DFL)
-    signal.raise_signal(number)
-    # The first process of a container gets no signal that it does not handle.
-    os._exit(128 + number)
+    return STOP_SIGNALS if is_main else []
 
 
 @contextlib.contextmanager
@@ -146,7 +140,7 @@ def stopping_at_exit(stop: Callable[[], None]) -> Iterator[None]:
 @contextlib.contextmanager
 def lasting_runner() -> Iterator[asyncio.Runner]:
     """Makes an event loop whose executor still works in a drain at the process's exit."""
-    runner = asyncio.Runner()
+    runner = new_runner()
     if EXIT_REFUSES_THREADS and threading.current_thread() is not threading.main_thread():
         executor = LastingExecutor(thread_name_prefix="asyncio")
         executor.start_threads()

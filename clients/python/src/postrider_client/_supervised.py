@@ -2,15 +2,13 @@
 
 import contextlib
 import itertools
-import mmap
 import os
 import socket
-import sys
 import threading
 from collections.abc import Collection
-from pathlib import Path
 
 from ._call import Call, log
+from ._platform import memory_used
 from ._session import Session
 from ._supervisor import SOCKET_VARIABLE
 
@@ -70,14 +68,3 @@ class Supervised:
         self._is_stopping = True
         for session in list(self._sessions):
             session.stop()
-
-
-def memory_used() -> int:
-    """Returns the resident size in bytes, or its peak on a system without /proc."""
-    with contextlib.suppress(OSError):
-        return int(Path("/proc/self/statm").read_text().split()[1]) * mmap.PAGESIZE
-
-    import resource
-
-    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return peak if sys.platform == "darwin" else peak * 1024

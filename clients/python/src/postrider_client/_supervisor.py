@@ -7,14 +7,14 @@ is ready, and stops gracefully when the socket closes, so also if the supervisor
 import contextlib
 import os
 import socket
-import subprocess
 import sys
 import time
 from dataclasses import dataclass
 
 from ._call import log
+from ._platform import die_of, reap_orphans, start_with_socket
 from ._reload import Sources
-from ._signals import die_of, stopping_on_signal
+from ._signals import stopping_on_signal
 
 SOCKET_VARIABLE = "POSTRIDER_SUPERVISOR_SOCKET"
 TICK = 0.1
@@ -26,18 +26,17 @@ BACKOFF_MAX = 10
 class Process:
     def __init__(self) -> None:
         self.socket, theirs = socket.socketpair()
+        self.socket.setblocking(False)
         with theirs:
-            self.child = subprocess.Popen(
-                [sys.executable, *sys.orig_argv[1:]],
-                env={**os.environ, SOCKET_VARIABLE: str(theirs.fileno())},
-                pass_fds=[theirs.fileno()],
-            )
+            variables = {**os.environ, SOCKET_VARIABLE: str(theirs.fileno())}
+            self.child = start_with_socket([sys.executable, *sys.orig_argv[1:]], variables, theirs)
+
         self.started_at = time.monotonic()
         self.is_ready = self.is_stopping = False
 
     def listen(self) -> None:
         with contextlib.suppress(OSError):
-            self.is_ready = self.is_ready or bool(self.socket.recv(1, socket.MSG_DONTWAIT))
+            self.is_ready = self.is_ready or bool(self.socket.recv(1))
 
     def stop(self) -> None:
         if self.is_stopping:
@@ -111,7 +110,7 @@ class Supervisor:
                 slot.process = Process()
 
     def _collect(self) -> None:
-        self._reap_orphans()
+        reap_orphans({process.child.pid for process in self._processes()})
         for slot in self._slots:
             if not (process := slot.process):
                 continue
@@ -144,13 +143,3 @@ class Supervisor:
             log.error("%s; starting another in %g s", ended, slot.backoff)
             slot.start_at = time.monotonic() + slot.backoff
             slot.backoff = min(slot.backoff * 2, BACKOFF_MAX)
-
-    def _reap_orphans(self) -> None:
-        """The first process of a container inherits the engine of each worker that crashes."""
-        own = {process.child.pid for process in self._processes()}
-        with contextlib.suppress(ChildProcessError):
-            while os.getpid() == 1:
-                ended = os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
-                if ended is None or ended.si_pid in own:
-                    return
-                os.waitpid(ended.si_pid, 0)

@@ -1,6 +1,5 @@
 """Helpers for an application's tests. With pytest, the fixture `postrider` provides them."""
 
-import asyncio
 import contextlib
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -18,6 +17,7 @@ from ._event import Event, to_event
 from ._json import loads
 from ._messages import Delivery, Job
 from ._outcomes import Snooze, Suspended
+from ._platform import run_on_new_loop
 from ._program import Program, failure
 from ._session import Session
 
@@ -116,7 +116,7 @@ class Testing:
         # A thread of its own works whether or not this one has a running event loop.
         with ThreadPoolExecutor(1) as thread:
             running = self._run_due(raise_errors)
-            return thread.submit(lambda: asyncio.run(running)).result()
+            return thread.submit(run_on_new_loop, running).result()
 
     async def run_due_async(self, *, raise_errors: bool = True) -> list[Run]:
         """Like `run_due`, with async handlers on the caller's event loop."""

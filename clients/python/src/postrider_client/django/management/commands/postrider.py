@@ -1,9 +1,8 @@
 """`manage.py postrider`"""
 
-import os
-
 from django.core.management.base import BaseCommand, CommandError
 from postrider_client._errors import PostriderError
+from postrider_client._platform import replace_process
 from postrider_client._program import find_program
 from postrider_client.django import app
 
@@ -16,7 +15,7 @@ class Command(BaseCommand):
             program = find_program()
         except PostriderError as error:
             raise SystemExit(f"error: {error}") from error
-        os.execve(program, [program, *argv[2:]], app._program().variables())
+        replace_process([program, *argv[2:]], app._program().variables())
 
     def handle(self, *_: object, **__: object) -> None:
         raise CommandError("this command replaces the process, so run it through manage.py")
