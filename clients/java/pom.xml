@@ -17,6 +17,15 @@
 			<name>Apache-2.0</name>
 		</license>
 	</licenses>
+	<developers>
+		<developer>
+			<name>The Postrider authors</name>
+		</developer>
+	</developers>
+	<scm>
+		<url>https://github.com/postrider/postrider</url>
+		<connection>scm:git:https://github.com/postrider/postrider.git</connection>
+	</scm>
 
 	<modules>
 		<module>postrider-client</module>

@@ -9,15 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
-import java.util.Locale;
-import java.util.Set;
+import java.util.Map;
+import java.util.UUID;
 
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
@@ -28,17 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class BundledProgram {
 
-	private static final Set<PosixFilePermission> PRIVATE = PosixFilePermissions.fromString("rwx------");
-
 	private static @Nullable Path extracted;
 
 	private BundledProgram() {
-	}
-
-	static String platform() {
-		String system = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
-		String processor = System.getProperty("os.arch", "").replace("amd64", "x86_64").replace("aarch64", "aarch_64");
-		return (system.startsWith("mac") ? "osx" : system) + "-" + processor;
 	}
 
 	static synchronized @Nullable Path find() {
@@ -47,7 +37,7 @@ final class BundledProgram {
 		}
 
 		URL resource = BundledProgram.class.getClassLoader()
-			.getResource("io/github/postrider/program/" + platform() + "/postrider");
+			.getResource("io/github/postrider/program/" + Platform.CLASSIFIER + "/" + Platform.PROGRAM_FILE);
 		if (resource == null) {
 			return null;
 		}
@@ -65,8 +55,7 @@ final class BundledProgram {
 
 	static Path extract(InputStream content, Path parent) throws IOException, NoSuchAlgorithmException {
 		Path directory = privateDirectory(parent);
-		Path part = Files.createTempFile(directory, "postrider-", ".part",
-				PosixFilePermissions.asFileAttribute(PRIVATE));
+		Path part = Platform.createExecutable(directory);
 
 		try {
 			MessageDigest hash = MessageDigest.getInstance("SHA-256");
@@ -78,32 +67,50 @@ final class BundledProgram {
 			}
 
 			Path version = Files.createDirectories(directory.resolve(HexFormat.of().formatHex(hash.digest(), 0, 16)));
-			return Files.move(part, version.resolve("postrider"), StandardCopyOption.ATOMIC_MOVE);
+			return install(part, version.resolve(Platform.PROGRAM_FILE));
 		}
 		finally {
 			Files.deleteIfExists(part);
 		}
 	}
 
+	private static Path install(Path part, Path program) throws IOException {
+		try {
+			return Files.move(part, program, StandardCopyOption.ATOMIC_MOVE);
+		}
+		catch (IOException error) {
+			// Windows cannot replace a program while another application runs it.
+			if (Files.isRegularFile(program) && Files.mismatch(part, program) < 0) {
+				return program;
+			}
+			throw error;
+		}
+	}
+
 	/** Returns the user's lasting directory, or a new one if another has its name. */
 	private static Path privateDirectory(Path parent) throws IOException {
-		Path fresh = Files.createTempDirectory(parent, "postrider-");
+		Path fresh = Platform.createPrivateDirectory(parent.resolve("postrider-" + UUID.randomUUID()));
 		Path lasting = parent.resolve("postrider-java-" + Files.getOwner(fresh).getName().replaceAll("\\W", "_"));
 
 		try {
-			Files.createDirectory(lasting, PosixFilePermissions.asFileAttribute(PRIVATE));
+			Platform.createPrivateDirectory(lasting);
 		}
 		catch (FileAlreadyExistsException exists) {
-			PosixFileAttributes found = Files.readAttributes(lasting, PosixFileAttributes.class,
+			BasicFileAttributes found = Files.readAttributes(lasting, BasicFileAttributes.class,
 					LinkOption.NOFOLLOW_LINKS);
-			if (!found.isDirectory() || !found.owner().equals(Files.getOwner(fresh))
-					|| !found.permissions().equals(PRIVATE)) {
+
+			// A junction of Windows is both a directory and "other".
+			if (!found.isDirectory() || found.isOther() || !access(lasting).equals(access(fresh))) {
 				return fresh;
 			}
 		}
 
 		Files.delete(fresh);
 		return lasting;
+	}
+
+	private static Map<String, Object> access(Path directory) throws IOException {
+		return Files.readAttributes(directory, Platform.ACCESS_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
 	}
 
 }

@@ -96,7 +96,7 @@ public final class Program {
 		}
 
 		Path bundled = BundledProgram.find();
-		return (bundled != null) ? bundled.toString() : "postrider";
+		return (bundled != null) ? bundled.toString() : Platform.PROGRAM_FILE;
 	}
 
 	/** Starts a command that logs to this process's standard error. */
@@ -117,9 +117,9 @@ public final class Program {
 			return builder.start();
 		}
 		catch (IOException error) {
-			throw new PostriderException(
-					Kind.ENGINE, error.getMessage() + "\nhint: Add the artifact postrider-server for "
-							+ BundledProgram.platform() + ", put `postrider` on the PATH, or set POSTRIDER_PROGRAM.",
+			throw new PostriderException(Kind.ENGINE,
+					error.getMessage() + "\nhint: Add the artifact postrider-server-all, or postrider-server for "
+							+ Platform.CLASSIFIER + ", put `postrider` on the PATH, or set POSTRIDER_PROGRAM.",
 					error);
 		}
 	}

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -23,9 +22,6 @@ final class Session {
 
 	/** How long handlers get to end after the engine has failed. */
 	private static final Duration CLEANUP = Duration.ofSeconds(5);
-
-	/** The exit codes after SIGINT and SIGTERM, before the engine handles signals. */
-	private static final Set<Integer> SIGNALLED = Set.of(130, 143);
 
 	private final Process process;
 
@@ -133,7 +129,7 @@ final class Session {
 
 	private void checkExit(boolean needsStop) throws InterruptedException {
 		int code = process.waitFor();
-		if (code != 0 && !(needsStop && SIGNALLED.contains(code))) {
+		if (code != 0 && !(needsStop && Platform.STOPPED_CODES.contains(code))) {
 			failure = Program.exited(code);
 			return;
 		}

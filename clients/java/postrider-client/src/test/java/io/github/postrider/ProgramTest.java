@@ -49,6 +49,14 @@ class ProgramTest {
 			.hasMessageNotContaining("hunter");
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "Linux, amd64, linux-x86_64", "Linux, aarch64, linux-aarch_64", "Mac OS X, x86_64, osx-x86_64",
+			"Mac OS X, aarch64, osx-aarch_64", "Windows 11, amd64, windows-x86_64",
+			"Windows Server 2022, amd64, windows-x86_64" })
+	void eachPlatformHasTheClassifierOfItsArtifact(String system, String architecture, String classifier) {
+		assertThat(Platform.classifier(system, architecture)).isEqualTo(classifier);
+	}
+
 	@Test
 	void extractingAgainReplacesTheOneCopy() throws Exception {
 		Path first = Files.writeString(extract(), "damaged");
