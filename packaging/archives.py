@@ -69,6 +69,8 @@ def zip_archive(files: Files) -> bytes:
     with zipfile.ZipFile(buffer, "w") as archive:
         for name, file in files.items():
             entry = zipfile.ZipInfo(name, time.gmtime(max(timestamp(), ZIP_EPOCH))[:6])
+            # Unix, also when Windows writes the archive: readers otherwise ignore the mode.
+            entry.create_system = 3
             entry.external_attr = (stat.S_IFREG | file.mode) << 16
             archive.writestr(entry, file.content, zipfile.ZIP_DEFLATED)
     return buffer.getvalue()

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlencode
 
-from project import ROOT, require
-from sandbox import TIMEOUT, tool
+from project import ROOT, require, tool
+from sandbox import TIMEOUT
 
 T = TypeVar("T")
 HOST = "127.0.0.1"

@@ -1,10 +1,12 @@
-"""The C libraries of the Kafka sink, which Cargo compiles into the program without listing them."""
+"""The C libraries that Cargo compiles into the program without listing them."""
 
 import re
+import shutil
+import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from project import require
+from project import PACKAGE, require
 
 # What librdkafka has copied from others, by the suffix of its licence file.
 COPIED = {
@@ -21,7 +23,7 @@ COPIED = {
     "snappy": ("snappy-c", "BSD-3-Clause"),
     "tinycthread": ("TinyCThread", "Zlib"),
 }
-# These are compiled only for systems without glibc.
+# These are compiled only for systems without POSIX's functions.
 UNUSED = {"regexp", "wingetopt"}
 # Where a copy states its version: a header, and the pattern of the version's parts.
 VERSIONS = {
@@ -48,8 +50,18 @@ class Library:
         return f"pkg:generic/{self.name.lower()}@{self.version}".removesuffix("@")
 
 
-def libraries(sources: dict[str, Path]) -> list[Library]:
-    """Describes the libraries, given the directory of each crate."""
+def mingw_runtime() -> Library:
+    """Describes the start-up code of the Windows program, with the notice of the toolchain."""
+    notices = list(Path("/usr/share/doc").glob("mingw-w64-common/copyright"))
+    if sys.platform == "win32" and (compiler := shutil.which("gcc")):
+        notices += Path(compiler).parents[1].rglob("COPYING.MinGW-w64-runtime.txt")
+    hint = "install mingw-w64-common, or on Windows put MinGW's gcc on the PATH"
+    require(notices, f"cannot find the licence of MinGW's runtime: {hint}")
+    return Library("mingw-w64", "", "ZPL-2.1 AND LicenseRef-mingw-w64-runtime", notices[0], PACKAGE)
+
+
+def kafka_libraries(sources: dict[str, Path]) -> list[Library]:
+    """Describes the libraries of the Kafka sink, given the directory of each crate."""
     for crate in ("openssl-src", "rdkafka-sys"):
         require(crate in sources, f"the program no longer uses {crate}: update {__file__}")
     openssl, kafka = sources["openssl-src"] / "openssl", sources["rdkafka-sys"] / "librdkafka"

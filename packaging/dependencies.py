@@ -12,7 +12,8 @@ from urllib.parse import quote
 
 import bundled
 from bundled import Library
-from project import PORTABLE_CFG, ROOT, SELECTION, TARGET, require, run
+from platforms import Platform, host
+from project import PORTABLE_CFG, ROOT, require, run
 
 NOTICE = re.compile(r"(licen[cs]e|copying|copyright|notice|unlicense)(?!.*\.rs$)", re.IGNORECASE)
 
@@ -33,12 +34,12 @@ class Crate:
         return f"pkg:cargo/{self.name}@{quote(self.version)}"
 
 
-def resolve() -> tuple[list[Crate], list[Library]]:
+def resolve(platform: Platform) -> tuple[list[Crate], list[Library]]:
     """Returns the program's crate followed by all its dependencies, and the C libraries."""
     # `cargo metadata` alone would include crates that only the features of tests enable.
     options = ["--locked", "--edges=normal", "--prefix=depth", "--color=never"]
-    tree = run("cargo", "tree", *options, *SELECTION, f"--target={TARGET}")
-    known = workspace_crates_and_dependencies()
+    tree = run("cargo", "tree", *options, *platform.selection, f"--target={platform.rust}")
+    known = workspace_crates_and_dependencies(platform)
     used: dict[str, Crate] = {}
     parents: list[Crate] = []
     for depth, name, version in re.findall(r"^(\d+)(\S+) v(\S+)", tree, re.MULTILINE):
@@ -50,14 +51,20 @@ def resolve() -> tuple[list[Crate], list[Library]]:
             parents[-1].depends_on.add(crate.purl)
         parents.append(crate)
     program, *others = used.values()
-    libraries = bundled.libraries({crate.name: crate.directory for crate in known.values()})
+
+    sources = {crate.name: crate.directory for crate in known.values()}
+    libraries = bundled.kafka_libraries(sources) if platform.has_kafka else []
+    if platform.is_windows:
+        libraries.append(bundled.mingw_runtime())
     return [program, *sorted(others, key=lambda crate: crate.purl)], libraries
 
 
-def workspace_crates_and_dependencies() -> dict[tuple[str, str], Crate]:
+def workspace_crates_and_dependencies(platform: Platform) -> dict[tuple[str, str], Crate]:
     locked = tomllib.loads((ROOT / "Cargo.lock").read_text())["package"]
     checksums = {(entry["name"], entry["version"]): entry.get("checksum") for entry in locked}
-    options = ["--locked", "--all-features", "--format-version=1", f"--filter-platform={TARGET}"]
+    options = ["--locked", "--all-features", "--format-version=1"]
+    # Macros are compiled for this machine, whatever the target.
+    options += [f"--filter-platform={each.rust}" for each in (platform, host())]
     environment = os.environ | {"CARGO_ENCODED_RUSTFLAGS": PORTABLE_CFG}
     return {
         (package["name"], package["version"]): Crate(

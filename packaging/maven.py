@@ -6,10 +6,12 @@ import tempfile
 from pathlib import Path
 
 from archives import File, Files, read, text, timestamp, under, zip_archive
+from executables import Executable
+from platforms import Platform
 from project import (
+    AUTHOR,
     LICENSE,
     LICENSE_FILES,
-    MACHINE,
     PACKAGE,
     REPOSITORY,
     ROOT,
@@ -21,9 +23,8 @@ from project import (
 
 GROUP = "io.github.postrider"
 GROUP_PATH = GROUP.replace(".", "/")
-# The name that os-maven-plugin gives to this platform, and under which the library looks.
-CLASSIFIER = "linux-aarch_64" if MACHINE == "aarch64" else f"linux-{MACHINE}"
-PROGRAM_RESOURCE = f"{GROUP_PATH}/program/{CLASSIFIER}/postrider"
+UMBRELLA = f"{PACKAGE}-all"
+JAR_SUFFIXES = (".jar", "-sources.jar", "-javadoc.jar")
 
 GOALS = [
     "package",
@@ -32,35 +33,74 @@ GOALS = [
 ]
 
 LICENSES = "".join(f"<license><name>{name}</name></license>" for name in LICENSE.split(" OR "))
-PROGRAM_POM = f"""<project xmlns="http://maven.apache.org/POM/4.0.0">
+
+
+def pom(name: str, packaging: str, dependencies: str = "") -> File:
+    """Returns a POM with every field that Maven Central requires."""
+    return text(f"""<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>{GROUP}</groupId>
-  <artifactId>{PACKAGE}</artifactId>
+  <artifactId>{name}</artifactId>
   <version>{VERSION}</version>
-  <packaging>pom</packaging>
+  <packaging>{packaging}</packaging>
+  <name>{name}</name>
   <description>{SUMMARY}</description>
   <url>{REPOSITORY}</url>
   <licenses>{LICENSES}</licenses>
+  <developers><developer><name>{AUTHOR}</name></developer></developers>
+  <scm><url>{REPOSITORY}</url><connection>scm:git:{REPOSITORY}.git</connection></scm>
+  <dependencies>{dependencies}
+  </dependencies>
 </project>
-"""
+""")
 
 
 def artifact(name: str, by_suffix: Files) -> Files:
     """Names an artifact's files as a repository does, and adds the checksums that Maven reads."""
     files = {}
     for suffix, file in by_suffix.items():
-        checksum = hashlib.sha1(file.content, usedforsecurity=False).hexdigest()
         files[f"{name}-{VERSION}{suffix}"] = file
-        files[f"{name}-{VERSION}{suffix}.sha1"] = text(checksum)
+        for algorithm in ("md5", "sha1"):
+            checksum = hashlib.new(algorithm, file.content, usedforsecurity=False).hexdigest()
+            files[f"{name}-{VERSION}{suffix}.{algorithm}"] = text(checksum)
     return under(f"{GROUP_PATH}/{name}/{VERSION}", files)
 
 
-def program(executable: File, licenses: Files) -> tuple[str, bytes]:
-    """Returns the package with the program's jar for this platform."""
-    about = {"MANIFEST.MF": text("Manifest-Version: 1.0\n"), **licenses}
-    jar = File(zip_archive({**under("META-INF", about), PROGRAM_RESOURCE: executable}))
-    files = artifact(PACKAGE, {".pom": text(PROGRAM_POM), f"-{CLASSIFIER}.jar": jar})
-    return f"{PACKAGE}-{VERSION}-{CLASSIFIER}-maven.zip", zip_archive(files)
+def jar(files: Files) -> File:
+    return File(zip_archive({"META-INF/MANIFEST.MF": text("Manifest-Version: 1.0\n"), **files}))
+
+
+def classified(program: Executable, licenses: Files) -> tuple[str, bytes]:
+    """Returns the package with the program's jar for one platform."""
+    classifier = program.platform.java
+    resource = f"{GROUP_PATH}/program/{classifier}/{program.platform.executable}"
+    carrier = jar({**under("META-INF", licenses), resource: read(program.path, 0o755)})
+    files = artifact(PACKAGE, {".pom": pom(PACKAGE, "pom"), f"-{classifier}.jar": carrier})
+    return f"{PACKAGE}-{VERSION}-{classifier}-maven.zip", zip_archive(files)
+
+
+def umbrella(platforms: list[Platform]) -> tuple[str, bytes]:
+    """Returns the artifact that depends on every platform's jar, among which the library chooses.
+
+    Maven's profiles could choose one jar. But Gradle ignores them, and an application that is
+    built on a Mac would then lack the program on its Linux server.
+    """
+    dependencies = "".join(
+        f"""
+    <dependency>
+      <groupId>{GROUP}</groupId>
+      <artifactId>{PACKAGE}</artifactId>
+      <version>{VERSION}</version>
+      <classifier>{platform.java}</classifier>
+      <scope>runtime</scope>
+    </dependency>"""
+        for platform in platforms
+    )
+
+    # With a jar, a dependency needs no `<type>`. Maven Central then requires the other two.
+    empty = jar({f"META-INF/{name}": read(name) for name in LICENSE_FILES})
+    files = {".pom": pom(UMBRELLA, "jar", dependencies), **dict.fromkeys(JAR_SUFFIXES, empty)}
+    return f"{UMBRELLA}-{VERSION}-maven.zip", zip_archive(artifact(UMBRELLA, files))
 
 
 def libraries(directory: Path) -> None:
@@ -95,4 +135,4 @@ def jars(module: Path) -> Files:
     stem = module / f"target/{module.name}-{VERSION}"
     has_version = Path(f"{stem}.jar").is_file()
     require(has_version, f"{module.name}/pom.xml must have the version in Cargo.toml, {VERSION}")
-    return {suffix: read(f"{stem}{suffix}") for suffix in (".jar", "-sources.jar", "-javadoc.jar")}
+    return {suffix: read(f"{stem}{suffix}") for suffix in JAR_SUFFIXES}

@@ -10,16 +10,19 @@ import clients
 import dependencies
 import formats
 import program
+from archives import Files, read, text
+from executables import Executable, inspect
+from platforms import host
 from project import (
     DIST,
     LICENSE_FILES,
-    MACHINE,
     PORTABLE,
     ROOT,
     VERSION,
     TaskError,
     announce,
     require,
+    require_utf8,
     run,
     select,
     sha256,
@@ -46,29 +49,58 @@ def package_crates() -> None:
         shutil.copy(Path(metadata["target_directory"], "package", f"{name}-{VERSION}.crate"), DIST)
 
 
-def stage_program(prebuilt: Path | None) -> None:
-    """Puts the program and its licences into target/portable, and writes the SBOM."""
-    announce("the program")
-    is_supported = sys.platform == "linux" and MACHINE in formats.DEBIAN_ARCHITECTURES
-    require(is_supported, "the program can only be packaged on Linux, on x86_64 or aarch64")
-    crates, libraries = dependencies.resolve()
-    if prebuilt is None:
-        prebuilt = program.build()
-        program.check(prebuilt)
+def prebuilt(paths: list[Path], parts: list[str]) -> list[Executable]:
+    """Checks the programs of `--program`, before anything is replaced."""
+    found: dict[str, Executable] = {}
+    for path in paths:
+        is_in_dist = path.resolve().is_relative_to(DIST.resolve())
+        require(not is_in_dist, "move the program out of target/dist, which this task replaces")
+
+        executable = inspect(path)
+        platform = executable.platform
+        require(platform.name not in found, f"{path} is the second program for {platform.name}")
+        program.check(executable)
+        if "deb" in parts and platform.debian:
+            hint = f"install qemu-user and libc6-{platform.debian}-cross, or omit the part deb"
+            require(program.can_run(platform), f"cannot run {path} for its completions: {hint}")
+        found[platform.name] = executable
+    return [found[name] for name in sorted(found)]
+
+
+def stage(executable: Executable, licenses: Files) -> None:
+    """Puts the program and its licences into target/portable."""
     # Read first, because the prebuilt program may be the one staged by an earlier run.
-    content = prebuilt.read_bytes()
+    content = executable.path.read_bytes()
     recreate(PORTABLE)
-    formats.PROGRAM.write_bytes(content)
-    formats.PROGRAM.chmod(0o755)
-    licenses = PORTABLE / "licenses"
-    licenses.mkdir()
-    for name in LICENSE_FILES:
-        shutil.copy(ROOT / name, licenses)
-    (licenses / "LICENSE-THIRD-PARTY").write_text(dependencies.notices(crates, libraries))
-    sbom = dependencies.sbom(crates, libraries, sha256(formats.PROGRAM))
-    (DIST / f"postrider-{VERSION}-{MACHINE}-linux.cdx.json").write_text(sbom)
-    glibc = f"glibc 2.{program.glibc_minor(formats.PROGRAM)} or later"
-    print(f"{formats.PROGRAM.relative_to(ROOT)}: {len(content) / 1e6:.1f} MB, needs {glibc}")
+    staged = PORTABLE / executable.platform.executable
+    staged.write_bytes(content)
+    staged.chmod(0o755)
+
+    (PORTABLE / "licenses").mkdir()
+    for name, file in licenses.items():
+        (PORTABLE / "licenses" / name).write_bytes(file.content)
+
+
+def save(name: str, content: bytes) -> None:
+    (DIST / name).write_bytes(content)
+
+
+def package_program(executable: Executable, parts: list[str]) -> None:
+    """Writes the SBOM and the packages of one platform."""
+    platform = executable.platform
+    announce(f"{platform.name}: {executable.path.stat().st_size / 1e6:.1f} MB")
+
+    crates, libraries = dependencies.resolve(platform)
+    licenses = {name: read(name) for name in LICENSE_FILES}
+    licenses["LICENSE-THIRD-PARTY"] = text(dependencies.notices(crates, libraries))
+    sbom = dependencies.sbom(crates, libraries, sha256(executable.path))
+    save(f"{platform.stem}.cdx.json", sbom.encode())
+
+    for part, build in formats.BUILDERS.items():
+        if part in parts and (part != "deb" or platform.debian):
+            save(*build(executable, licenses))
+    if platform == host():
+        stage(executable, licenses)
 
 
 def main() -> None:
@@ -77,14 +109,23 @@ def main() -> None:
     parser.add_argument(
         "--program",
         type=ROOT.joinpath,
-        help="package this program instead of building one; relative to the repository",
+        action="append",
+        default=[],
+        help="package this program instead of building one; relative to the repository. "
+        "Repeat it for several platforms",
     )
     arguments = parser.parse_intermixed_args()
     parts = select(arguments.parts, PARTS)
-    if arguments.program:
-        is_in_dist = arguments.program.resolve().is_relative_to(DIST.resolve())
-        require(not is_in_dist, "move the program out of target/dist, which this task replaces")
-        program.check(arguments.program)
+    require_utf8()
+
+    executables = prebuilt(arguments.program, parts)
+    if not any(part in PROGRAM_PARTS for part in parts):
+        executables = []
+    elif not executables:
+        announce("the program")
+        executables = [program.build()]
+        program.check(executables[0])
+
     recreate(DIST)
     if "crates" in parts:
         package_crates()
@@ -92,15 +133,16 @@ def main() -> None:
         if part in parts:
             announce(part)
             build_client(DIST)
-    if any(part in PROGRAM_PARTS for part in parts):
-        stage_program(arguments.program)
-    announce(f"packages in {DIST.relative_to(ROOT)}")
-    for part, build in formats.BUILDERS.items():
+
+    for executable in executables:
+        package_program(executable, parts)
+    for part, build in formats.UMBRELLAS.items():
         if part in parts:
-            name, content = build()
-            (DIST / name).write_bytes(content)
+            save(*build([executable.platform for executable in executables]))
+
+    announce(f"packages in {DIST.relative_to(ROOT)}")
     paths = sorted(DIST.iterdir())
-    (DIST / "SHA256SUMS").write_text("".join(f"{sha256(path)}  {path.name}\n" for path in paths))
+    save("SHA256SUMS", "".join(f"{sha256(path)}  {path.name}\n" for path in paths).encode())
     for path in paths:
         print(f"{path.stat().st_size // 1000:>7} kB  {path.name}")
 

@@ -1,8 +1,8 @@
 """Names, paths and helpers shared by the package builder and the installation tests."""
 
 import hashlib
-import platform
 import shlex
+import shutil
 import subprocess
 import sys
 import tomllib
@@ -12,10 +12,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 # The files of a release.
 DIST = ROOT / "target/dist"
-# The program and its licences, as every package and the image contain them.
+# This machine's program and its licences, for the image.
 PORTABLE = ROOT / "target/portable"
 
-MANIFEST = tomllib.loads((ROOT / "Cargo.toml").read_text())
+MANIFEST = tomllib.loads((ROOT / "Cargo.toml").read_text("utf-8"))
 VERSION: str = MANIFEST["workspace"]["package"]["version"]
 LICENSE: str = MANIFEST["workspace"]["package"]["license"]
 REPOSITORY: str = MANIFEST["workspace"]["package"]["repository"]
@@ -26,13 +26,8 @@ LICENSE_FILES = ("LICENSE-APACHE", "LICENSE-MIT")
 # The program's name in every registry. `postrider` is our library on crates.io, and an unrelated
 # project on PyPI.
 PACKAGE = "postrider-server"
-# What Cargo builds for the packages: the program with every sink.
-SELECTION = (f"--package={PACKAGE}", "--all-features")
 # The compiler flag that puts OpenSSL into the program; see the manifest of postrider-sinks.
 PORTABLE_CFG = "--cfg=postrider_portable"
-
-MACHINE = platform.machine()
-TARGET = f"{MACHINE}-unknown-linux-gnu"
 
 
 class TaskError(Exception):
@@ -44,12 +39,26 @@ def require(condition: object, message: str) -> None:
         raise TaskError(message)
 
 
+def require_utf8() -> None:
+    require(sys.flags.utf8_mode, "start Python with -Xutf8, because the project's files are UTF-8")
+
+
+def tool(name: str | Path, env: Mapping[str, str] | None = None) -> Path:
+    """Finds a program. Windows itself would miss `npm.cmd`, and ignore the PATH in `env`."""
+    names = [f"{name}.exe", f"{name}.cmd", name] if sys.platform == "win32" else [name]
+    for candidate in names:
+        if path := shutil.which(candidate, path=env.get("PATH") if env else None):
+            return Path(path)
+    raise TaskError(f"`{name}` is not executable, or not on the PATH")
+
+
 def announce(step: str) -> None:
     print(f"\n==> {step}", file=sys.stderr, flush=True)
 
 
 def run(*command: str | Path, cwd: Path = ROOT, env: Mapping[str, str] | None = None) -> str:
     """Runs a command and returns its standard output. Standard error passes through."""
+    command = (tool(command[0], env), *command[1:])
     done = subprocess.run(command, cwd=cwd, env=env, stdout=subprocess.PIPE, text=True, check=False)
     shown = shlex.join(map(str, command))
     require(done.returncode == 0, f"`{shown}` exited with {done.returncode}\n{done.stdout}")

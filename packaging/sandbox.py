@@ -4,21 +4,23 @@ import contextlib
 import http.client
 import json
 import os
-import pwd
-import select
-import shutil
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from project import DIST, VERSION, TaskError, require, run
+from platforms import PLATFORMS, Platform, host
+from project import DIST, VERSION, require, run, tool
 
 # The limit for each wait, in seconds.
 TIMEOUT = 300
 # Installers keep the variables that they need to reach their registries.
 NETWORK_VARIABLES = ("PIP_", "NPM_CONFIG_", "SSL_CERT_", "NODE_EXTRA_CA_CERTS", "_PROXY")
+# Programs for Windows do not start, or find no commands, without these.
+WINDOWS_VARIABLES = ("COMSPEC", "PATHEXT", "PROCESSOR_ARCHITECTURE", "SYSTEMDRIVE", "SYSTEMROOT")
 
 
 def packaged(pattern: str) -> Path:
@@ -27,16 +29,40 @@ def packaged(pattern: str) -> Path:
     return paths[0]
 
 
-def tool(name: str) -> Path:
-    path = shutil.which(name)
-    if path is None:
-        raise TaskError(f"this test needs `{name}` on the PATH")
-    return Path(path)
+def packaged_platforms() -> list[Platform]:
+    found = [platform for platform in PLATFORMS if (DIST / f"{platform.stem}.cdx.json").exists()]
+    require(found, f"{DIST} has no program: run `cargo xtask package`")
+    return found
+
+
+def next_line(process: subprocess.Popen[str]) -> str:
+    """Returns a line of output, or nothing once every process that shares the pipe has ended."""
+    assert process.stdout is not None
+    # Windows has no `select` for pipes.
+    reader = ThreadPoolExecutor(1)
+    try:
+        return str(reader.submit(process.stdout.readline).result(TIMEOUT)).strip()
+    except TimeoutError:
+        raise subprocess.TimeoutExpired(process.args, TIMEOUT) from None
+    finally:
+        reader.shutdown(wait=False)
+
+
+def kill(process: subprocess.Popen[str]) -> None:
+    if sys.platform == "win32":
+        process.kill()
+    else:
+        # macOS denies permission for a group that has only ended processes.
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
 
 
 class Sandbox:
     def __init__(self, root: Path) -> None:
-        self.home, self.bin, self.temp = root / "home", root / "bin", root / "temp"
+        # Names with a space are common on Windows.
+        home = "Ada Lovelace" if host().is_windows else "home"
+        self.home, self.bin, self.temp = root / home, root / "bin", root / "temp"
         # Like root's real home, this one is closed to the account that runs PostgreSQL for root.
         modes = {root: 0o755, self.home: 0o700, self.bin: 0o755, self.temp: 0o1777}
         for directory, mode in modes.items():
@@ -47,12 +73,41 @@ class Sandbox:
             if any(part in name.upper() for part in NETWORK_VARIABLES):
                 self.env[name] = value
 
+        self.env |= {f"NPM_CONFIG_{name}": "false" for name in ("AUDIT", "FUND", "UPDATE_NOTIFIER")}
+
+        if host().is_windows:
+            self.env |= {name: os.environ[name] for name in WINDOWS_VARIABLES}
+            self.env |= dict.fromkeys(["USERPROFILE", "APPDATA", "LOCALAPPDATA"], str(self.home))
+            self.env |= dict.fromkeys(["TEMP", "TMP"], str(self.temp))
+            self.env["PATH"] = str(Path(os.environ["SYSTEMROOT"], "System32"))
+
     def add_to_path(self, *programs: Path) -> None:
         for program in programs:
-            (self.bin / program.name).symlink_to(program)
+            if host().is_windows:
+                # A symbolic link needs a privilege there.
+                self.env["PATH"] = f"{program.parent};{self.env['PATH']}"
+            else:
+                (self.bin / program.name).symlink_to(program)
+
+    def add_node(self) -> None:
+        self.add_to_path(tool("node"), tool("npm"), tool("npx"))
+        if not host().is_windows:
+            # npm itself looks for `sh` on the PATH.
+            self.add_to_path(tool("sh"))
 
     def run(self, *command: str | Path) -> str:
         return run(*command, cwd=self.home, env=self.env)
+
+    def start(self, program: str | Path, *words: str | Path) -> subprocess.Popen[str]:
+        """Starts a command in a process group of its own, as a shell does."""
+        return subprocess.Popen(
+            [tool(program, self.env), *words],
+            cwd=self.home,
+            env=self.env,
+            stdout=subprocess.PIPE,
+            text=True,
+            process_group=None if host().is_windows else 0,
+        )
 
     def demo(self, postgres: str = "") -> None:
         """Runs the demo, whose PostgreSQL must come from a path that contains `postgres`.
@@ -62,18 +117,18 @@ class Sandbox:
         version = self.run("postrider", "--version").strip()
         require(version == f"postrider {VERSION}", f"the installed program is {version}")
         self.demo_as(None, postgres)
-        if os.geteuid() == 0:
-            nobody = pwd.getpwnam("nobody")
-            run("chown", "-hR", str(nobody.pw_uid), self.home)
-            self.demo_as(nobody, postgres)
+        if sys.platform != "win32" and os.geteuid() == 0:
+            run("chown", "-hR", "nobody", self.home)
+            self.demo_as("nobody", postgres)
 
-    def demo_as(self, user: pwd.struct_passwd | None, postgres: str) -> None:
+    def demo_as(self, user: str | None, postgres: str) -> None:
+        options = ["--events=100", "--rate=100", f"--give-up-after={TIMEOUT}"]
         done = subprocess.run(
-            ["postrider", "demo", "--events=100", "--rate=100", f"--give-up-after={TIMEOUT}"],
+            [tool("postrider", self.env), "demo", *options],
             cwd=self.home,
             env=self.env,
-            user=user.pw_uid if user else None,
-            group=user.pw_gid if user else None,
+            user=user,
+            group=int(run("id", "-g", user)) if user else None,
             extra_groups=[] if user else None,
             capture_output=True,
             text=True,
@@ -84,20 +139,19 @@ class Sandbox:
         require(done.returncode == 0, f"the demo exited with {done.returncode}:\n{output}")
         require(postgres in output, f"the demo did not use PostgreSQL from {postgres}:\n{output}")
         require(not list(self.temp.glob("postrider-*")), "the demo left temporary files behind")
-        print(f"the demo passed as {user.pw_name if user else 'the current user'}")
+        print(f"the demo passed as {user or 'the current user'}")
 
     @contextlib.contextmanager
-    def up(self, *postrider: str | Path) -> Iterator[str]:
-        """Runs `postrider up`, yields its database URL, and stops it as Ctrl-C would."""
+    def up(self, program: str | Path, *words: str | Path) -> Iterator[str]:
+        """Runs `postrider up`, yields its database URL, and stops it as Ctrl-C would.
+
+        On Windows it is killed, because Ctrl-C would reach every process of the console.
+        """
         data = self.temp / "up"
-        command = [*postrider, "up", "--json", f"--data-dir={data}", "--listen=127.0.0.1:0"]
-        process = subprocess.Popen(
-            command, cwd=self.home, env=self.env, stdout=subprocess.PIPE, process_group=0
-        )
+        options = ["--json", f"--data-dir={data}", "--listen=127.0.0.1:0"]
+        process = self.start(program, *words, "up", *options)
         try:
-            assert process.stdout is not None
-            readable, _, _ = select.select([process.stdout], [], [], TIMEOUT)
-            line = process.stdout.readline() if readable else b""
+            line = next_line(process)
             require(line, "`postrider up` did not become ready")
             ready = json.loads(line)
             address = ready["http_url"].removeprefix("http://")
@@ -105,15 +159,15 @@ class Sandbox:
                 panel.request("GET", "/")
                 require(b"Postrider" in panel.getresponse().read(), "`up` serves no panel")
             yield ready["database_url"]
-            os.killpg(process.pid, signal.SIGINT)
-            process.communicate(timeout=TIMEOUT)
-            # `npx` ends with the signal that it got.
-            ended = process.returncode
-            require(ended in (0, -signal.SIGINT, 130), f"`postrider up` ended with {ended}")
+
+            if sys.platform != "win32":
+                os.killpg(process.pid, signal.SIGINT)
+                process.communicate(timeout=TIMEOUT)
+                # `npx` ends with the signal that it got.
+                ended = process.returncode
+                require(ended in (0, -signal.SIGINT, 130), f"`postrider up` ended with {ended}")
         finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
+            kill(process)
             # After a kill, the watchdog needs the data directory until it has stopped PostgreSQL.
             pid_file, deadline = data / "data/postmaster.pid", time.monotonic() + 30
             while pid_file.exists() and time.monotonic() < deadline:

@@ -103,6 +103,6 @@ def java(box: Sandbox) -> None:
 
     for page, artifact in [("tutorial", "client"), ("install", "spring-boot-starter-test")]:
         [command] = re.findall(r"mvn .* install .*", (ROOT / f"docs/start/{page}.md").read_text())
-        run(*shlex.split(command), f"-Dmaven.repo.local={repository}", cwd=checkout)
+        run(*shlex.split(command, comments=True), f"-Dmaven.repo.local={repository}", cwd=checkout)
         jar = f"postrider-{artifact}-{VERSION}.jar"
         require(list(repository.rglob(jar)), f"`{command}` did not install {jar}")

@@ -18,14 +18,102 @@ defaults:
 
 env:
   RUSTUP_TOOLCHAIN: "1.95"
+  PYTHONUTF8: "1"
+  PYTHONUNBUFFERED: "1"
 
 jobs:
+  # The platforms come from the table in packaging/platforms.py.
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      platforms: ${{ steps.plan.outputs.platforms }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: plan
+        run: python3 packaging/release.py plan >>"$GITHUB_OUTPUT"
+
   build:
+    name: build ${{ matrix.name }}
+    needs: plan
     strategy:
+      fail-fast: false
       matrix:
-        include:
-          - { machine: x86_64, runner: ubuntu-24.04 }
-          - { machine: aarch64, runner: ubuntu-24.04-arm }
+        include: ${{ fromJSON(needs.plan.outputs.platforms) }}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
+    steps:
+      # The program contains its SQL, which must be the same on every platform.
+      - run: git config --global core.autocrlf false
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target ${{ matrix.rust }}
+      # Only Linux needs the tools that xtask installs.
+      - if: runner.os == 'Linux'
+        run: cargo xtask package program
+      - if: runner.os != 'Linux'
+        run: python packaging/package.py program
+      - name: Build and run the image
+        if: runner.os == 'Linux'
+        run: |
+          docker build --file deploy/Dockerfile --build-context program=target/portable --tag postrider .
+          docker run --rm postrider --version
+          for sink in kafka pubsub sns sqs; do docker run --rm postrider subscriptions sinks "$sink"; done
+          docker save --output image.tar postrider
+      - uses: actions/upload-artifact@v5
+        with:
+          name: program-${{ matrix.name }}
+          path: target/portable/postrider*
+          if-no-files-found: error
+      - uses: actions/upload-artifact@v5
+        if: runner.os == 'Linux'
+        with:
+          name: image-${{ matrix.name }}
+          path: image.tar
+          if-no-files-found: error
+
+  # One job makes all packages, so every system tests the very files that are published.
+  package:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v6
+        with:
+          pattern: program-*
+          path: target
+      - name: Install Rust, and what the programs of other platforms need
+        run: |
+          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends libc6-arm64-cross mingw-w64-common python3-venv qemu-user
+      - name: Package the programs and the libraries
+        run: |
+          programs=(target/program-*/postrider*)
+          chmod +x "${programs[@]}"
+          cargo xtask package "${programs[@]/#/--program=}"
+      - uses: actions/upload-artifact@v5
+        with:
+          name: dist
+          path: target/dist
+          if-no-files-found: error
+
+  test:
+    name: test ${{ matrix.name }}
+    needs: [plan, package]
+    strategy:
+      fail-fast: false
+      matrix:
+        include: ${{ fromJSON(needs.plan.outputs.platforms) }}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
@@ -34,45 +122,40 @@ jobs:
           # Cargo cannot install from a shallow clone.
           fetch-depth: 0
           persist-credentials: false
-      - name: Install Rust, PostgreSQL and the tools for the Kafka client
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - uses: actions/download-artifact@v6
+        with:
+          name: dist
+          path: target/dist
+      - name: Install and test the packages, their sinks and the sources
+        if: runner.os == 'Linux'
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends make openssl perl postgresql python3-venv
-      - name: Compare the tag with the version
-        if: github.event_name == 'push'
-        run: |
-          version=$(cargo metadata --no-deps --format-version 1 | jq -r '.packages[0].version')
-          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
-            echo "::error::The tag is $GITHUB_REF_NAME, but Cargo.toml has version $version."
-            exit 1
-          fi
-      - run: cargo xtask package
-      - run: cargo xtask test-install
-      - name: Build and run the image
-        run: |
-          docker build --file deploy/Dockerfile --build-context program=target/portable --tag postrider .
-          docker run --rm postrider --version
-          for sink in kafka pubsub sns sqs; do docker run --rm postrider subscriptions sinks "$sink"; done
-          docker save --output image.tar postrider
-      - uses: actions/upload-artifact@v5
-        with:
-          name: dist-${{ matrix.machine }}
-          path: target/dist/postrider*
-          if-no-files-found: error
-      - uses: actions/upload-artifact@v5
-        with:
-          name: image-${{ matrix.machine }}
-          path: image.tar
-          if-no-files-found: error
+          sudo apt-get install --yes --no-install-recommends openssl postgresql
+          cargo xtask test-install
+      - name: Install and test the packages
+        if: runner.os != 'Linux'
+        run: python packaging/test_install.py binaries handlers
 
   # Separate from the build, so that no dependency's code runs with the right to sign.
   sign:
+    name: sign ${{ matrix.name }}
     if: github.event_name == 'push'
-    needs: build
+    needs: [plan, test]
     strategy:
+      fail-fast: false
       matrix:
-        machine: [x86_64, aarch64]
+        include: ${{ fromJSON(needs.plan.outputs.platforms) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -82,17 +165,15 @@ jobs:
     steps:
       - uses: actions/download-artifact@v6
         with:
-          name: dist-${{ matrix.machine }}
-          path: dist
+          name: dist
       - uses: actions/attest-build-provenance@v3
+        if: strategy.job-index == 0
         with:
-          subject-path: dist/*
-      - name: Keep only the packages that the SBOM describes
-        run: mv dist/*.cdx.json sbom.json && rm dist/*.crate
+          subject-path: postrider*
       - uses: actions/attest-sbom@v3
         with:
-          subject-path: dist/*
-          sbom-path: sbom.json
+          subject-path: ${{ matrix.packages }}
+          sbom-path: ${{ matrix.stem }}.cdx.json
 
   release:
     needs: sign
@@ -103,16 +184,13 @@ jobs:
     steps:
       - uses: actions/download-artifact@v6
         with:
-          pattern: dist-*
+          name: dist
       - name: Create the release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
           IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: |
-          cd dist-x86_64
-          cp --update=none ../dist-aarch64/* .
-          sha256sum postrider* >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" ./* --verify-tag --prerelease="$IS_PRERELEASE" \
             --notes "See [the changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
 
@@ -122,12 +200,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        registry: [crates, pypi, npm]
+        registry: [crates, pypi, npm, maven]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     env:
       HAS_CRATES_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN != '' }}
       HAS_PYPI_TOKEN: ${{ secrets.PYPI_TOKEN != '' }}
+      HAS_MAVEN_TOKEN: ${{ secrets.MAVEN_CENTRAL_TOKEN != '' }}
       HAS_NPM_TOKEN: ${{ secrets.NPM_TOKEN != '' }}
     steps:
       - uses: actions/checkout@v5
@@ -135,18 +214,18 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v6
         with:
-          pattern: dist-*
-          path: target
+          name: dist
+          path: target/dist
       - name: Publish the crates
         if: matrix.registry == 'crates' && env.HAS_CRATES_TOKEN == 'true'
         env:
           CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
-        # The build job verified the crates. A rerun skips those that are already published.
+        # The test job verified the crates. A rerun skips those that are already published.
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           version=${GITHUB_REF_NAME#v}
           packages=()
-          for file in target/dist-x86_64/*.crate; do
+          for file in target/dist/*.crate; do
             name=$(basename "$file" "-$version.crate")
             (cd "$RUNNER_TEMP" && cargo info "$name@$version") || packages+=("--package=$name")
           done
@@ -156,20 +235,23 @@ jobs:
         env:
           TWINE_USERNAME: __token__
           TWINE_PASSWORD: ${{ secrets.PYPI_TOKEN }}
-        run: pipx run twine==7.0.0 upload --skip-existing target/dist-x86_64/*.whl target/dist-aarch64/*_aarch64.whl
-      # An npm version has a single tarball. The one for aarch64 is attached to the release.
+        run: pipx run twine==7.0.0 upload --skip-existing target/dist/*.whl
       - name: Publish the npm packages
         if: matrix.registry == 'npm' && env.HAS_NPM_TOKEN == 'true'
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-          CHANNEL: ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
         run: |
           registry=$(npm config get registry)
           echo "${registry#https:}:_authToken=\${NPM_TOKEN}" >>~/.npmrc
-          for name in postrider-server postrider-client; do
-            [ -n "$(npm view "$name@${GITHUB_REF_NAME#v}" version)" ] ||
-              npm publish ./target/dist-x86_64/"$name"-*.tgz --tag "$CHANNEL"
-          done
+          python3 packaging/release.py npm
+      - name: Publish the Java artifacts
+        if: matrix.registry == 'maven' && env.HAS_MAVEN_TOKEN == 'true'
+        env:
+          MAVEN_CENTRAL_URL: ${{ vars.MAVEN_CENTRAL_URL }}
+          MAVEN_CENTRAL_TOKEN: ${{ secrets.MAVEN_CENTRAL_TOKEN }}
+          MAVEN_GPG_KEY: ${{ secrets.MAVEN_GPG_KEY }}
+          MAVEN_GPG_PASSPHRASE: ${{ secrets.MAVEN_GPG_PASSPHRASE }}
+        run: python3 packaging/release.py maven
 
   image:
     if: vars.IMAGE != ''
@@ -194,7 +276,7 @@ jobs:
           docker login "${IMAGE%%/*}" --username "$IMAGE_USER" --password-stdin <<<"$IMAGE_TOKEN"
           tag=$IMAGE:${GITHUB_REF_NAME#v}
           for machine in x86_64 aarch64; do
-            docker load --input "image-$machine/image.tar"
+            docker load --input "image-$machine-linux/image.tar"
             docker tag postrider "$tag-$machine"
             docker push "$tag-$machine"
           done

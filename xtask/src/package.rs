@@ -4,7 +4,7 @@
 //! crates, those would slow down the first run of every other task.
 
 use crate::process::{self, command, run as run_command};
-use crate::setup::{self, PYTHON, Purpose};
+use crate::setup::{self, NODE_CLIENT, PYTHON, Purpose};
 
 /// Builds the packages. `arguments` go to the script.
 ///
@@ -42,6 +42,23 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
         let mut python = command(PYTHON, &["-m"]);
         python.args(check.split(' ')).arg("packaging");
         run_command(python).await?;
+    }
+    lint_launcher().await
+}
+
+/// Checks the npm package's launcher with the tools of the Node client.
+async fn lint_launcher() -> anyhow::Result<()> {
+    for (tool, options) in [
+        ("biome", "ci --error-on-warnings --config-path=clients/node"),
+        (
+            "tsc",
+            "--noEmit --checkJs --strict --skipLibCheck --module node16 --lib es2021 \
+             --types node --typeRoots clients/node/node_modules/@types",
+        ),
+    ] {
+        let mut check = command(format!("{NODE_CLIENT}/node_modules/.bin/{tool}"), &[]);
+        check.args(options.split(' ')).arg("packaging/launcher.cjs");
+        run_command(check).await?;
     }
     Ok(())
 }

@@ -64,7 +64,7 @@ async fn shell_with_stand_in(name: &str, script: &str) -> Shell {
 
 async fn follow(language: &'static str, shell: Shell) {
     let mut reader = Reader::new(language, shell);
-    for title in ["Start a server", language, "Send a webhook"] {
+    for title in ["Install from a checkout", "Start a server", language, "Send a webhook"] {
         reader.follow(&section(title)).await;
     }
 

@@ -1,0 +1,100 @@
+#!/usr/bin/env node
+// The command of the npm package. It runs the program from the package for this platform.
+
+const { spawn } = require("node:child_process");
+const { constants } = require("node:os");
+
+const isWindows = process.platform === "win32";
+
+/**
+ * @param {string} message
+ * @param {string} hint
+ * @returns {never}
+ */
+function fail(message, hint) {
+  console.error(`error: ${message}\nhint: ${hint}`);
+  process.exit(2);
+}
+
+function findProgram() {
+  const { name, version, optionalDependencies } = require(`${__dirname}/../package.json`);
+  const platform = `${process.platform}-${process.arch}`;
+  const carrier = `${name}-${platform}`;
+  const hint =
+    carrier in optionalDependencies
+      ? `Install again with optional dependencies, or add ${name}-${version}-${platform}.tgz. Linux needs glibc.`
+      : `Build from source. This package knows only ${Object.keys(optionalDependencies).join(", ")}.`;
+
+  try {
+    const found = require(`${carrier}/package.json`).version;
+    if (found !== version) fail(`${carrier} has version ${found}, not ${version}`, hint);
+    return require.resolve(`${carrier}/bin/postrider${isWindows ? ".exe" : ""}`);
+  } catch {
+    return fail(`the package ${carrier}, which holds the program, is not installed`, hint);
+  }
+}
+
+/** @param {import("node:child_process").ChildProcess} child */
+function forwardSignals(child) {
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGCONT"]) {
+    process.on(name, (signal) => child.kill(signal));
+  }
+
+  // The kernel discards Ctrl-Z for a process whose parent is in another session.
+  process.on("SIGTSTP", () => {
+    child.kill("SIGSTOP");
+    process.kill(process.pid, "SIGSTOP");
+  });
+}
+
+/**
+ * Passes on SIGKILL, which has no handler: a shell sees its input end when the launcher dies.
+ * @param {import("node:child_process").ChildProcess} child
+ */
+function startWatchdog(child) {
+  const watchdog = spawn("/bin/sh", ["-c", `read _ || kill -KILL ${child.pid}`], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  // An image without a shell still runs the program.
+  watchdog.on("error", () => {});
+  if (watchdog.pid) child.on("exit", () => watchdog.kill("SIGKILL"));
+}
+
+/**
+ * @param {string} program
+ * @param {string[]} words
+ */
+function supervise(program, words) {
+  // Unix: in its own session, the program gets Ctrl-C only from here. Twice would force its exit.
+  // Windows: Node's job object ends a child that is not detached together with the launcher.
+  const child = spawn(program, words, { stdio: "inherit", detached: !isWindows });
+  child.on("error", (error) => fail(error.message, "Install the package again."));
+  if (!child.pid) return;
+
+  if (isWindows) {
+    // The console tells the program itself, so the launcher only has to outlive it.
+    for (const name of ["SIGINT", "SIGBREAK", "SIGHUP"]) process.on(name, () => {});
+  } else {
+    forwardSignals(child);
+    startWatchdog(child);
+  }
+
+  child.on("exit", (code, signal) => {
+    if (!signal) process.exit(code);
+    process.removeAllListeners(signal);
+    process.kill(process.pid, signal);
+    // Node ignores some signals, such as SIGPIPE.
+    process.exit(128 + constants.signals[signal]);
+  });
+}
+
+const program = findProgram();
+const words = process.argv.slice(2);
+
+// Since Node 22.15, the program can replace the launcher, which leaves nothing to pass on.
+if (!isWindows && "execve" in process && typeof process.execve === "function") {
+  process.execve(program, [program, ...words], process.env);
+} else {
+  supervise(program, words);
+}
