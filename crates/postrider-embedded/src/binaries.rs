@@ -3,9 +3,8 @@
 //! If `POSTRIDER_POSTGRES_BIN` is set, that directory must be usable. Otherwise the usual locations
 //! are searched in order and the first usable one wins.
 
-use crate::{FindError, Version, bundled, search};
+use crate::{FindError, Version, bundled, search, system};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// The environment variable which names the directory of PostgreSQL's programs.
 const BIN_VARIABLE: &str = "POSTRIDER_POSTGRES_BIN";
@@ -52,12 +51,12 @@ impl Binaries {
 
     /// Returns the path of `initdb`, which creates a database cluster.
     pub fn initdb(&self) -> PathBuf {
-        self.directory.join("initdb")
+        system::program(&self.directory, "initdb")
     }
 
     /// Returns the path of `postgres`, the server.
     pub fn postgres(&self) -> PathBuf {
-        self.directory.join("postgres")
+        system::program(&self.directory, "postgres")
     }
 }
 
@@ -65,8 +64,9 @@ impl Binaries {
 ///
 /// If `POSTRIDER_POSTGRES_BIN` is set, only that directory is checked. Otherwise searches the PyPI
 /// or npm packages installed with the running program, `pg_config --bindir`, `PATH`, and the
-/// install locations of Debian, Fedora, Homebrew, Postgres.app and source builds, highest version
-/// first. Blocks while it runs the binaries, or copies packaged ones that cannot run in place.
+/// install locations of Debian, Fedora, Homebrew, Postgres.app, source builds, the Windows
+/// installer and Scoop, highest version first. Blocks while it runs the binaries, or copies
+/// packaged ones that cannot run in place.
 ///
 /// # Errors
 ///
@@ -89,8 +89,8 @@ pub fn find_binaries() -> Result<Binaries, FindError> {
     }
 
     looked_at.push(format!(
-        "{BIN_VARIABLE}, pg_config, PATH, and the install locations of Debian, Fedora, Homebrew \
-         and Postgres.app: nothing else found"
+        "{BIN_VARIABLE}, pg_config, PATH, and the install locations of {}: nothing else found",
+        system::INSTALLERS
     ));
     Err(FindError::NotFound { looked_at })
 }
@@ -98,7 +98,7 @@ pub fn find_binaries() -> Result<Binaries, FindError> {
 /// Finds PostgreSQL's server programs on this machine, like [`find_binaries`], or else downloads
 /// them into the user's cache directory, if this crate was built with the feature `download`.
 ///
-/// The download is about 20 MB and happens once.
+/// The download is about 20 MB, more on Windows, and happens once.
 ///
 /// # Errors
 ///
@@ -140,7 +140,9 @@ fn configured() -> Option<PathBuf> {
 
 /// Checks the installations lazily, best first, and yields each with its origin.
 fn installations() -> impl Iterator<Item = (&'static str, Result<Binaries, FindError>)> {
-    let bundles = std::env::current_exe().into_iter().flat_map(|path| bundled::beside(&path));
+    // Only Linux resolves the link through which pipx, uv or npm started this program.
+    let program = std::env::current_exe().map(|path| system::resolve(&path).unwrap_or(path));
+    let bundles = program.into_iter().flat_map(|path| bundled::beside(&path));
     let system = std::iter::once_with(search::candidates).flatten();
     let system = system.map(|candidate| (candidate.origin, Binaries::at(candidate.directory)));
     bundles.map(|bundle| ("installed with Postrider", bundle.binaries())).chain(system)
@@ -159,18 +161,19 @@ fn from_variable(directory: PathBuf) -> Result<Binaries, FindError> {
 /// Returns the version of the binaries in `directory`, or the reason they are unusable.
 fn version_of(directory: &Path) -> Result<Version, String> {
     for program in ["initdb", "postgres"] {
-        if !directory.join(program).is_file() {
+        if !system::program(directory, program).is_file() {
             return Err(format!("it does not contain `{program}`"));
         }
     }
 
-    let output = Command::new(directory.join("postgres"))
+    let output = system::command(&system::program(directory, "postgres"))
         .arg("--version")
         .output()
         .map_err(|error| format!("cannot run `postgres --version`: {error}"))?;
     if !output.status.success() {
         let error = String::from_utf8_lossy(&output.stderr);
-        return Err(format!("`postgres --version` failed ({}): {}", output.status, error.trim()));
+        let error = system::exit_hint(output.status).unwrap_or(error.trim());
+        return Err(format!("`postgres --version` failed ({}): {error}", output.status));
     }
 
     let line = String::from_utf8_lossy(&output.stdout);
@@ -185,6 +188,7 @@ fn version_of(directory: &Path) -> Result<Version, String> {
 }
 
 #[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use super::*;
     use std::fs::Permissions;

@@ -9,12 +9,10 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
 use tokio::net::TcpStream;
-use tokio::process::{Child, Command};
+use tokio::process::Child;
 
-use crate::BrokerError;
+use crate::{BrokerError, system};
 pub use programs::BrokerKind;
 
 /// How long a broker may take to accept connections. The slowest needs about ten seconds on a busy
@@ -22,10 +20,6 @@ pub use programs::BrokerKind;
 const START_TIMEOUT: Duration = Duration::from_secs(90);
 /// The interval between readiness checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// Forks a watchdog, then execs the broker. The watchdog kills the process group when its pipe
-/// closes, which happens when this process exits. dash accepts `--` only after `-s`.
-const WATCHDOG: &str =
-    r#"exec 3<&0; { read -r _; kill -s KILL -- "-$$"; } <&3 & exec "$@" 3<&- </dev/null"#;
 
 /// A running broker.
 ///
@@ -50,7 +44,9 @@ impl PrivateBroker {
     ///
     /// # Errors
     /// [`BrokerError::Missing`], with installation instructions, if the broker is not installed.
+    /// [`BrokerError::System`] on Windows, which has no private brokers.
     pub async fn start(kind: BrokerKind) -> Result<Self, BrokerError> {
+        let mut command = system::broker_shell()?;
         let program = find(kind)
             .ok_or(BrokerError::Missing { name: kind.name(), how: kind.install_hint() })?;
 
@@ -60,15 +56,13 @@ impl PrivateBroker {
         let log = directory.join("output.log");
         let output = std::fs::File::create(&log)?;
 
-        let mut command = Command::new("/bin/sh");
-        command.args(["-c", WATCHDOG, "sh"]).args(kind.launcher()).arg(program);
+        command.args(kind.launcher()).arg(program);
         kind.configure(&mut command, port, &directory)?;
         let child = command
             .current_dir(&directory)
             .stdin(Stdio::piped())
             .stdout(output.try_clone()?)
             .stderr(output)
-            .process_group(0)
             .spawn()?;
 
         let mut broker = Self { kind, port, child, directory };
@@ -111,10 +105,7 @@ impl PrivateBroker {
     }
 
     fn kill(&self) {
-        if let Some(group) = self.child.id().and_then(|id| i32::try_from(id).ok()) {
-            // Fails only if the group is already empty.
-            let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
-        }
+        system::kill_broker(&self.child);
     }
 }
 
@@ -156,18 +147,4 @@ fn find(kind: BrokerKind) -> Option<PathBuf> {
         files.into_iter().find(|file| file.is_file())
     };
     known.or_else(named)
-}
-
-#[cfg(test)]
-mod tests {
-    use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
-
-    #[test]
-    fn the_watchdog_kills_the_broker_when_its_pipe_closes() {
-        let mut shell = std::process::Command::new("/bin/sh");
-        shell.args(["-c", super::WATCHDOG, "sh", "sleep", "60"]).process_group(0);
-        // Waiting closes the pipe.
-        let status = shell.stdin(super::Stdio::piped()).spawn().unwrap().wait().unwrap();
-        assert_eq!(status.signal(), Some(9));
-    }
 }

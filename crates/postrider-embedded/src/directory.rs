@@ -4,7 +4,7 @@
 //! DIRECTORY/lock           held while a process owns the server
 //! DIRECTORY/data/          the database cluster; exists only once complete
 //! DIRECTORY/data.new/      a cluster being created
-//! DIRECTORY/password       the superuser's password; mode 0600
+//! DIRECTORY/password       the superuser's password, which only its owner can read
 //! DIRECTORY/postgres.log   the log of the current run
 //! DIRECTORY/postgres.log.1 the log of the previous run
 //! ```
@@ -12,16 +12,20 @@
 //! A temporary directory is created fresh and deleted on drop. A caller's directory is kept. It is
 //! rejected if it contains anything else, because as root we would change its owner.
 
-use crate::account::{Account, absolute};
+use crate::system::{self, Account};
 use crate::{StartError, random};
-use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
+use postrider_system::{create_private_directory, create_private_file};
+use std::fs::{File, TryLockError};
 use std::io::Write as _;
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-/// The entries allowed in a server's directory.
-const KNOWN_ENTRIES: [&str; 6] =
-    ["lock", "data", "data.new", "password", "postgres.log", "postgres.log.1"];
+/// The entries allowed in a server's directory. The Finder of macOS adds the last.
+const KNOWN_ENTRIES: [&str; 7] =
+    ["lock", "data", "data.new", "password", "postgres.log", "postgres.log.1", ".DS_Store"];
+
+/// The name of a temporary directory is this prefix and so many random bytes, in hexadecimal.
+const TEMPORARY_PREFIX: &str = "postrider-postgres-";
+const TEMPORARY_BYTES: usize = 8;
 
 /// How much of the log an error shows, in lines.
 const LOG_LINES: usize = 15;
@@ -33,7 +37,7 @@ pub(crate) struct Directory {
     temporary: bool,
     account: Account,
     /// Locked as long as it is open, so other processes can tell that the directory is in use.
-    _lock: File,
+    lock: Option<File>,
 }
 
 impl Directory {
@@ -42,7 +46,13 @@ impl Directory {
         let temporary = given.is_none();
         let path = match given {
             Some(path) => absolute(path)?,
-            None => absolute(parent)?.join(format!("postrider-postgres-{}", random::hex(8))),
+            None => {
+                if !system::HAS_WATCHDOG {
+                    remove_abandoned(parent);
+                }
+                absolute(parent)?
+                    .join(format!("{TEMPORARY_PREFIX}{}", random::hex(TEMPORARY_BYTES)))
+            }
         };
 
         let account = Account::choose(&path.join("data"))?;
@@ -51,8 +61,8 @@ impl Directory {
         create_private(&path)?;
         reject_unknown_entries(&path)?;
         let lock = lock(&path)?;
-        account.chown(&path)?;
-        Ok(Self { path, temporary, account, _lock: lock })
+        account.give(&path)?;
+        Ok(Self { path, temporary, account, lock: Some(lock) })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -73,6 +83,13 @@ impl Directory {
 
     pub(crate) fn staging_data(&self) -> PathBuf {
         self.path.join("data.new")
+    }
+
+    /// Creates the empty directory for a new cluster. `initdb` could not, if it may pass through a
+    /// parent but not inspect it.
+    pub(crate) fn create_staging_data(&self) -> Result<(), StartError> {
+        create_private(&self.staging_data())?;
+        self.account.give(&self.staging_data())
     }
 
     pub(crate) fn password_file(&self) -> PathBuf {
@@ -103,19 +120,17 @@ impl Directory {
         let write = || {
             // Delete any existing file first, because the mode only applies to a new one.
             remove_if_exists(&file)?;
-            let mut options = OpenOptions::new();
-            options.write(true).create_new(true).mode(0o600);
-            options.open(&file)?.write_all(password.as_bytes())
+            create_private_file(&file)?.write_all(password.as_bytes())
         };
         write().map_err(StartError::io(format!("write the password to {}", file.display())))?;
-        self.account.chown(&file)
+        self.account.give(&file)
     }
 
     /// Renames the previous run's log, so that [`Self::log_tail`] covers only this run and logs
     /// do not grow across runs.
     pub(crate) fn rotate_log(&self) -> Result<(), StartError> {
         let log = self.log();
-        match std::fs::rename(&log, self.path.join("postgres.log.1")) {
+        match system::when_closed(|| std::fs::rename(&log, self.path.join("postgres.log.1"))) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 Err(StartError::io(format!("rename {}", log.display()))(error))
             }
@@ -137,7 +152,10 @@ impl Directory {
         if !self.temporary {
             return Ok(());
         }
-        match std::fs::remove_dir_all(&self.path) {
+
+        // On Windows, an open file can keep its directory from being deleted.
+        self.lock = None;
+        match system::when_closed(|| std::fs::remove_dir_all(&self.path)) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         }
@@ -151,13 +169,40 @@ impl Drop for Directory {
     }
 }
 
+/// Makes `path` absolute, so that it means the same in the server's processes.
+fn absolute(path: &Path) -> Result<PathBuf, StartError> {
+    std::path::absolute(path)
+        .map_err(StartError::io(format!("resolve the path {}", path.display())))
+}
+
+/// Deletes the temporary directories in `parent` whose owners have died.
+fn remove_abandoned(parent: &Path) {
+    let entries = std::fs::read_dir(parent).into_iter().flatten().flatten();
+    for path in entries.map(|entry| entry.path()).filter(|path| is_abandoned(path)) {
+        // After a failure, the next temporary server tries again.
+        let _ = std::fs::remove_dir_all(path);
+    }
+}
+
+fn is_abandoned(path: &Path) -> bool {
+    let suffix = path.file_name().and_then(|name| name.to_str()?.strip_prefix(TEMPORARY_PREFIX));
+    let is_random = |text: &str| {
+        text.len() == 2 * TEMPORARY_BYTES && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+    };
+
+    // A directory without a password may be so new that its owner has yet to lock it.
+    suffix.is_some_and(is_random)
+        && path.join("password").exists()
+        && File::open(path.join("lock")).is_ok_and(|lock| lock.try_lock().is_ok())
+}
+
 /// Creates the directory, accessible only to its owner, and any missing parents.
 fn create_private(path: &Path) -> Result<(), StartError> {
     let create = || {
         if let Some(parent) = path.parent() {
             std::fs::create_dir_all(parent)?;
         }
-        match DirBuilder::new().mode(0o700).create(path) {
+        match create_private_directory(path) {
             Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Ok(()),
             other => other,
         }
@@ -187,13 +232,13 @@ fn reject_unknown_entries(path: &Path) -> Result<(), StartError> {
 fn lock(path: &Path) -> Result<File, StartError> {
     let file = path.join("lock");
     let action = || format!("lock {}", file.display());
-    let lock = OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(false)
-        .mode(0o600)
-        .open(&file)
-        .map_err(StartError::io(action()))?;
+    let opened = match create_private_file(&file) {
+        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => {
+            File::options().write(true).open(&file)
+        }
+        other => other,
+    };
+    let lock = opened.map_err(StartError::io(action()))?;
 
     match lock.try_lock() {
         Ok(()) => Ok(lock),
@@ -209,5 +254,32 @@ fn remove_if_exists(file: &Path) -> std::io::Result<()> {
     match std::fs::remove_file(file) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_temporary_directories_whose_owner_died_are_removed() {
+        let parent = std::env::temp_dir().join(format!("postrider-sweep-{}", random::hex(6)));
+        let add = |suffix: &str, files: &[&str]| {
+            let path = parent.join(format!("{TEMPORARY_PREFIX}{suffix}"));
+            std::fs::create_dir_all(&path).unwrap();
+            files.iter().for_each(|file| std::fs::write(path.join(file), "").unwrap());
+            path
+        };
+        let abandoned = add("00000000000000a1", &["lock", "password"]);
+        let running = add("00000000000000a2", &["lock", "password"]);
+        let new = add("00000000000000a3", &["lock"]);
+        let named = add("kept", &["lock", "password"]);
+        let held = lock(&running).unwrap();
+
+        remove_abandoned(&parent);
+        let left = [abandoned, running, new, named].map(|path| path.exists());
+        drop(held);
+        std::fs::remove_dir_all(&parent).unwrap();
+        assert_eq!(left, [false, true, true, true]);
     }
 }

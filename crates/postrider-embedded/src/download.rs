@@ -4,13 +4,11 @@
 //! renamed, so an interrupted download is never mistaken for a complete one and concurrent
 //! downloads do not interfere.
 
-use crate::{Binaries, FindError, cache};
+use crate::{Binaries, FindError, cache, system};
 use flate2::read::GzDecoder;
 use sha2::{Digest as _, Sha256};
 use std::fmt::Display;
-use std::fs::Permissions;
 use std::io::Read;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,8 +50,11 @@ fn fetch(source: &str, target: &Path) -> Result<(), FindError> {
     let archive = get(&agent, &url)?;
 
     let found: String = Sha256::digest(&archive).iter().map(|byte| format!("{byte:02x}")).collect();
-    // The digest file contains the digest followed by the file name.
-    if !digest.to_ascii_lowercase().starts_with(found.as_bytes()) {
+    // The digest file also has the file name: after the digest, or for Windows in a line before it.
+    if !digest
+        .split(u8::is_ascii_whitespace)
+        .any(|word| word.eq_ignore_ascii_case(found.as_bytes()))
+    {
         return Err(failed(format!("the download from {url} is corrupt: its digest is {found}")));
     }
 
@@ -61,8 +62,7 @@ fn fetch(source: &str, target: &Path) -> Result<(), FindError> {
     let unpacked = unpack(&archive, &staging, target);
     // A leftover is harmless, because its name is unique.
     let _ = std::fs::remove_dir_all(&staging);
-    // Another process may have been faster; its copy is as good.
-    unpacked.or_else(|error| if target.is_dir() { Ok(()) } else { Err(failed(error)) })
+    unpacked.map_err(failed)
 }
 
 /// Unpacks an archive into `staging` and renames its only directory to `target`.
@@ -73,8 +73,8 @@ fn unpack(archive: &[u8], staging: &Path, target: &Path) -> std::io::Result<()> 
     let inner = inner.ok_or_else(|| std::io::Error::other("the archive is empty"))??.path();
 
     // The account that the server runs as when we are root must be able to enter.
-    std::fs::set_permissions(&inner, Permissions::from_mode(0o755))?;
-    std::fs::rename(inner, target)
+    system::make_public(&inner)?;
+    cache::publish(&inner, target)
 }
 
 /// Builds a client that honours the proxy variables and uses the system's trust store.
@@ -101,6 +101,7 @@ fn platform() -> Result<String, FindError> {
         "linux" if cfg!(target_env = "musl") => "unknown-linux-musl",
         "linux" => "unknown-linux-gnu",
         "macos" => "apple-darwin",
+        "windows" => "pc-windows-msvc",
         other => return Err(failed(format!("no build is available for {other}"))),
     };
     Ok(format!("{}-{system}", std::env::consts::ARCH))
@@ -170,7 +171,20 @@ mod tests {
         result.unwrap();
         let program = target.join("bin/postgres");
         assert_eq!(std::fs::read_to_string(&program).unwrap(), "it\n");
-        assert_eq!(program.metadata().unwrap().permissions().mode() & 0o777, 0o755);
+        #[cfg(unix)]
+        assert_eq!(
+            std::os::unix::fs::MetadataExt::mode(&program.metadata().unwrap()) & 0o777,
+            0o755
+        );
+        std::fs::remove_dir_all(target.parent().unwrap()).unwrap();
+    }
+
+    #[test]
+    fn a_digest_file_written_on_windows_is_understood() {
+        let digest: String =
+            Sha256::digest(archive()).iter().map(|byte| format!("{byte:02x}")).collect();
+        let (result, target) = fetched(format!("SHA256 hash of a.tar.gz:\r\n{digest}\r\n"));
+        result.unwrap();
         std::fs::remove_dir_all(target.parent().unwrap()).unwrap();
     }
 

@@ -9,6 +9,7 @@ const HOW_TO_INSTALL: &str = "Install the server:
   Debian, Ubuntu   apt-get install postgresql
   Fedora, RHEL     dnf install postgresql-server
   macOS            brew install postgresql
+  Windows          winget install PostgreSQL.PostgreSQL.17
 or set POSTRIDER_POSTGRES_BIN to the directory that contains `initdb` and `postgres`,
 or use a server that is already running: --database-url or DATABASE_URL.";
 

@@ -5,7 +5,7 @@
 
 use crate::directory::Directory;
 use crate::options::ServerOptions;
-use crate::{Binaries, StartError, random};
+use crate::{Binaries, StartError, random, system};
 use std::process::Command;
 
 /// The superuser of every private server.
@@ -42,16 +42,17 @@ fn create_cluster(
 ) -> Result<String, StartError> {
     let staging = directory.staging_data();
     if staging.exists() {
-        std::fs::remove_dir_all(&staging)
+        system::when_closed(|| std::fs::remove_dir_all(&staging))
             .map_err(StartError::io(format!("remove the unfinished {}", staging.display())))?;
     }
 
     let password = random::hex(16);
     directory.write_password(&password)?;
+    directory.create_staging_data()?;
     run_initdb(directory, binaries, options)?;
 
     let data = directory.data();
-    std::fs::rename(&staging, &data).map_err(StartError::io(format!(
+    system::when_closed(|| std::fs::rename(&staging, &data)).map_err(StartError::io(format!(
         "rename {} to {}",
         staging.display(),
         data.display()
@@ -64,12 +65,12 @@ fn run_initdb(
     binaries: &Binaries,
     options: &ServerOptions,
 ) -> Result<(), StartError> {
-    let mut command = Command::new(binaries.initdb());
+    let mut command = system::command(&binaries.initdb());
     command
         .arg("--pgdata")
-        .arg(directory.staging_data())
+        .arg(system::argument(&directory.staging_data()))
         .arg("--pwfile")
-        .arg(directory.password_file())
+        .arg(system::argument(&directory.password_file()))
         .args(["--username", SUPERUSER, "--auth", "scram-sha-256"])
         .args(["--encoding", "UTF8", "--locale", "C"]);
 
@@ -78,14 +79,15 @@ fn run_initdb(
     }
 
     prepare(&mut command, directory);
-    let output =
-        command.output().map_err(StartError::io(format!("run {}", binaries.initdb().display())))?;
+    let output = system::output(command)
+        .map_err(StartError::io(format!("run {}", binaries.initdb().display())))?;
 
     if output.status.success() {
         return Ok(());
     }
     let mut text = String::from_utf8_lossy(&output.stdout).into_owned();
     text.push_str(&String::from_utf8_lossy(&output.stderr));
+    text.extend([binaries.directory(), directory.path()].into_iter().filter_map(system::path_hint));
     Err(StartError::Init { directory: directory.path().to_path_buf(), output: text })
 }
 
@@ -93,7 +95,7 @@ fn run_initdb(
 /// inheriting `PG*` variables.
 pub(crate) fn prepare(command: &mut Command, directory: &Directory) {
     directory.account().apply(command);
-    command.current_dir(directory.path());
+    command.current_dir(system::argument(directory.path()));
     for (name, _) in std::env::vars_os() {
         if name.as_encoded_bytes().starts_with(b"PG") {
             command.env_remove(name);

@@ -9,6 +9,7 @@
 //! - PostgreSQL is not installed: [`FindError`] says what to install and lists the alternatives.
 //! - The server does not come up: [`StartError`] carries the last lines of its log.
 //! - Our process dies, even by SIGKILL: a watchdog stops the server and removes temporary data.
+//!   Windows kills the server itself, and the next temporary server removes the data.
 //!
 //! # Invariants
 //!
@@ -30,10 +31,6 @@
 //! # }
 //! ```
 
-#[cfg(not(unix))]
-compile_error!("postrider-embedded runs PostgreSQL through a POSIX shell: it needs Unix or macOS");
-
-mod account;
 mod binaries;
 mod broker;
 mod bundled;
@@ -48,6 +45,7 @@ mod postmaster;
 mod random;
 mod search;
 mod server;
+mod system;
 mod version;
 
 pub use binaries::{Binaries, find_binaries, find_or_download};

@@ -4,6 +4,7 @@
 //! Distributions install the server binaries outside `PATH`, often several versions side by side.
 //! The highest version comes first.
 
+use crate::system;
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -29,13 +30,9 @@ pub(crate) fn candidates() -> Vec<Candidate> {
     };
     add("pg_config --bindir", pg_config().into_iter().collect());
     add("PATH", on_path());
-    add("Debian, Ubuntu", versioned("/usr/lib/postgresql", "", "bin"));
-    add("Fedora, RHEL", versioned("/usr", "pgsql-", "bin"));
-    add("built from source", existing("/usr/local/pgsql/bin"));
-    add("Homebrew", versioned("/opt/homebrew/opt", "postgresql", "bin"));
-    add("Homebrew", versioned("/usr/local/opt", "postgresql", "bin"));
-    let postgres_app = "/Applications/Postgres.app/Contents/Versions";
-    add("Postgres.app", versioned(postgres_app, "", "bin"));
+    for (origin, directories) in system::install_locations() {
+        add(origin, directories);
+    }
     candidates
 }
 
@@ -53,16 +50,12 @@ fn pg_config() -> Option<PathBuf> {
 fn on_path() -> Vec<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)
-        .filter(|directory| directory.join("initdb").is_file())
+        .filter(|directory| system::program(directory, "initdb").is_file())
         .map(|directory| {
-            let real = directory.join("initdb").canonicalize().ok();
+            let real = system::resolve(&system::program(&directory, "initdb")).ok();
             real.as_deref().and_then(Path::parent).map_or(directory, Path::to_path_buf)
         })
         .collect()
-}
-
-fn existing(directory: &str) -> Vec<PathBuf> {
-    Some(PathBuf::from(directory)).filter(|path| path.is_dir()).into_iter().collect()
 }
 
 /// Returns the existing directories that match `parent/PREFIX*/sub`, highest version first.
@@ -104,10 +97,10 @@ mod tests {
         std::fs::create_dir_all(parent.join("17")).unwrap();
         let names: Vec<_> = versioned(&parent, "", "bin")
             .iter()
-            .map(|found| found.strip_prefix(&parent).unwrap().display().to_string())
+            .map(|found| found.strip_prefix(&parent).unwrap().to_owned())
             .collect();
         std::fs::remove_dir_all(&parent).unwrap();
-        assert_eq!(names, ["18/bin", "15/bin", "9.6/bin", "readme/bin"]);
+        assert_eq!(names, ["18/bin", "15/bin", "9.6/bin", "readme/bin"].map(PathBuf::from));
     }
 
     #[test]

@@ -7,8 +7,8 @@ use crate::directory::Directory;
 use crate::initdb::{SUPERUSER, ensure_cluster};
 use crate::options::ServerOptions;
 use crate::postmaster::{Postmaster, STOP_CLEANLY, STOP_IMMEDIATELY, STOP_SOON, Step};
+use crate::system::Shutdown;
 use crate::{Binaries, StartError, StopError, Version, find_or_download};
-use nix::sys::signal::Signal;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -22,7 +22,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// It listens on 127.0.0.1 only, and connecting requires the random password in [`Self::url`].
 /// Dropping the value stops the server and deletes temporary data, which usually blocks for a few
 /// milliseconds and at most 10 s. [`Self::stop`] does this without blocking and reports errors. If
-/// the process dies, even by SIGKILL, a watchdog cleans up.
+/// the process dies, even by SIGKILL, a watchdog cleans up. On Windows the server dies with the
+/// process, and the next temporary server deletes the temporary data.
 ///
 /// ```no_run
 /// use postrider_embedded::{PrivateServer, ServerOptions};
@@ -153,12 +154,12 @@ impl PrivateServer {
 
     /// Kills the server's main process with SIGKILL, like the OOM killer, and waits for it to exit.
     /// The other processes notice and exit by themselves. [`Self::restart`] brings the server back
-    /// through crash recovery.
+    /// through crash recovery. On Windows, all of the server's processes are killed at once.
     pub async fn kill_hard(&mut self) {
         let Some(mut postmaster) = self.running.0.take() else {
             return;
         };
-        postmaster.signal(Signal::SIGKILL);
+        postmaster.signal(Shutdown::Kill);
         while postmaster.ended().is_none() {
             sleep(POLL_INTERVAL).await;
         }

@@ -7,6 +7,7 @@ use crate::{url, wait_until};
 use postrider_harness::Process;
 use std::io::Write as _;
 use std::net::TcpListener;
+#[cfg(unix)]
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -131,6 +132,7 @@ impl Drop for Pooler {
 fn launch(directory: &std::path::Path) -> Process {
     let mut command = Command::new(program());
     command.arg(directory.join("pgbouncer.ini"));
+    #[cfg(unix)]
     if nix::unistd::geteuid().is_root() {
         // PgBouncer does not run as root. Its configuration file is world-readable.
         let nobody = nix::unistd::User::from_name("nobody").ok().flatten();

@@ -1,7 +1,8 @@
 //! The PostgreSQL server that tests use.
 //!
 //! A process starts at most one shared server. Statics are never dropped, so the watchdog of
-//! `postrider-embedded` stops the server when the process exits.
+//! `postrider-embedded` stops the server when the process exits. On Windows its data stays in the
+//! temporary directory until the next run.
 
 use postrider_embedded::{PrivateServer, ServerOptions};
 use tokio::sync::OnceCell;

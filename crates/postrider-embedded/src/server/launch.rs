@@ -2,7 +2,7 @@
 
 use super::{POLL_INTERVAL, PrivateServer, Running};
 use crate::postmaster::{Postmaster, STOP_SOON};
-use crate::{StartError, random};
+use crate::{StartError, random, system};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -102,7 +102,7 @@ impl PrivateServer {
             return StartError::AlreadyRunning { directory, owner };
         }
 
-        if log.contains("Address already in use") {
+        if log.contains(system::PORT_TAKEN) {
             return StartError::NoPort { detail: format!("port {} is taken", self.port) };
         }
         StartError::Ended { status: status.to_owned(), log }

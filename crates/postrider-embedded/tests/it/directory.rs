@@ -2,25 +2,32 @@
 
 use crate::{Scratch, connect, count};
 use postrider_embedded::{PrivateServer, StartError};
-use std::os::unix::fs::PermissionsExt as _;
 
 #[tokio::test]
 async fn a_directory_is_used_again_with_its_data_and_password() {
-    let scratch = Scratch::new("kept");
+    let scratch = Scratch::new("kept by Zoë & 李");
     let first = PrivateServer::start(scratch.options()).await.unwrap();
     let client = connect(&first.url()).await.unwrap();
     client.batch_execute("create table t as select 1 as n").await.unwrap();
     let port = first.port();
     first.stop().await.unwrap();
 
-    let password = scratch.path().join("password");
-    let mode = std::fs::metadata(&password).unwrap().permissions().mode();
-    assert_eq!(mode & 0o777, 0o600);
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt as _;
+        let password = scratch.path().join("password");
+        let mode = std::fs::metadata(&password).unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o600);
+    }
 
     let second = PrivateServer::start(scratch.options().port(port)).await.unwrap();
     let client = connect(&second.url()).await.unwrap();
     assert_eq!(count(&client, "select count(*) from t").await, 1);
     assert_eq!(second.port(), port);
+
+    let log = std::fs::read(second.log_file()).unwrap();
+    let log = String::from_utf8_lossy(&log);
+    assert!(log.contains("database system was shut down at"), "the stop was not clean: {log}");
 }
 
 #[tokio::test]

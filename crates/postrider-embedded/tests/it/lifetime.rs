@@ -5,7 +5,9 @@ use postrider_embedded::{PrivateServer, ServerOptions, StartError};
 
 #[tokio::test]
 async fn a_server_answers_and_leaves_nothing_behind_when_stopped() {
-    let server = PrivateServer::start(ServerOptions::new()).await.unwrap();
+    let awkward = r#"a "b" \"c %PATH% $HOME & d\"#;
+    let options = ServerOptions::new().setting("test.text", awkward);
+    let server = PrivateServer::start(options).await.unwrap();
     let client = connect(&server.url()).await.unwrap();
     let row = client
         .query_one("select current_setting('fsync'), current_setting('server_version')", &[])
@@ -13,6 +15,8 @@ async fn a_server_answers_and_leaves_nothing_behind_when_stopped() {
         .unwrap();
     assert_eq!(row.get::<_, &str>(0), "on");
     assert!(row.get::<_, &str>(1).starts_with(&server.version().to_string()));
+    let row = client.query_one("show test.text", &[]).await.unwrap();
+    assert_eq!(row.get::<_, &str>(0), awkward);
 
     let url = server.url();
     let directory = server.data_dir().parent().unwrap().to_path_buf();

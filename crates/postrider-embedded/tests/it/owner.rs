@@ -3,9 +3,7 @@
 //! The owner is a second instance of this test binary, running only
 //! [`an_owner_waits_to_be_killed`]. That test does nothing unless [`DIRECTORY`] is set.
 
-use crate::{Scratch, connect, count};
-use nix::sys::signal::kill;
-use nix::unistd::Pid;
+use crate::{Scratch, connect, count, fast_server};
 use postrider_embedded::{PrivateServer, ServerOptions, find_binaries};
 use postrider_testkit::wait_until;
 use std::io::{BufRead as _, BufReader};
@@ -50,7 +48,7 @@ fn start_owner(directory: &Path) -> Owner {
         .unwrap();
     let lines = BufReader::new(process.stdout.take().unwrap()).lines();
     let line = lines.map_while(Result::ok).find(|line| line.starts_with("owner ")).unwrap();
-    let mut words = line.split(' ').skip(1);
+    let mut words = line.splitn(3, ' ').skip(1);
     let server = words.next().unwrap().parse().unwrap();
     Owner { process, server, data: words.next().unwrap().into() }
 }
@@ -61,8 +59,15 @@ impl Owner {
         self.process.wait().unwrap();
     }
 
+    #[cfg(unix)]
     fn server_runs(&self) -> bool {
-        kill(Pid::from_raw(self.server), None).is_ok()
+        nix::sys::signal::kill(nix::unistd::Pid::from_raw(self.server), None).is_ok()
+    }
+
+    #[cfg(windows)]
+    fn server_runs(&self) -> bool {
+        let list = Command::new("tasklist").args(["/fo", "csv"]).output().unwrap().stdout;
+        String::from_utf8_lossy(&list).contains(&format!(r#""postgres.exe","{}""#, self.server))
     }
 }
 
@@ -79,6 +84,10 @@ async fn the_server_of_a_killed_owner_goes_away_with_its_temporary_data() {
     assert!(directory.exists());
     owner.kill();
     wait_for("the server ends", || !owner.server_runs()).await;
+    if cfg!(windows) {
+        // Windows has no watchdog, so the next temporary server removes the data.
+        fast_server().await;
+    }
     wait_for("its directory is removed", || !directory.exists()).await;
 }
 

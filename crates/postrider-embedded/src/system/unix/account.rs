@@ -7,7 +7,7 @@ use crate::StartError;
 use nix::unistd::{User, geteuid};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 /// Users to run the server as when we are root. The packages of PostgreSQL create `postgres`.
@@ -55,7 +55,7 @@ impl Account {
     }
 
     /// Makes this account the owner of `path`, non-recursively.
-    pub(crate) fn chown(&self, path: &Path) -> Result<(), StartError> {
+    pub(crate) fn give(&self, path: &Path) -> Result<(), StartError> {
         let Self::Other { uid, gid, name } = self else {
             return Ok(());
         };
@@ -105,12 +105,6 @@ fn is_traversable(directory: &Path, uid: u32, gid: u32) -> bool {
         0
     };
     metadata.permissions().mode() >> shift & 1 == 1
-}
-
-/// Makes `path` absolute, so that it means the same in the server's processes.
-pub(crate) fn absolute(path: &Path) -> Result<PathBuf, StartError> {
-    std::path::absolute(path)
-        .map_err(StartError::io(format!("resolve the path {}", path.display())))
 }
 
 #[cfg(test)]
