@@ -5,10 +5,12 @@ import http.client
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
+import urllib.parse
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -58,6 +60,18 @@ def kill(process: subprocess.Popen[str]) -> None:
     process.wait()
 
 
+def eventually(condition: Callable[[], bool]) -> bool:
+    deadline = time.monotonic() + 30
+    while not condition() and time.monotonic() < deadline:
+        time.sleep(0.05)
+    return condition()
+
+
+def is_listening(url: str) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", urllib.parse.urlsplit(url).port)) == 0
+
+
 class Sandbox:
     def __init__(self, root: Path) -> None:
         # Names with a space are common on Windows.
@@ -76,10 +90,13 @@ class Sandbox:
         self.env |= {f"NPM_CONFIG_{name}": "false" for name in ("AUDIT", "FUND", "UPDATE_NOTIFIER")}
 
         if host().is_windows:
-            self.env |= {name: os.environ[name] for name in WINDOWS_VARIABLES}
+            self.inherit(*WINDOWS_VARIABLES)
             self.env |= dict.fromkeys(["USERPROFILE", "APPDATA", "LOCALAPPDATA"], str(self.home))
             self.env |= dict.fromkeys(["TEMP", "TMP"], str(self.temp))
             self.env["PATH"] = str(Path(os.environ["SYSTEMROOT"], "System32"))
+
+    def inherit(self, *names: str) -> None:
+        self.env |= {name: os.environ[name] for name in names if name in os.environ}
 
     def add_to_path(self, *programs: Path) -> None:
         for program in programs:
@@ -169,7 +186,10 @@ class Sandbox:
         finally:
             kill(process)
             # After a kill, the watchdog needs the data directory until it has stopped PostgreSQL.
-            pid_file, deadline = data / "data/postmaster.pid", time.monotonic() + 30
-            while pid_file.exists() and time.monotonic() < deadline:
-                time.sleep(0.05)
-        require(not pid_file.exists(), "`postrider up` did not stop PostgreSQL cleanly")
+            # Windows kills PostgreSQL together with the program, so the file stays.
+            pid_file = data / "data/postmaster.pid"
+            is_clean = host().is_windows or eventually(lambda: not pid_file.exists())
+
+        require(is_clean, "`postrider up` did not stop PostgreSQL cleanly")
+        is_gone = eventually(lambda: not is_listening(ready["database_url"]))
+        require(is_gone, "PostgreSQL outlived `postrider up`")

@@ -13,8 +13,14 @@ from sandbox import TIMEOUT, Sandbox, packaged
 from test_contents import tarball_of, unpack_program, wheel_of
 
 
+def install_archive(box: Sandbox) -> Path:
+    """Returns the archive's program, which needs this machine's PostgreSQL."""
+    box.inherit("POSTRIDER_POSTGRES_BIN", "PROGRAMFILES")
+    return unpack_program(host(), box).path
+
+
 def tar(box: Sandbox) -> None:
-    box.add_to_path(unpack_program(host(), box).path)
+    box.add_to_path(install_archive(box))
     box.demo()
 
 
@@ -98,11 +104,12 @@ def jar(box: Sandbox) -> None:
     settings.append(f"-Dmaven.repo.local={repository}")
     run("mvn", "--batch-mode", "--quiet", "package", *settings, cwd=app)
 
-    with box.up(unpack_program(host(), box).path) as database_url:
+    with box.up(install_archive(box)) as database_url:
         url = urllib.parse.urlsplit(database_url)
         box.env["SPRING_DATASOURCE_URL"] = f"jdbc:postgresql://{url.hostname}:{url.port}{url.path}"
         box.env["SPRING_DATASOURCE_USERNAME"] = url.username or ""
         box.env["SPRING_DATASOURCE_PASSWORD"] = url.password or ""
+        box.inherit("JAVA_TOOL_OPTIONS")
 
         # A JVM takes neither directory from the environment.
         java = [str(tool("java")), f"-Duser.home={box.home}", f"-Djava.io.tmpdir={box.temp}"]

@@ -12,7 +12,7 @@ from platforms import host
 from program import command, emulator
 from project import DIST, PACKAGE, ROOT, VERSION, require, run
 from sandbox import Sandbox, packaged, packaged_platforms
-from test_binaries import maven_repository, pip_install
+from test_binaries import install_archive, maven_repository, pip_install
 from test_contents import unpack_program
 
 PYTHON_TOOLS = ["psycopg[binary]", "pytest"]
@@ -73,7 +73,7 @@ def java(box: Sandbox) -> None:
     settings = [f"-Dmaven.repo.local={maven_repository(box)}"]
     settings.append(f"-DargLine=-Djava.io.tmpdir={box.temp}")
 
-    with box.up(unpack_program(host(), box).path) as database_url:
+    with box.up(install_archive(box)) as database_url:
         environment = os.environ | {"DATABASE_URL": database_url}
         output = run("mvn", "--batch-mode", "test", *settings, cwd=box.home, env=environment)
         require_output(output, "Tests run: 1, Failures: 0, Errors: 0")

@@ -143,6 +143,9 @@ jobs:
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends openssl postgresql
           cargo xtask test-install
+      # The archive brings no PostgreSQL. The Windows runner has one.
+      - if: runner.os == 'macOS'
+        run: brew install postgresql@17
       - name: Install and test the packages
         if: runner.os != 'Linux'
         run: python packaging/test_install.py binaries handlers
