@@ -202,7 +202,7 @@ mod tests {
     }
 
     fn servers(program: &Path) -> Vec<PathBuf> {
-        beside(program).iter().map(|bundle| bundle.server()).collect()
+        beside(program).iter().map(Bundle::server).collect()
     }
 
     #[test]
