@@ -53,7 +53,7 @@ pub(crate) fn beside(program: &Path) -> Vec<Bundle> {
 /// Searches as Node.js resolves a dependency, but never above the outermost `node_modules`.
 fn from_npm(program: &Path) -> Vec<Bundle> {
     let is_inside = |path: &&Path| path.iter().any(|name| name == "node_modules");
-    let prefix = Path::new(NPM).join("native");
+    let prefix = PathBuf::from_iter(NPM.split('/')).join("native");
     let bundle = |path: &Path| {
         let is_modules = path.ends_with("node_modules");
         let packages = if is_modules { path.to_owned() } else { path.join("node_modules") };

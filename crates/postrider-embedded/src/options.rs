@@ -1,6 +1,6 @@
 //! Options for starting a private server.
 
-use crate::Binaries;
+use crate::{Binaries, system};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -58,7 +58,7 @@ impl ServerOptions {
             binaries: None,
             port: None,
             settings: owned(&SETTINGS).collect(),
-            start_timeout: Duration::from_secs(30),
+            start_timeout: Duration::from_secs(30) * system::START_TIME_FACTOR,
             durable: true,
         }
     }
@@ -107,8 +107,8 @@ impl ServerOptions {
         self
     }
 
-    /// Sets how long to wait for the server to be ready. Defaults to 30 s; crash recovery of a
-    /// large database may take longer.
+    /// Sets how long to wait for the server to be ready. Defaults to 30 s, or 120 s on Windows;
+    /// crash recovery of a large database may take longer.
     pub fn start_timeout(mut self, limit: Duration) -> Self {
         self.start_timeout = limit;
         self

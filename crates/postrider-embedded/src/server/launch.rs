@@ -75,7 +75,8 @@ impl PrivateServer {
             }
 
             let attempt = tokio_postgres::connect(&url, tokio_postgres::NoTls);
-            let last = match timeout(Duration::from_secs(2), attempt).await {
+            let limit = Duration::from_secs(2) * system::START_TIME_FACTOR;
+            let last = match timeout(limit, attempt).await {
                 Ok(Ok(_)) => return Ok(()),
                 Ok(Err(error)) => error.to_string(),
                 Err(_) => "it accepted a connection but did not respond".to_owned(),

@@ -19,6 +19,9 @@ use std::process::{Command, ExitStatus, Output};
 /// Whether a process outlives a killed owner to delete its temporary data.
 pub(crate) const HAS_WATCHDOG: bool = true;
 
+/// The factor for the timeouts of a start.
+pub(crate) const START_TIME_FACTOR: u32 = 1;
+
 /// The words in the server's log when its port is taken.
 pub(crate) const PORT_TAKEN: &str = "Address already in use";
 

@@ -32,6 +32,10 @@ use windows_sys::Win32::System::Threading::CREATE_NO_WINDOW;
 /// and `taskkill /T` kill a process with all its descendants.
 pub(crate) const HAS_WATCHDOG: bool = false;
 
+/// The factor for the timeouts of a start. Each connection loads a new process, and a killed owner
+/// leaves a crash recovery, which opens every file.
+pub(crate) const START_TIME_FACTOR: u32 = 4;
+
 /// The words in the server's log when its port is taken or reserved. The reason that follows them
 /// is in the system's language.
 pub(crate) const PORT_TAKEN: &str = "could not bind IPv4 address";
