@@ -16,7 +16,7 @@ from ._call import log_by_default
 from ._errors import invalid
 from ._reload import Sources
 from ._signals import exit_despite_threads
-from ._supervised import Supervised, supervisor_socket
+from ._supervised import Supervised, supervisor_link
 from ._supervisor import Supervisor
 
 UNITS = {"kb": 10**3, "mb": 10**6, "gb": 10**9, "kib": 2**10, "mib": 2**20, "gib": 2**30}
@@ -94,7 +94,7 @@ def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path
     if parsed["deadline"] is not None:
         raise invalid("--deadline", "needs --once")
 
-    link = supervisor_socket()
+    link = supervisor_link()
     if not link and needs_supervisor(parsed):
         log_by_default()
         sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None

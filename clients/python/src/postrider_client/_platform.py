@@ -11,7 +11,7 @@ import subprocess
 import sys
 from collections.abc import Coroutine
 from pathlib import Path
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn, Self, TypeVar
 
 T = TypeVar("T")
 
@@ -90,18 +90,6 @@ def replace_process(command: list[str], variables: dict[str, str]) -> NoReturn:
         os.execve(command[0], command, variables)
 
 
-def start_with_socket(
-    command: list[str], variables: dict[str, str], link: socket.socket
-) -> "subprocess.Popen[bytes]":
-    """Starts a process that has a socket under the same number. Close the socket afterwards."""
-    if sys.platform == "win32":
-        # Unlike `socket.share`, inheritance passes through the launcher of a virtual environment.
-        link.set_inheritable(True)
-        return subprocess.Popen(command, env=variables, close_fds=False)
-
-    return subprocess.Popen(command, env=variables, pass_fds=[link.fileno()])
-
-
 def reap_orphans(own_children: set[int]) -> None:
     """The first process of a container inherits the engine of each worker that crashes."""
     if sys.platform == "linux":
@@ -116,6 +104,7 @@ def reap_orphans(own_children: set[int]) -> None:
 if sys.platform == "win32":
     import ctypes
     from ctypes import wintypes
+    from multiprocessing.connection import Pipe, PipeConnection
 
     KERNEL = ctypes.WinDLL("kernel32", use_last_error=True)
     THIS_PROCESS = wintypes.HANDLE(-1)
@@ -138,6 +127,36 @@ if sys.platform == "win32":
             raise ctypes.WinError(ctypes.get_last_error())
         return int(counters.working_set)
 
+    class Link:
+        """One end of a pipe to a parent or child. Windows does not reliably pass on a socket."""
+
+        def __init__(self, end: "PipeConnection[Any, Any]") -> None:
+            self._end = end
+
+        @classmethod
+        def start(cls, command: list[str], variable: str) -> tuple[Self, "subprocess.Popen[bytes]"]:
+            ours, theirs = Pipe()
+            with theirs:
+                os.set_handle_inheritable(theirs.fileno(), True)
+                variables = {**os.environ, variable: str(theirs.fileno())}
+                return cls(ours), subprocess.Popen(command, env=variables, close_fds=False)
+
+        @classmethod
+        def inherited(cls, number: int) -> Self:
+            os.set_handle_inheritable(number, False)
+            return cls(PipeConnection(number))
+
+        def has_greeting(self) -> bool:
+            return self._end.poll()
+
+        def greet_and_await_close(self) -> None:
+            self._end.send_bytes(b".")
+            with contextlib.suppress(EOFError):
+                self._end.recv_bytes()
+
+        def close(self) -> None:
+            self._end.close()
+
 else:
     import resource
 
@@ -148,3 +167,36 @@ else:
 
         peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
         return peak if sys.platform == "darwin" else peak * 1024
+
+    class Link:
+        """One end of a socket to a parent or child. A broken one raises `OSError`."""
+
+        def __init__(self, end: socket.socket) -> None:
+            self._end = end
+
+        @classmethod
+        def start(cls, command: list[str], variable: str) -> tuple[Self, "subprocess.Popen[bytes]"]:
+            """Starts a child, which finds the number of its end in an environment variable."""
+            ours, theirs = socket.socketpair()
+            with theirs:
+                variables = {**os.environ, variable: str(theirs.fileno())}
+                child = subprocess.Popen(command, env=variables, pass_fds=[theirs.fileno()])
+            return cls(ours), child
+
+        @classmethod
+        def inherited(cls, number: int) -> Self:
+            end = socket.socket(fileno=number)
+            end.set_inheritable(False)
+            return cls(end)
+
+        def has_greeting(self) -> bool:
+            return bool(self._end.recv(1, socket.MSG_DONTWAIT))
+
+        def greet_and_await_close(self) -> None:
+            # The application may have set a default timeout.
+            self._end.settimeout(None)
+            self._end.sendall(b".")
+            self._end.recv(1)
+
+        def close(self) -> None:
+            self._end.close()

@@ -3,32 +3,29 @@
 import contextlib
 import itertools
 import os
-import socket
 import threading
 from collections.abc import Collection
 
 from ._call import Call, log
-from ._platform import memory_used
+from ._platform import Link, memory_used
 from ._session import Session
-from ._supervisor import SOCKET_VARIABLE
+from ._supervisor import LINK_VARIABLE
 
 MIB = 1024 * 1024
 
 
-def supervisor_socket() -> socket.socket | None:
-    """Returns the socket to this process's supervisor, and hides it from its own children."""
-    if (descriptor := os.environ.pop(SOCKET_VARIABLE, None)) is None:
+def supervisor_link() -> Link | None:
+    """Returns the link to this process's supervisor, and hides it from its own children."""
+    if (descriptor := os.environ.pop(LINK_VARIABLE, None)) is None:
         return None
 
-    link = socket.socket(fileno=int(descriptor))
-    link.set_inheritable(False)
-    return link
+    return Link.inherited(int(descriptor))
 
 
 class Supervised:
     def __init__(
         self,
-        link: socket.socket,
+        link: Link,
         sessions: Collection[Session],
         jobs_max: int | None,
         bytes_max: int | None,
@@ -59,11 +56,8 @@ class Supervised:
             session.retire()
 
     def _obey(self) -> None:
-        # The application may have set a default timeout.
-        self._link.settimeout(None)
         with contextlib.suppress(OSError):
-            self._link.sendall(b".")
-            self._link.recv(1)
+            self._link.greet_and_await_close()
 
         self._is_stopping = True
         for session in list(self._sessions):

@@ -1,22 +1,20 @@
 """Runs the worker command in several processes, and replaces each one that ends.
 
-Each process is the same command again, with a socket to the supervisor. It sends one byte when it
-is ready, and stops gracefully when the socket closes, so also if the supervisor is killed.
+Each process is the same command again, with a link to the supervisor. It sends one byte when it
+is ready, and stops gracefully when the link closes, so also if the supervisor is killed.
 """
 
 import contextlib
-import os
-import socket
 import sys
 import time
 from dataclasses import dataclass
 
 from ._call import log
-from ._platform import die_of, reap_orphans, start_with_socket
+from ._platform import Link, die_of, reap_orphans
 from ._reload import Sources
 from ._signals import stopping_on_signal
 
-SOCKET_VARIABLE = "POSTRIDER_SUPERVISOR_SOCKET"
+LINK_VARIABLE = "POSTRIDER_SUPERVISOR_SOCKET"
 TICK = 0.1
 # The seconds before a crashed process is replaced. They double until one has lived for the longest.
 BACKOFF_MIN = 0.25
@@ -25,18 +23,13 @@ BACKOFF_MAX = 10
 
 class Process:
     def __init__(self) -> None:
-        self.socket, theirs = socket.socketpair()
-        self.socket.setblocking(False)
-        with theirs:
-            variables = {**os.environ, SOCKET_VARIABLE: str(theirs.fileno())}
-            self.child = start_with_socket([sys.executable, *sys.orig_argv[1:]], variables, theirs)
-
+        self.link, self.child = Link.start([sys.executable, *sys.orig_argv[1:]], LINK_VARIABLE)
         self.started_at = time.monotonic()
         self.is_ready = self.is_stopping = False
 
     def listen(self) -> None:
         with contextlib.suppress(OSError):
-            self.is_ready = self.is_ready or bool(self.socket.recv(1))
+            self.is_ready = self.is_ready or self.link.has_greeting()
 
     def stop(self) -> None:
         if self.is_stopping:
@@ -44,8 +37,8 @@ class Process:
 
         self.listen()
         self.is_stopping = True
-        self.socket.close()
-        # Only a process that is ready watches its socket.
+        self.link.close()
+        # Only a process that is ready watches its link.
         if not self.is_ready:
             self.child.terminate()
 
@@ -119,7 +112,7 @@ class Supervisor:
             process.listen()
             self._has_started |= process.is_ready and not process.is_stopping
             if code is not None:
-                process.socket.close()
+                process.link.close()
                 slot.process = None
                 self._after_exit(slot, process, code)
 
