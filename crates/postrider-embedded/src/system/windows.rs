@@ -6,7 +6,6 @@ mod security;
 mod spawn;
 
 pub(crate) use account::Account;
-pub(crate) use dunce::canonicalize as resolve;
 pub(crate) use process::ServerProcess;
 pub(crate) use security::is_trusted;
 
@@ -67,6 +66,11 @@ pub(crate) fn cache_home() -> Option<PathBuf> {
 
 fn variable(name: &str) -> Option<PathBuf> {
     std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+/// Follows the symbolic links in `path`.
+pub(crate) fn resolve(path: &Path) -> io::Result<PathBuf> {
+    dunce::canonicalize(path)
 }
 
 /// Returns a command that runs one of PostgreSQL's programs, without a window.
@@ -133,7 +137,7 @@ pub(crate) fn when_closed(change: impl Fn() -> io::Result<()>) -> io::Result<()>
     loop {
         match change() {
             Err(error) if is_open(&error) && Instant::now() < deadline => {
-                std::thread::sleep(CLOSE_PAUSE)
+                std::thread::sleep(CLOSE_PAUSE);
             }
             other => return other,
         }
