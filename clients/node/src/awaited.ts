@@ -1,7 +1,7 @@
 // The events that a wait asks for, and the one that it gets.
 
 import { rejectUnknown } from "./definitions.js";
-import { milliseconds } from "./duration.js";
+import { millisecondsLeft } from "./duration.js";
 import { invalid } from "./errors.js";
 import { type Event, type EventFields, toEvent } from "./messages.js";
 import { validated } from "./payloads.js";
@@ -30,7 +30,7 @@ export function conditionRequest(
   options: ConditionOptions,
 ): Request {
   const { timeoutMs, withoutTenant, ...rest } = { ...options };
-  const delay_ms = milliseconds("timeoutMs", timeoutMs);
+  const delay_ms = millisecondsLeft("timeoutMs", timeoutMs);
   rejectUnknown(rest);
 
   const names = definitionsOf(types).map(({ name }) => checkedText("type", name, NAME_BYTES_MAX));

@@ -8,7 +8,7 @@ import { awaitedEvent, conditionRequest, waitRequest } from "./awaited.js";
 import { Calls, type Owner, type Step } from "./calls.js";
 import { ChildrenOf, partsOf } from "./children.js";
 import { rejectUnknown } from "./definitions.js";
-import { DAY, milliseconds } from "./duration.js";
+import { DAY, milliseconds, millisecondsLeft } from "./duration.js";
 import { invalid } from "./errors.js";
 import { parse } from "./json.js";
 import type { Event } from "./messages.js";
@@ -73,7 +73,7 @@ export class Checkpoints {
 
   sleep(name: string, durationMs: number): Promise<void> {
     return this.calls.tracked(name, true, async () => {
-      const delay_ms = milliseconds("durationMs", durationMs);
+      const delay_ms = millisecondsLeft("durationMs", durationMs);
       await this.#asWait(name, () => this.#askAlone({ type: "sleep", name, delay_ms }));
     });
   }

@@ -9,3 +9,8 @@ export function milliseconds(field: string, value: number, low = 0, high = 366 *
   if (typeof value === "number" && value >= low && value <= high) return Math.round(value);
   throw invalid(field, `must be a number between ${low} and ${high}, got ${value}`);
 }
+
+/** For a sleep or wait. The time until a date is negative in each run after that date. */
+export function millisecondsLeft(field: string, value: number): number {
+  return Number.isFinite(value) && value < 0 ? 0 : milliseconds(field, value);
+}

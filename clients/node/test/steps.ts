@@ -123,7 +123,9 @@ test("steps", async (t) => {
         ["work", step("a", Promise.resolve() as never)],
         ["tx", step("b", never, { tx: db } as never)],
         ["connection", step("c", never, { connection: undefined as unknown as Transaction })],
-        ["durationMs", sleep("d", -1)],
+        ["durationMs", sleep("d", Number.NaN)],
+        ["durationMs", sleep("p", null as never)],
+        ["durationMs", sleep("q", Number.NEGATIVE_INFINITY)],
         ["timeoutMs", waitForEvent("e", packed, "x", { timeout: 5 } as never)],
         ["type", waitForEvent("f", undefined as never, "x", { timeoutMs })],
         ["subject", waitForEvent("g", packed, 7 as never, { timeoutMs })],
@@ -152,6 +154,18 @@ test("steps", async (t) => {
       );
     });
     await ends(id);
+  });
+
+  await t.test("do not wait for a time that has passed", async () => {
+    const id = await start(async ({ sleep, waitForEvent, waitUntil }) => {
+      const timeoutMs = -HOUR;
+      await sleep("sleep", timeoutMs);
+      return [
+        await waitForEvent("event", packed, "past", { timeoutMs }),
+        await waitUntil("condition", () => false, packed, "past", { timeoutMs }),
+      ];
+    });
+    assert.deepEqual((await ends(id)).output, [null, null]);
   });
 
   await t.test("wait for an event, and parse it", async () => {

@@ -1,7 +1,8 @@
 """Waits for the first of several events, and for a condition."""
 
 import asyncio
-from datetime import date
+import math
+from datetime import date, timedelta
 from functools import partial
 from typing import assert_type
 
@@ -49,6 +50,32 @@ def test_a_wait_hears_lists_globs_filters_and_events_without_a_tenant(project: P
     lost.record(db, "shared", 5)
     heard = testing.run_due()[-1].output
     assert heard == [(sent.name, PARCEL), (lost.name, 1), (lost.name, 3), (lost.name, 5)]
+
+
+def test_a_time_that_has_passed_means_no_wait(project: Project) -> None:
+    app = App(schema=project.schema)
+    changed, left = app.event("row.changed"), HOUR
+
+    @app.job("waits.past")
+    def past(job: Job) -> object:
+        for mistake in (math.nan, -math.inf, timedelta.max):
+            with pytest.raises(InvalidError, match="duration"):
+                job.sleep("mistake", mistake)
+
+        job.sleep("begun", left)
+        job.sleep("new", timedelta(seconds=left))
+        return [
+            job.wait_for_event("event", changed, "past", timeout=left),
+            job.wait_until("condition", lambda: False, changed, "past", timeout=left),
+        ]
+
+    testing = declared(app)
+    past.enqueue(project.db)
+    testing.run_due()
+
+    testing.advance(2 * HOUR)
+    left = -HOUR
+    assert testing.run_due()[-1].output == [None, None]
 
 
 def test_a_condition_is_checked_after_each_event_and_at_its_deadline(project: Project) -> None:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from json.encoder import encode_basestring_ascii
 
-from ._duration import DAY, Duration, seconds
+from ._duration import DAY, Duration, seconds, seconds_left
 from ._errors import TooLargeError, invalid
 from ._json import Encode, dumps
 
@@ -66,7 +66,7 @@ def save(name: str, result: str) -> str:
 
 
 def sleep(name: str, duration: Duration) -> str:
-    delay_ms = round(seconds("duration", duration) * 1000)
+    delay_ms = round(seconds_left("duration", duration) * 1000)
     return f'{{"type":"sleep","name":{text("name", name)},"delay_ms":{delay_ms}}}'
 
 
@@ -82,7 +82,7 @@ def selection(
     if without_tenant:
         fields += ',"without_tenant":true'
 
-    delay_ms = round(seconds("timeout", timeout) * 1000)
+    delay_ms = round(seconds_left("timeout", timeout) * 1000)
     return f'{fields},"subject":{text("subject", subject)},"delay_ms":{delay_ms}'
 
 

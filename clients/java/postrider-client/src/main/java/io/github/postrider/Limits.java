@@ -37,6 +37,11 @@ final class Limits {
 		return millis(field, value, 0, YEAR);
 	}
 
+	/** For a sleep or wait. The time until a date is negative in each run after it. */
+	static long timeLeft(String field, Duration value) {
+		return value.isNegative() ? 0 : delay(field, value);
+	}
+
 	static long timeout(Duration value) {
 		return millis("timeout", value, 1, DAY);
 	}

@@ -31,7 +31,7 @@ public final class Wait<T> {
 
 		JsonObject fields = JsonObject.EMPTY.with("event_types", types)
 			.with("subject", Limits.text("subject", subject))
-			.with("delay_ms", Limits.delay("timeout", timeout));
+			.with("delay_ms", Limits.timeLeft("timeout", timeout));
 		return new Wait<>(payload, fields);
 	}
 

@@ -27,7 +27,7 @@ final class Waits {
 	}
 
 	void sleep(String name, Duration duration) {
-		ask("sleep", name, JsonObject.EMPTY.with("delay_ms", Limits.delay("duration", duration)));
+		ask("sleep", name, JsonObject.EMPTY.with("delay_ms", Limits.timeLeft("duration", duration)));
 	}
 
 	<T> @Nullable Event<T> forEvent(String name, Wait<T> wait) {

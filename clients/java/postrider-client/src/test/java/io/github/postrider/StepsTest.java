@@ -92,6 +92,22 @@ class StepsTest extends DatabaseTest {
 	}
 
 	@Test
+	void aTimeThatHasPassedMeansNoWait() throws Exception {
+		EventType<Integer> changed = EventType.of("row.changed", Integer.class);
+		worker.type(changed);
+
+		JobStatus status = run((job) -> {
+			job.sleep("sleep", HOUR.negated());
+
+			Wait<Integer> wait = Wait.of(changed, "past", HOUR.negated());
+			assertThat(job.waitForEvent("event", wait)).isNull();
+			assertThat(job.waitUntil("condition", wait, Boolean.class, () -> false)).isNull();
+			return null;
+		});
+		assertThat(status.state()).as("%s", status).isEqualTo(JobState.COMPLETED);
+	}
+
+	@Test
 	void aWaitInsideAStepFailsTheAttemptEvenIfThatIsCaught() throws Exception {
 		JobStatus status = run((job) -> {
 			assertThatThrownBy(() -> job.step("outer", () -> job.sleep("inner", HOUR)));
