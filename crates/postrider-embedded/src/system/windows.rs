@@ -2,28 +2,19 @@
 
 mod account;
 mod process;
-mod security;
-mod spawn;
 
 pub(crate) use account::Account;
+pub(crate) use postrider_system::is_trusted;
 pub(crate) use process::ServerProcess;
-pub(crate) use security::is_trusted;
 
 use crate::search::versioned;
-use std::ffi::{OsStr, OsString};
 use std::io;
-use std::os::windows::ffi::{OsStrExt as _, OsStringExt as _};
 use std::os::windows::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Output, Stdio};
 use std::time::{Duration, Instant};
 use windows_sys::Win32::Foundation::{
-    ERROR_ACCESS_DENIED, ERROR_DIR_NOT_EMPTY, ERROR_SHARING_VIOLATION, MAX_PATH,
-    STATUS_DLL_NOT_FOUND,
-};
-use windows_sys::Win32::Storage::FileSystem::GetShortPathNameW;
-use windows_sys::Win32::System::Diagnostics::Debug::{
-    GetErrorMode, SEM_FAILCRITICALERRORS, SetErrorMode,
+    ERROR_ACCESS_DENIED, ERROR_DIR_NOT_EMPTY, ERROR_SHARING_VIOLATION, STATUS_DLL_NOT_FOUND,
 };
 use windows_sys::Win32::System::Threading::CREATE_NO_WINDOW;
 
@@ -74,11 +65,8 @@ pub(crate) fn resolve(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// Returns a command that runs one of PostgreSQL's programs, without a window.
-#[expect(unsafe_code, reason = "the standard library cannot set the error mode")]
 pub(crate) fn command(program: &Path) -> Command {
-    // Children inherit this mode. Without it, one that lacks a DLL waits for a click in a dialog.
-    // SAFETY: Both calls take and return only flags.
-    unsafe { SetErrorMode(GetErrorMode() | SEM_FAILCRITICALERRORS) };
+    postrider_system::suppress_error_dialogs();
 
     let mut command = Command::new(argument(program));
     command.creation_flags(CREATE_NO_WINDOW);
@@ -95,20 +83,13 @@ pub(crate) fn output(mut command: Command) -> io::Result<Output> {
 
 /// Returns an existing `path` in ASCII, if its volume keeps short names. PostgreSQL reads paths in
 /// the system's code page, which lacks most characters, and `initdb` takes its own path for UTF-8.
-#[expect(unsafe_code, reason = "the standard library has no short names")]
 pub(crate) fn argument(path: &Path) -> PathBuf {
     let path = std::path::absolute(dunce::simplified(path)).unwrap_or_else(|_| path.to_owned());
     if path.as_os_str().is_ascii() {
         return path;
     }
 
-    let mut short = [0; MAX_PATH as usize];
-    // SAFETY: The path ends with a zero, and the buffer has the stated length.
-    let length = unsafe { GetShortPathNameW(wide(&path).as_ptr(), short.as_mut_ptr(), MAX_PATH) };
-    match length {
-        1..MAX_PATH => OsString::from_wide(&short[..length as usize]).into(),
-        _ => path,
-    }
+    postrider_system::short_path(&path).unwrap_or(path)
 }
 
 /// Returns advice if `path` may be why one of PostgreSQL's programs failed.
@@ -152,7 +133,7 @@ pub(crate) fn make_public(_path: &Path) -> io::Result<()> {
 /// Returns whether the program `server` can read its own path, and may read its file without an
 /// administrator's rights.
 pub(crate) fn can_run_in_place(server: &Path) -> bool {
-    argument(server).as_os_str().is_ascii() && security::is_readable_when_restricted(server)
+    argument(server).as_os_str().is_ascii() && postrider_system::is_readable_when_restricted(server)
 }
 
 /// Does nothing, because DLLs are found by their own names.
@@ -168,13 +149,3 @@ pub(crate) fn broker_shell() -> io::Result<tokio::process::Command> {
 
 /// Does nothing, because no broker can have started.
 pub(crate) fn kill_broker(_broker: &tokio::process::Child) {}
-
-/// Encodes `text` for Windows, with a zero at its end.
-fn wide(text: impl AsRef<OsStr>) -> Vec<u16> {
-    text.as_ref().encode_wide().chain([0]).collect()
-}
-
-/// Converts the result of a function that returns zero on failure.
-fn check(result: i32) -> io::Result<()> {
-    if result == 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
-}

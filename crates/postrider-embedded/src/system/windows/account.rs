@@ -1,6 +1,5 @@
 //! The account that the server's processes run as.
 
-use super::security;
 use crate::StartError;
 use std::path::Path;
 use std::process::Command;
@@ -21,7 +20,7 @@ impl Account {
     /// Opens `path` to this account, and closes it to other users. An administrator's directory may
     /// otherwise admit only the group that the server has left.
     pub(crate) fn give(&self, path: &Path) -> Result<(), StartError> {
-        security::make_private(path)
+        postrider_system::make_private(path)
             .map_err(StartError::io(format!("set the permissions of {}", path.display())))
     }
 

@@ -4,11 +4,11 @@
 //! data then goes through crash recovery at the next start.
 
 use super::command;
-use super::spawn::RestrictedChild;
 use crate::directory::Directory;
 use crate::initdb::prepare;
 use crate::system::{Shutdown, program};
 use crate::{Binaries, StartError};
+use postrider_system::RestrictedChild;
 use std::ffi::OsString;
 use std::fs::File;
 use std::path::PathBuf;
