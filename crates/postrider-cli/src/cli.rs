@@ -56,7 +56,7 @@ mod tail;
 mod tenants;
 mod testing;
 mod tokens;
-#[cfg(feature = "torture")]
+#[cfg(all(feature = "torture", unix))]
 mod torture_worker;
 mod types;
 mod up;
@@ -219,16 +219,21 @@ enum Command {
     /// server unless a database is given.
     Bench(postrider_demo::bench::Args),
     /// Look for bugs with random load and faults, on private servers.
-    #[cfg(feature = "torture")]
+    #[cfg(all(feature = "torture", unix))]
     Torture(postrider_torture::Args),
     /// Run the handlers of a torture run.
-    #[cfg(feature = "torture")]
+    #[cfg(all(feature = "torture", unix))]
     #[command(hide = true)]
     TortureWorker(torture_worker::Args),
 }
 
 /// Runs the command line and returns the exit code. `serve`, `up` and `bench` serve `pages`.
 pub fn main(pages: Pages) -> ExitCode {
+    anstyle_query::windows::enable_ansi_colors();
+    postrider_system::run_main(|| parse_and_run(pages))
+}
+
+fn parse_and_run(pages: Pages) -> ExitCode {
     if std::env::args_os().len() == 1 {
         // Without arguments, show the help.
         eprint!("{}", help::command().render_help());
@@ -260,7 +265,7 @@ pub fn main(pages: Pages) -> ExitCode {
         Command::Demo(args) => return demo::run(args),
         Command::Completions(args) => return completions::run(&args),
         Command::Bench(args) => return demo::bench(&args, &cli.global, pages),
-        #[cfg(feature = "torture")]
+        #[cfg(all(feature = "torture", unix))]
         Command::Torture(args) => return torture(&args, &cli.global, has_database_flag),
         Command::Up(_) if has_database_flag => return up::database_url_rejected().report(),
         command => command,
@@ -295,7 +300,7 @@ fn start_logs(
     Ok(())
 }
 
-#[cfg(feature = "torture")]
+#[cfg(all(feature = "torture", unix))]
 fn torture(args: &postrider_torture::Args, global: &Global, has_database_flag: bool) -> ExitCode {
     if has_database_flag {
         return Failure::usage("`torture` runs only on servers that it starts itself")
@@ -385,7 +390,7 @@ fn reparse_serve_args(config: &Config) -> Result<(Global, serve::Args), Failure>
 async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     match command {
         Command::Demo(_) | Command::Bench(_) => Ok(ExitCode::SUCCESS),
-        #[cfg(feature = "torture")]
+        #[cfg(all(feature = "torture", unix))]
         Command::Torture(_) => Ok(ExitCode::SUCCESS),
         Command::Completions(_) => Ok(ExitCode::SUCCESS),
         Command::Up(args) => Box::pin(up::run(args, context)).await,
@@ -397,7 +402,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Record(args) => record::run(args, context).await,
         Command::Tail(args) => Box::pin(tail::run(args, context)).await,
         Command::Pipe(args) => Box::pin(pipe::run(args, context)).await,
-        #[cfg(feature = "torture")]
+        #[cfg(all(feature = "torture", unix))]
         Command::TortureWorker(args) => Box::pin(torture_worker::run(args, context)).await,
         Command::Events(command) => events::run(command, context).await,
         Command::Replay(args) => Box::pin(replay::run(args, context)).await,

@@ -15,6 +15,7 @@ const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024;
 #[derive(Default)]
 pub(crate) struct Environment {
     pub(crate) variables: BTreeMap<String, Vec<u8>>,
+    /// Where libpq looks for the user's files.
     pub(crate) home: Option<PathBuf>,
 }
 
@@ -25,7 +26,12 @@ impl Environment {
             .filter(|(name, _)| name.starts_with("PG"))
             .map(|(name, value)| (name, value.into_encoded_bytes()))
             .collect();
-        Self { variables, home: std::env::home_dir() }
+        let home = if cfg!(windows) {
+            std::env::var_os("APPDATA").map(|data| Path::new(&data).join("postgresql"))
+        } else {
+            std::env::home_dir()
+        };
+        Self { variables, home }
     }
 
     /// The value without white space and quotes around it, which only a password keeps. An empty
@@ -41,6 +47,15 @@ impl Environment {
 
     pub(crate) fn path(&self, variable: &str) -> Option<PathBuf> {
         self.variable(variable).map(|value| String::from_utf8_lossy(value).into_owned().into())
+    }
+}
+
+/// Returns libpq's name for a file in the home directory, given its name on Unix.
+pub(crate) fn name_in_home(name: &str) -> &str {
+    match name {
+        _ if cfg!(unix) => name,
+        ".pgpass" => "pgpass.conf",
+        _ => name.trim_start_matches(".postgresql/"),
     }
 }
 

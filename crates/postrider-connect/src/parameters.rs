@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::dialects::{self, Meaning};
-use super::environment::Environment;
+use super::environment::{Environment, name_in_home};
 use super::keywords::{self, KEYWORDS, Keyword, Values, strictness};
 use super::{misconfigured, service, syntax, warn_once};
 use crate::Error;
@@ -201,7 +201,9 @@ impl Parameters {
     pub(crate) fn file(&self, name: &str, default: &str) -> Option<PathBuf> {
         match self.text(name) {
             Some(path) => Some(path.into()),
-            None => Some(self.home.as_ref()?.join(default)).filter(|path| path.exists()),
+            None => {
+                Some(self.home.as_ref()?.join(name_in_home(default))).filter(|path| path.exists())
+            }
         }
     }
 

@@ -26,6 +26,8 @@ pub(crate) fn look_up(service: &str, environment: &Environment) -> Result<Vec<En
     let of_user = environment.path("PGSERVICEFILE").or(in_home.filter(|path| path.exists()));
     let directories = match environment.path("PGSYSCONFDIR") {
         Some(directory) => vec![directory],
+        // Any user of Windows can create such a directory.
+        None if cfg!(windows) => Vec::new(),
         None => SYSTEM_DIRECTORIES.map(PathBuf::from).to_vec(),
     };
     let of_system = directories.iter().map(|directory| directory.join("pg_service.conf"));

@@ -14,6 +14,7 @@ mod incoming;
 mod lanes;
 mod latency;
 mod load;
+mod memory;
 mod panel;
 mod replay;
 mod report;
@@ -32,12 +33,12 @@ use std::process::ExitCode;
 
 use postrider_embedded::BrokerKind;
 use postrider_http::Pages;
+use postrider_system::StopSignals;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::{Layer, Registry};
 
 use self::db::BenchDb;
 use crate::broker::Broker;
-use crate::signals::Signals;
 
 /// The text that `--help` prints below the options.
 const MORE_HELP: &str = "\
@@ -200,6 +201,11 @@ async fn run(
     url: Option<&str>,
     program: Program,
 ) -> Result<report::Report, BenchError> {
+    // These report memory at their end, so find out now whether this system can.
+    if matches!(args.kind, Kind::Backlog | Kind::Fleet | Kind::Snapshot | Kind::Webhook) {
+        memory::peak_mb()?;
+    }
+
     let usual = match args.kind {
         Kind::Held | Kind::Backlog => 1,
         Kind::Steps => 3,
@@ -214,20 +220,20 @@ async fn run(
         program,
     };
 
-    let mut signals = Signals::new().map_err(BenchError::from_display)?;
+    let mut signals = StopSignals::with_hangup().map_err(BenchError::from_display)?;
     if args.kind == Kind::Fleet {
         return run_fleet(args, url, &settings, &mut signals).await;
     }
 
     let mut db = tokio::select! {
         db = BenchDb::open(url) => db?,
-        () = signals.any() => return Err(interrupted()),
+        () = signals.next() => return Err(interrupted()),
     };
 
     let mut broker = None;
     let report = tokio::select! {
         report = Box::pin(measure(args, &settings, &mut db, &mut broker)) => report,
-        () = signals.any() => Err(interrupted()),
+        () = signals.next() => Err(interrupted()),
     };
 
     let close = async {
@@ -238,7 +244,7 @@ async fn run(
     };
     let closed = tokio::select! {
         closed = close => closed,
-        () = signals.any() => Err(interrupted()),
+        () = signals.next() => Err(interrupted()),
     };
     if let Err(error) = closed {
         eprintln!("warning: could not clean up after the benchmark: {error}");
@@ -251,7 +257,7 @@ async fn run_fleet(
     args: &Args,
     url: Option<&str>,
     settings: &Settings,
-    signals: &mut Signals,
+    signals: &mut StopSignals,
 ) -> Result<report::Report, BenchError> {
     let measure = async {
         match url.filter(|_| args.worker) {
@@ -262,7 +268,7 @@ async fn run_fleet(
 
     tokio::select! {
         report = Box::pin(measure) => report,
-        () = signals.any() => Err(interrupted()),
+        () = signals.next() => Err(interrupted()),
     }
 }
 

@@ -33,6 +33,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
+use postrider_system::StopSignals;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -51,7 +52,6 @@ use verdict::Verdict;
 use view::{View, counted};
 
 use crate::broker::Broker;
-use crate::signals::Signals;
 
 /// The default number of events.
 const EVENTS: u32 = 2_000;
@@ -107,16 +107,16 @@ async fn dispatch(args: Args, url: Option<&str>) -> Result<bool, Failure> {
 
 /// Sets up the database, runs the demo, prints the verdict and always cleans up.
 async fn run(args: &Args, url: Option<&str>, view: &View) -> Result<bool, Failure> {
-    let mut signals = Signals::new()?;
+    let mut signals = StopSignals::with_hangup()?;
     let db = tokio::select! {
         db = DemoDb::find(url, args.keep, view) => Arc::new(db?),
-        () = signals.any() => return Err(Failure::new("interrupted")),
+        () = signals.next() => return Err(Failure::new("interrupted")),
     };
 
     let mut broker = None;
     let outcome = tokio::select! {
         outcome = run_scenario(args, &db, view, &mut broker) => outcome,
-        () = signals.any() => Err(Failure::new("interrupted")),
+        () = signals.next() => Err(Failure::new("interrupted")),
     };
 
     view.leave();
@@ -124,14 +124,14 @@ async fn run(args: &Args, url: Option<&str>, view: &View) -> Result<bool, Failur
         print_verdict(args, verdict);
         if let (true, Some(url)) = (args.keep, db.private_url()) {
             view.print(&format!("\nThe private PostgreSQL stays up until Ctrl-C:\npsql '{url}'"));
-            signals.any().await;
+            signals.next().await;
         }
     }
 
     tokio::select! {
         closed = close(&db, broker) => closed?,
         // After a second signal, the private server's watchdog finishes the cleanup.
-        () = signals.any() => return Err(Failure::new("interrupted while cleaning up")),
+        () = signals.next() => return Err(Failure::new("interrupted while cleaning up")),
     }
     Ok(outcome?.violations(args.chaos).is_empty())
 }

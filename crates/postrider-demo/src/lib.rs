@@ -9,4 +9,3 @@ mod printing;
 pub mod bench;
 mod broker;
 pub mod demo;
-mod signals;

@@ -6,6 +6,7 @@
 mod process;
 mod proxy;
 
+#[cfg(unix)]
 pub use nix::sys::signal::Signal;
 pub use process::{Exit, Pipes, Process};
 pub use proxy::{Conditions, Direction, Message, Proxy, Tap, Upstream};

@@ -8,8 +8,6 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::{mpsc, watch};
 
@@ -99,7 +97,11 @@ impl Process {
     }
 
     /// Sends a signal, unless the process has ended.
-    pub fn signal(&self, signal: Signal) {
+    #[cfg(unix)]
+    pub fn signal(&self, signal: crate::Signal) {
+        use nix::sys::signal::{Signal, kill};
+        use nix::unistd::Pid;
+
         if self.is_running() {
             let ends = matches!(signal, Signal::SIGKILL | Signal::SIGTERM);
             self.is_exit_expected.fetch_or(ends, Ordering::Relaxed);
@@ -122,7 +124,7 @@ impl Process {
 
     /// Kills the process, and waits until it has ended.
     pub async fn kill(&self) -> Exit {
-        self.signal(Signal::SIGKILL);
+        self.start_kill();
         self.exit().await
     }
 
@@ -133,11 +135,18 @@ impl Process {
         self.kill().await;
         is_in_time
     }
+
+    fn start_kill(&self) {
+        if self.is_running() {
+            self.is_exit_expected.store(true, Ordering::Relaxed);
+            postrider_system::kill(self.pid);
+        }
+    }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
-        self.signal(Signal::SIGKILL);
+        self.start_kill();
     }
 }
 

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpSocket, TcpStream, UnixStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -212,8 +212,11 @@ impl Link {
         client.set_nodelay(true)?;
         self.until(|now| now.silences == 0).await;
         match to {
+            #[cfg(windows)]
+            Upstream::Socket(_) => Err(io::ErrorKind::Unsupported.into()),
+            #[cfg(unix)]
             Upstream::Socket(path) => {
-                self.join(client, UnixStream::connect(path).await?, tap).await
+                self.join(client, tokio::net::UnixStream::connect(path).await?, tap).await
             }
             Upstream::Tcp(address) => {
                 let server = TcpStream::connect(address).await?;
@@ -298,6 +301,15 @@ impl Drop for ResetOnDrop {
     }
 }
 
+#[cfg(windows)]
+fn bind(port: u16) -> io::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(([127, 0, 0, 1], port).into())?;
+    Ok(socket)
+}
+
+#[cfg(unix)]
 fn bind(port: u16) -> io::Result<TcpSocket> {
     let socket = TcpSocket::new_v4()?;
     socket.set_reuseport(port != 0)?;

@@ -2,8 +2,7 @@
 //!
 //! Exits with code 1 if a rule is violated or a check could not run.
 
-use std::fs::{self, DirBuilder};
-use std::os::unix::fs::DirBuilderExt as _;
+use std::fs::{self};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -206,9 +205,11 @@ struct Scratch(PathBuf);
 impl Scratch {
     fn create() -> Result<Self, Failure> {
         let path = std::env::temp_dir().join(format!("postrider-check-{}", uuid::Uuid::new_v4()));
-        DirBuilder::new().mode(0o700).create(&path).map_err(|error| {
-            Failure::operation(format!("cannot create {}: {error}", path.display()))
-                .hint("set TMPDIR to a writable directory")
+        postrider_system::create_private_directory(&path).map_err(|error| {
+            Failure::operation(format!("cannot create {}: {error}", path.display())).hint(format!(
+                "set {} to a writable directory",
+                postrider_system::TEMPORARY_VARIABLE
+            ))
         })?;
         Ok(Self(path))
     }

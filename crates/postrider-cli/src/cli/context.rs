@@ -150,12 +150,8 @@ impl Context {
     pub(super) async fn admin(&self) -> Result<Admin, Failure> {
         let keys = webhooks::keys_from_config(&self.config)?;
         let admin = Admin::connect(&self.database()?, &self.schema).await?.with_master_keys(keys);
-        Ok(admin.on_behalf_of(&user(), Via::Cli).with_sinks(postrider_sinks::all()))
+        Ok(admin
+            .on_behalf_of(&postrider_system::user_name(), Via::Cli)
+            .with_sinks(postrider_sinks::all()))
     }
-}
-
-/// Returns the operating system user, for the audit log.
-pub(super) fn user() -> String {
-    let known = nix::unistd::User::from_uid(nix::unistd::getuid()).ok().flatten();
-    known.map_or_else(|| nix::unistd::getuid().to_string(), |user| user.name)
 }

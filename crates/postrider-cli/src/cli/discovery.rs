@@ -4,12 +4,15 @@
 //! while it is locked, so neither a copy in a repository nor a stopped server's port is ever used.
 //! Its settings apply only to that server's database.
 
-use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
+use std::fs::{self, File, TryLockError};
 use std::io::{self, Read as _, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::Path;
 
 use clap::ArgMatches;
+use postrider_system::{
+    check_private, check_working_directory, create_private_directory, create_private_file,
+    lock_readable,
+};
 use serde::{Deserialize, Serialize};
 
 use super::variables;
@@ -104,8 +107,13 @@ impl Announcement {
         }
 
         check_working_directory()?;
-        DirBuilder::new().recursive(true).mode(0o700).create(DIRECTORY)?;
-        check_private(DIRECTORY, 0o022)?;
+        if let Err(error) = create_private_directory(Path::new(DIRECTORY))
+            && error.kind() != io::ErrorKind::AlreadyExists
+        {
+            return Err(error);
+        }
+
+        check_private(Path::new(DIRECTORY))?;
         if matches!(read(), Ok(Some(_))) {
             return Err(io::Error::other("another `postrider up` is running here"));
         }
@@ -117,9 +125,9 @@ impl Announcement {
 
 /// Reads the announcement. Returns `None` if its server has stopped.
 fn read() -> io::Result<Option<Announcement>> {
-    check_private(DIRECTORY, 0o022)?;
+    check_private(Path::new(DIRECTORY))?;
     check_working_directory()?;
-    check_private(FILE, 0o077)?;
+    check_private(Path::new(FILE))?;
     let file = File::open(FILE)?;
 
     match file.try_lock_shared() {
@@ -135,40 +143,11 @@ fn read() -> io::Result<Option<Announcement>> {
     serde_json::from_str(&text).map(Some).map_err(damaged)
 }
 
-/// Rejects a working directory whose entries a stranger can replace.
-fn check_working_directory() -> io::Result<()> {
-    let metadata = fs::metadata(".")?;
-    if ![0, nix::unistd::geteuid().as_raw()].contains(&metadata.uid()) {
-        return Err(io::Error::other("the working directory belongs to another user"));
-    }
-
-    // The sticky bit, as on /tmp, protects each user's entries.
-    if metadata.mode() & 0o1002 == 0o002 {
-        return Err(io::Error::other("any user can write to the working directory"));
-    }
-    Ok(())
-}
-
-/// Rejects a link, another user's path, and a path with any of the `forbidden` permissions.
-fn check_private(path: &str, forbidden: u32) -> io::Result<()> {
-    let metadata = fs::symlink_metadata(path)?;
-    let problem = if !metadata.is_dir() && !metadata.is_file() {
-        "is a link or a special file"
-    } else if metadata.uid() != nix::unistd::geteuid().as_raw() {
-        "belongs to another user"
-    } else if metadata.mode() & forbidden != 0 {
-        "is accessible to other users"
-    } else {
-        return Ok(());
-    };
-    Err(io::Error::other(format!("{path} {problem}")))
-}
-
 /// Atomically replaces a file with a private one, never following a link. Returns it locked.
 pub(super) fn replace(path: &Path, contents: &[u8]) -> io::Result<File> {
     let temporary = path.with_added_extension(uuid::Uuid::new_v4().simple().to_string());
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
-    let written = file.lock().and_then(|()| file.write_all(contents));
+    let mut file = create_private_file(&temporary)?;
+    let written = lock_readable(&file).and_then(|()| file.write_all(contents));
     if let Err(error) = written.and_then(|()| fs::rename(&temporary, path)) {
         let _ = fs::remove_file(&temporary);
         return Err(error);

@@ -10,7 +10,7 @@ use postrider::admin::{Admin, Role};
 use postrider_http::{Delegate, Settings};
 use postrider_mcp::PROTOCOL;
 
-use super::context::{Context, user};
+use super::context::Context;
 use super::failure::Failure;
 use super::web::{RedactionArgs, databases};
 use super::webhooks::WebhookArgs;
@@ -50,7 +50,15 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let admin = admin.with_sinks(postrider_sinks::all()).with_master_keys(keys);
 
     let settings = Settings { redaction: args.redaction.rules(), ..Settings::default() };
-    let caller = Delegate::of_user(&user(), args.role, PROTOCOL, admin, webhooks, settings).await?;
+    let caller = Delegate::of_user(
+        &postrider_system::user_name(),
+        args.role,
+        PROTOCOL,
+        admin,
+        webhooks,
+        settings,
+    )
+    .await?;
     postrider_mcp::serve_stdio(caller.with_fleet(fleet)).await.map_err(|problem| {
         Failure::usage(problem)
             .hint("let an MCP client start this command; see docs/operating/mcp.md")

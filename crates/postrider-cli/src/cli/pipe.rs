@@ -7,9 +7,8 @@ use std::io::Write as _;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::{Pid, getppid};
 use postrider::{Engine, EngineBuilder, ErrorKind, Pipe};
+use postrider_system::Parent;
 
 use super::context::Context;
 use super::failure::Failure;
@@ -19,7 +18,7 @@ use super::signals::Signals;
 use super::webhooks::WebhookArgs;
 
 const AFTER_HELP: &str = "\
-The Python and Node packages start this command for you. A worker sends its
+The Python, Node and Java packages start this command. A worker sends its
 declarations and results as JSON lines on standard input, and reads its jobs
 from standard output; the manual describes them under \"The worker protocol\".
 The command ends when the worker does.
@@ -66,9 +65,9 @@ pub(super) struct Args {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let parent = getppid();
+    let parent = Parent::find();
     let mut is_stuck = false;
-    let Err(failure) = serve(&args, context, parent, &mut is_stuck).await else {
+    let Err(failure) = serve(&args, context, parent.clone(), &mut is_stuck).await else {
         return Ok(ExitCode::SUCCESS);
     };
 
@@ -78,10 +77,10 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let written = tokio::task::spawn_blocking(move || writeln!(std::io::stdout(), "{line}"));
 
     if is_stuck && args.kill_stuck_parent {
-        if tokio::time::timeout(EXIT_WITHIN, exit_of(parent)).await.is_ok() {
+        if tokio::time::timeout(EXIT_WITHIN, exit_of(&parent)).await.is_ok() {
             return Ok(failure.exit_code());
         }
-        let _ = kill(parent, Signal::SIGKILL);
+        parent.kill();
         return Err(failure.hint("the worker did not exit, and was killed"));
     }
 
@@ -94,7 +93,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 async fn serve(
     args: &Args,
     context: &Context,
-    parent: Pid,
+    parent: Parent,
     is_stuck: &mut bool,
 ) -> Result<(), Failure> {
     let mut signals = Signals::new();
@@ -110,7 +109,7 @@ async fn serve(
 
     let on_exit = pipe.on_exit();
     tokio::spawn(async move {
-        exit_of(parent).await;
+        exit_of(&parent).await;
         on_exit();
     });
 
@@ -142,9 +141,9 @@ fn builder(args: &Args, context: &Context) -> Result<EngineBuilder, Failure> {
     args.engine.configure(builder, context)
 }
 
-/// Waits until `parent` has exited, which gives this process another parent.
-async fn exit_of(parent: Pid) {
-    while getppid() == parent {
+/// Waits until `parent` has exited.
+async fn exit_of(parent: &Parent) {
+    while !parent.has_exited() {
         tokio::time::sleep(CHECK_EVERY).await;
     }
 }

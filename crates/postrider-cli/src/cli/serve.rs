@@ -14,9 +14,9 @@ use postrider::fields::parse_duration;
 use postrider::webhook::Webhooks;
 use postrider::{Database, Engine, EngineBuilder, Error, Handle, Schema};
 use postrider_http::{IncomingServer, Listen, Server, Site, Web};
+use postrider_system::ReloadSignal;
 use serde::Serialize;
 use tokio::net::TcpListener;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
 use super::config::Config;
@@ -305,8 +305,8 @@ struct ReloadedSite {
 
 /// Reloads the configuration on every SIGHUP.
 async fn reload(config: Config, site: Option<ReloadedSite>) {
-    let Ok(mut hangups) = signal(SignalKind::hangup()) else { return };
-    while hangups.recv().await.is_some() {
+    let Some(mut hangups) = ReloadSignal::listen() else { return };
+    while hangups.next().await.is_some() {
         match reload_once(&config, site.as_ref()) {
             Ok(()) => tracing::info!(target: LOG, "configuration reloaded"),
             Err(failure) => {

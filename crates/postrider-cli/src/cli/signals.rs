@@ -3,20 +3,17 @@
 //! Only a second signal can interrupt a graceful shutdown. If a handler cannot be installed, the
 //! default action applies and terminates the process.
 
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use postrider_system::StopSignals;
 
 /// The exit code after a second signal: 128 + SIGINT, by shell convention.
 const FORCED_EXIT: i32 = 130;
 
-/// Listeners for SIGTERM and SIGINT. Create them early so that no signal is missed.
-pub(super) struct Signals(Option<(Signal, Signal)>);
+/// Listeners for requests to stop. Create them early so that no signal is missed.
+pub(super) struct Signals(Option<StopSignals>);
 
 impl Signals {
     pub(super) fn new() -> Self {
-        match (signal(SignalKind::terminate()), signal(SignalKind::interrupt())) {
-            (Ok(terminate), Ok(interrupt)) => Self(Some((terminate, interrupt))),
-            _ => Self(None),
-        }
+        Self(StopSignals::new().ok())
     }
 
     /// Waits for the first signal. After that, a second signal exits immediately.
@@ -38,10 +35,7 @@ impl Signals {
     /// Waits for a signal, however many came before.
     pub(super) async fn next(&mut self) {
         match &mut self.0 {
-            Some((terminate, interrupt)) => tokio::select! {
-                _ = terminate.recv() => {}
-                _ = interrupt.recv() => {}
-            },
+            Some(signals) => signals.next().await,
             None => std::future::pending().await,
         }
     }

@@ -7,7 +7,6 @@
 //! startup; later outages are waited out.
 
 mod exec;
-mod guard;
 mod print;
 
 use std::process::ExitCode;
@@ -39,7 +38,7 @@ POSTRIDER_EVENT_ID, POSTRIDER_EVENT_TYPE, POSTRIDER_EVENT_SUBJECT,
 POSTRIDER_EVENT_ATTEMPT and POSTRIDER_EVENT_IDEMPOTENCY_KEY in its environment.
 Exit code 0 means success, 65 means do not retry, and anything else means retry
 later. The end of standard error is stored as the reason. Commands never outlive
-`tail`, even if it is killed.
+`tail`, even if it is killed. On Windows, the shell is `cmd`.
 
 With --kind, the command gets an enqueued or periodic job instead: JSON with id,
 kind, arguments, attempt, tenant, key, tick_at, headers and idempotency_key, and
@@ -132,7 +131,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     eprintln!("following `{name}`; stop with Ctrl-C");
     let stop = async {
         tokio::select! {
-            () = signals.first_or_else(guard::kill_all) => {}
+            () = signals.first_or_else(postrider_system::ProcessTree::kill_guarded) => {}
             () = printer.failed() => {}
         }
     };
@@ -198,9 +197,10 @@ fn handle_jobs(
 }
 
 /// Rejects an empty command, which would mark every event as handled.
-fn parse_command(text: &str) -> Result<String, &'static str> {
+fn parse_command(text: &str) -> Result<String, String> {
+    postrider_system::check_script(text, &["POSTRIDER_EVENT_SUBJECT"])?;
     if text.trim().is_empty() {
-        Err("the command is empty; omit --exec to print the events")
+        Err("the command is empty; omit --exec to print the events".to_owned())
     } else {
         Ok(text.to_owned())
     }

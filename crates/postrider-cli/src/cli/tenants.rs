@@ -127,6 +127,10 @@ async fn advance(moving: &TenantMove<'_>, args: &Args) -> Result<(&'static str, 
 
 /// Rejects the flags that do not fit this move or its stage.
 fn check_flags(moving: &TenantMove<'_>, args: &Args) -> Result<(), Failure> {
+    if let Some(script) = &args.run {
+        postrider_system::check_script(script, &["MOVE_TENANT"])
+            .map_err(|problem| Failure::usage(format!("--run: {problem}")))?;
+    }
     if moving.shard().is_some() && (args.switched || args.run.is_some()) {
         return Err(Failure::usage("Citus moves the data").hint("leave out --run and --switched"));
     }
@@ -140,8 +144,8 @@ fn check_flags(moving: &TenantMove<'_>, args: &Args) -> Result<(), Failure> {
 }
 
 async fn switch(script: &str, from: &str, args: &Args) -> Result<(), Failure> {
-    let mut shell = tokio::process::Command::new("sh");
-    shell.args(["-c", script]).stdout(std::io::stderr()).kill_on_drop(true);
+    let mut shell = postrider_system::shell(script);
+    shell.stdout(std::io::stderr()).kill_on_drop(true);
     shell.env("MOVE_TENANT", &args.tenant).env("MOVE_FROM", from).env("MOVE_TO", &args.to);
     match shell.status().await {
         Ok(status) if status.success() => Ok(()),

@@ -41,7 +41,8 @@ Examples:
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
     /// The directory for the data, the password and the log. [default: postrider/up in
-    /// $XDG_DATA_HOME or ~/.local/share; /var/lib/postrider/up for root]
+    /// $XDG_DATA_HOME or ~/.local/share, on Windows in %LOCALAPPDATA%; /var/lib/postrider/up for
+    /// root]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
     /// PostgreSQL's port on 127.0.0.1. [default: the same as last time, at first any free one]
@@ -179,11 +180,11 @@ fn announce(
         Err(error) => eprintln!("warning: other commands will not find this server: {error}"),
     }
     if let Some(path) = &announcement.master_key_file {
-        eprintln!(
-            "elsewhere, set DATABASE_URL and: export POSTRIDER_WEBHOOK_ALLOW={} \
-             POSTRIDER_MASTER_KEY_FILE={path}",
-            announcement.webhook_allow
-        );
+        let command = postrider_system::set_variables_command(&[
+            ("POSTRIDER_WEBHOOK_ALLOW", &announcement.webhook_allow),
+            ("POSTRIDER_MASTER_KEY_FILE", path),
+        ]);
+        eprintln!("elsewhere, set DATABASE_URL and: {command}");
     }
     published.ok()
 }
@@ -196,15 +197,12 @@ pub(super) fn database_url_rejected() -> Failure {
 
 /// Returns the default data directory.
 fn default_directory() -> Result<PathBuf, Failure> {
-    if nix::unistd::geteuid().is_root() {
+    if postrider_system::is_root() {
         // PostgreSQL runs as another user, who cannot access root's home directory.
         return Ok(PathBuf::from("/var/lib/postrider/up"));
     }
 
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
-    let share = set("XDG_DATA_HOME").map(PathBuf::from);
-    let share = share.or_else(|| Some(PathBuf::from(set("HOME")?).join(".local/share")));
-    share.map(|share| share.join("postrider/up")).ok_or_else(|| {
+    postrider_system::data_home().map(|home| home.join("postrider/up")).ok_or_else(|| {
         Failure::usage("no home directory found for the data").hint("pass --data-dir DIR")
     })
 }

@@ -177,9 +177,7 @@ fn read_keys(text: Option<&str>, file: Option<&Path>) -> Result<Option<MasterKey
 /// Creates a file that only its owner can read, unless it already exists.
 fn create_private_file(path: &Path, text: &str) -> std::io::Result<()> {
     use std::io::Write as _;
-    use std::os::unix::fs::OpenOptionsExt as _;
-    let options = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    match options {
+    match postrider_system::create_private_file(path) {
         Ok(mut file) => file.write_all(text.as_bytes()),
         Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Ok(()),
         Err(error) => Err(error),

@@ -4,8 +4,8 @@
 
 use std::process::Stdio;
 
+use postrider_system::{ProcessTree, check_script, shell};
 use tokio::io::AsyncReadExt as _;
-use tokio::process::{Child, Command};
 
 use super::{Answer, DatabaseLogin, PASSWORD_BYTES_MAX};
 
@@ -20,28 +20,32 @@ pub(super) async fn run(script: String, login: DatabaseLogin) -> Answer {
         return Err("a shell could misread this host or user; use a callback".to_owned());
     }
 
-    let child = shell(&script)
+    check_script(&script, &[])?;
+    let mut command = shell(&script);
+    command
         .env("PGHOST", login.host)
         .env("PGPORT", login.port.to_string())
         .env("PGUSER", login.user)
+        // `cmd` would prefer a program in the working directory to the one on the PATH.
+        .env("NoDefaultCurrentDirectoryInExePath", "1")
         // A command that itself uses Postrider must not start itself again.
         .env_remove(VARIABLE)
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .spawn();
-    let mut running = Running(child.map_err(|error| format!("the shell cannot start: {error}"))?);
+        .stderr(Stdio::null());
+    let (mut child, tree) = ProcessTree::spawn(&mut command)
+        .map_err(|error| format!("the shell cannot start: {error}"))?;
 
     let mut output = Vec::new();
-    if let Some(stdout) = running.0.stdout.take() {
+    if let Some(stdout) = child.stdout.take() {
         let read = stdout.take(PASSWORD_BYTES_MAX as u64 + 1).read_to_end(&mut output).await;
         read.map_err(|error| format!("its output cannot be read: {error}"))?;
     }
 
     // A command whose output is too long may never end. The caller refuses that output.
     if output.len() <= PASSWORD_BYTES_MAX {
-        let status = running.0.wait().await.map_err(|error| error.to_string())?;
+        let status = child.wait().await.map_err(|error| error.to_string())?;
+        tree.release();
         match status.code() {
             Some(0) => {}
             Some(NOT_FOUND) => return Err("the shell cannot find its program".to_owned()),
@@ -57,33 +61,4 @@ fn is_plain(name: &str) -> bool {
     let is_special = |c: char| c.is_control() || "\"%!^&|<>()".contains(c);
     let has_option = name.split(' ').any(|word| word.starts_with('-'));
     !has_option && !name.contains("..") && !name.contains(is_special)
-}
-
-/// A shell. On Unix, dropping it before its end also kills the programs that it has started.
-struct Running(Child);
-
-#[cfg(unix)]
-impl Drop for Running {
-    fn drop(&mut self) {
-        use nix::sys::signal::{Signal, killpg};
-
-        if let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) {
-            let _ = killpg(nix::unistd::Pid::from_raw(id), Signal::SIGKILL);
-        }
-    }
-}
-
-#[cfg(unix)]
-fn shell(script: &str) -> Command {
-    let mut shell = Command::new("/bin/sh");
-    shell.args(["-c", script]).process_group(0);
-    shell
-}
-
-#[cfg(windows)]
-fn shell(script: &str) -> Command {
-    let mut shell = Command::new("cmd");
-    // With /S, cmd removes the outer quotes and keeps the others.
-    shell.args(["/D", "/S", "/C"]).raw_arg(format!("\"{script}\""));
-    shell
 }

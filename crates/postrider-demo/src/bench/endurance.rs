@@ -14,7 +14,7 @@ use serde_json::json;
 use super::db::BenchDb;
 use super::report::{Metric, Report, median};
 use super::rounds::quotient;
-use super::{BenchError, Holder, Settings};
+use super::{BenchError, Holder, Settings, memory};
 
 const FILL_OWED: &str = include_str!("../../bench/ours/fill_owed.sql");
 const FANOUT_RATE: &str = include_str!("../../bench/ours/fanout_rate.sql");
@@ -180,7 +180,7 @@ pub(crate) async fn backlog(db: &BenchDb, settings: &Settings) -> Result<Report,
         let after = [rate(db, SMALL).await?, rate(db, SMALL).await?];
         let small = median(before.into_iter().chain(after));
 
-        let rss = rss_mb();
+        let rss = memory::peak_mb()?;
         eprintln!(
             "round {}: {SMALL} owed: {small:.0} events/s; {events} owed: {large:.0} events/s; \
              {rss:.0} MB",
@@ -192,7 +192,7 @@ pub(crate) async fn backlog(db: &BenchDb, settings: &Settings) -> Result<Report,
     let ratio = median(rounds.iter().map(|round| quotient(round, "large", "small")));
     let metrics = vec![
         Metric::at_least("rate_vs_small", ratio, 0.9),
-        Metric::at_most("relay_rss_mb", rss_mb(), 100.0),
+        Metric::at_most("relay_rss_mb", memory::peak_mb()?, 100.0),
     ];
     Ok(Report { name: "backlog", metrics, rounds })
 }
@@ -203,13 +203,4 @@ async fn rate(db: &BenchDb, events: i64) -> Result<f64, BenchError> {
     db.until_false(OWED, LIMIT).await?;
     relay.shutdown().await;
     db.number(FANOUT_RATE).await
-}
-
-/// Returns this process's peak resident memory in megabytes, or zero if it is unavailable.
-pub(super) fn rss_mb() -> f64 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let line = status.lines().find(|line| line.starts_with("VmHWM:")).unwrap_or_default();
-    let kilobytes: f64 =
-        line.split_whitespace().nth(1).and_then(|text| text.parse().ok()).unwrap_or_default();
-    kilobytes / 1024.0
 }

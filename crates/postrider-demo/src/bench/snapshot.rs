@@ -6,9 +6,8 @@ use postrider::admin::Admin;
 use serde_json::json;
 
 use super::db::BenchDb;
-use super::endurance::rss_mb;
 use super::report::{Metric, Report, percentile};
-use super::{BenchError, Settings};
+use super::{BenchError, Settings, memory};
 
 const TABLE: &str = include_str!("../../bench/ours/snapshot_table.sql");
 const WRITE: &str = include_str!("../../bench/ours/snapshot_write.sql");
@@ -25,7 +24,7 @@ pub(crate) async fn snapshot(db: &BenchDb, settings: &Settings) -> Result<Report
     let mut early_mb = None;
     let snapshot = admin.snapshot("ceiling.item", "order.placed", |now| {
         if now.rows >= rows / 10 && early_mb.is_none() {
-            early_mb = Some(rss_mb());
+            early_mb = memory::peak_mb().ok();
         }
     });
 
@@ -45,7 +44,7 @@ pub(crate) async fn snapshot(db: &BenchDb, settings: &Settings) -> Result<Report
     };
 
     let seconds = started.elapsed().as_secs_f64();
-    let peak_mb = rss_mb();
+    let peak_mb = memory::peak_mb()?;
     engine.shutdown().await;
 
     let rounds = vec![json!({

@@ -20,7 +20,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::db::BenchDb;
 use super::report::{Metric, Report, median, percentile};
-use super::{BenchError, Settings};
+use super::{BenchError, Settings, memory};
 
 const ENDPOINTS: usize = 10_000;
 /// How many endpoints are created concurrently.
@@ -67,7 +67,7 @@ pub(crate) async fn webhook(db: &BenchDb, settings: &Settings) -> Result<Report,
         rounds.push(json!({ "bare": bare, "bare_at_once": many, "ours": ours }));
     }
 
-    let rss_mb = memory_mb(std::process::id())?;
+    let rss_mb = memory::resident_mb(std::process::id())?;
     let (all_healthy, one_dead) =
         dead_endpoint_p99(db, settings, &admin.endpoints(&webhooks), &webhooks, &receiver).await?;
     rounds.push(json!({ "p99_ms": all_healthy, "p99_ms_beside_a_dead_endpoint": one_dead }));
@@ -262,15 +262,6 @@ async fn paced(
     } else {
         Err(BenchError::new("not every webhook arrived within five seconds"))
     }
-}
-
-/// Returns a process's resident memory in megabytes.
-pub(super) fn memory_mb(pid: u32) -> Result<f64, BenchError> {
-    let status =
-        std::fs::read_to_string(format!("/proc/{pid}/status")).map_err(BenchError::from_display)?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-    let kilobytes = line.and_then(|line| line.split_whitespace().next()?.parse::<f64>().ok());
-    kilobytes.map(|kb| kb / 1024.0).ok_or_else(|| BenchError::new("cannot read the memory usage"))
 }
 
 /// A minimal HTTP receiver.

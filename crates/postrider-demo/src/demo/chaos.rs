@@ -154,7 +154,7 @@ impl Chaos {
         self.view.print(&match jobs {
             0 => format!("Worker {number} (pid {pid}) was killed between two jobs."),
             _ => format!(
-                "Worker {number} (pid {pid}) was killed (SIGKILL) with {} running. The rescue \
+                "Worker {number} (pid {pid}) was killed with {} running. The rescue \
                  starts once its {} s lease has expired and another worker notices.",
                 super::view::counted(jobs, "job"),
                 LEASE.as_secs()

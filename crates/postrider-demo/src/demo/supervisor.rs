@@ -79,8 +79,8 @@ impl Supervisor {
         command
             .args(["demo", "--worker", &name, "--seed", &self.seed.to_string()])
             .env(APPLICATION_NAME, self.db.application(&name))
-            .env(MASTER_KEY, self.db.master_key())
-            .process_group(0);
+            .env(MASTER_KEY, self.db.master_key());
+        postrider_system::shield_from_ctrl_c(command.as_std_mut());
 
         let (process, Pipes { input, output, .. }) = Process::start(command.as_std_mut())?;
         let worker = Worker { number, generation, process, input };
@@ -169,8 +169,7 @@ impl Supervisor {
 
 /// Describes an exit status.
 fn describe_exit(status: ExitStatus) -> String {
-    use std::os::unix::process::ExitStatusExt as _;
-    match (status.code(), status.signal()) {
+    match (status.code(), postrider_system::exit_signal(status)) {
         (Some(code), _) => format!("exit code {code}"),
         (None, Some(signal)) => format!("signal {signal}"),
         (None, None) => "unknown".into(),

@@ -144,7 +144,7 @@ impl Verdict {
             ),
             (n(self.webhooks), "signed webhooks accepted by the three partners"),
             (n(self.webhooks_refused), "webhooks rejected at first, then retried"),
-            (n(self.kills), "worker processes killed by SIGKILL"),
+            (n(self.kills), "worker processes killed"),
             (n(self.running_at_kill), "jobs interrupted by those kills"),
             (n(self.rescued), "of these were completed by another process"),
         ];

@@ -30,7 +30,7 @@ struct Screen {
 impl View {
     /// Detects the terminal's capabilities from standard error and the environment.
     pub(super) fn new() -> Self {
-        let is_dumb = std::env::var_os("TERM").is_none_or(|term| term == "dumb");
+        let is_dumb = !anstyle_query::term_supports_color();
         let is_live = std::io::stderr().is_terminal() && !is_dumb;
         let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let screen = Screen {

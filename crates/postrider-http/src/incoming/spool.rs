@@ -165,13 +165,8 @@ fn grow(
 
 /// Creates a file without a name, which is gone once it is closed, even by a crash.
 fn temporary_file(room: &Room, content: &[u8]) -> io::Result<File> {
-    let mut options = File::options();
-    options.read(true).write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-
     let path = (room.directory)().join(format!("postrider-body-{}", Uuid::new_v4()));
-    let mut file = options.open(&path)?;
+    let mut file = postrider_system::create_private_file(&path)?;
     fs::remove_file(&path)?;
     file.write_all(content)?;
     Ok(file)
@@ -196,7 +191,8 @@ fn warn_once(error: &io::Error) {
     WARNED.call_once(|| {
         tracing::warn!(
             %error,
-            "large webhooks wait for each other; set TMPDIR to a writable directory with free space"
+            "large webhooks wait for each other; set {} to a writable directory with free space",
+            postrider_system::TEMPORARY_VARIABLE
         );
     });
 }

@@ -45,7 +45,7 @@ async fn chaos_interrupts_jobs_and_nothing_is_lost_invented_or_duplicated() {
     }
     assert!(verdict["seconds"].as_f64() > Some(1.0), "{verdict}");
     assert_eq!(verdict["jobs"], verdict["handled"]);
-    assert!(ended.errors.contains("was killed (SIGKILL) with"), "{ended:#?}");
+    assert!(ended.errors.contains("was killed with"), "{ended:#?}");
     assert!(!ended.errors.contains('\x1b'), "no terminal, no drawing: {ended:#?}");
     assert_eq!(schemas(&client).await, 0);
     all_gone(&client).await;

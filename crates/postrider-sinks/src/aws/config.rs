@@ -1,5 +1,7 @@
 //! The machine's choice of an endpoint, as the AWS SDKs read it from variables and `~/.aws/config`.
 
+use std::path::PathBuf;
+
 use ini::Ini;
 
 use super::arn::Arn;
@@ -8,8 +10,8 @@ use super::arn::Arn;
 /// subscription's, or empty for the machine's. A file that cannot be read counts as empty.
 pub(super) fn endpoint(arn: &Arn, profile: &str) -> Option<String> {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-    let path =
-        variable("AWS_CONFIG_FILE").or_else(|| Some(format!("{}/.aws/config", variable("HOME")?)));
+    let path = variable("AWS_CONFIG_FILE").map(PathBuf::from);
+    let path = path.or_else(|| Some(std::env::home_dir()?.join(".aws/config")));
     let file = path.and_then(|path| Ini::load_from_file(path).ok()).unwrap_or_default();
 
     let profile = Some(profile.to_owned()).filter(|name| !name.is_empty());

@@ -26,8 +26,8 @@ const TOKEN_URIS: [&str; 2] =
     ["https://oauth2.googleapis.com/token", "https://accounts.google.com/o/oauth2/token"];
 /// The variable that names the machine's credential file.
 const FILE_VARIABLE: &str = "GOOGLE_APPLICATION_CREDENTIALS";
-/// Where `gcloud auth application-default login` writes, within the home directory.
-const GCLOUD_FILE: &str = ".config/gcloud/application_default_credentials.json";
+/// Where `gcloud auth application-default login` writes, within the user's settings.
+const GCLOUD_FILE: &str = "gcloud/application_default_credentials.json";
 
 /// Where a subscription's tokens come from.
 pub(super) enum Source {
@@ -112,9 +112,15 @@ fn key(text: &str) -> Result<ServiceAccountTokenCredentialProvider, &'static str
 /// Returns the name and contents of the machine's credential file, if it has one.
 async fn machine_file(context: &Context) -> Result<Option<(&'static str, String)>, String> {
     let named = context.env_var(FILE_VARIABLE).filter(|path| !path.is_empty());
-    let (source, path) = match (&named, context.home_dir()) {
+    let settings = if cfg!(windows) {
+        context.env_var("APPDATA").map(PathBuf::from)
+    } else {
+        context.home_dir().map(|home| home.join(".config"))
+    };
+
+    let (source, path) = match (&named, settings) {
         (Some(path), _) => (FILE_VARIABLE, PathBuf::from(path)),
-        (None, Some(home)) => ("gcloud", home.join(GCLOUD_FILE)),
+        (None, Some(settings)) => ("gcloud", settings.join(GCLOUD_FILE)),
         (None, None) => return Ok(None),
     };
 

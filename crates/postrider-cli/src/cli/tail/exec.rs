@@ -2,27 +2,22 @@
 //!
 //! The job is retried if the command cannot start, fails or is killed, and discarded on exit
 //! code 65. The end of standard error becomes the reason. On timeout or cancellation, or if `tail`
-//! is killed, the command's whole process group is killed.
+//! is killed, the command is killed with all that it has started.
 
-use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
 use postrider::{Delivery, Job, Outcome};
+use postrider_system::{ProcessTree, exit_signal};
 use serde_json::value::RawValue;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::process::{Child, ChildStderr, Command};
+use tokio::process::{Child, ChildStderr};
 
-use super::guard;
 use super::print::{JobLine, Line};
 use crate::database_url::DatabaseUrl;
 
 /// The exit code for permanently invalid input: EX_DATAERR in sysexits.h.
 const DATA_ERROR: i32 = 65;
-/// Waits for a line before running the command, so that it never starts if this process dies first.
-const WAIT: &str = r#"read -r go && exec sh -c "$1""#;
 /// How much of the end of standard error is kept as the reason.
 const REASON_BYTES: usize = 2 * 1024;
 /// How long to keep reading standard error after the command exits. A background process could hold
@@ -91,7 +86,7 @@ async fn run(script: &Script, input: Input) -> Outcome {
 
 /// Returns the outcome of a command that has failed, with the end of its standard error.
 fn failure(status: ExitStatus, stderr: &str) -> Outcome {
-    let ended = match (status.code(), status.signal()) {
+    let ended = match (status.code(), exit_signal(status)) {
         (Some(code), _) => format!("exit code {code}"),
         (None, signal) => format!("killed by signal {}", signal.unwrap_or_default()),
     };
@@ -108,21 +103,16 @@ fn failure(status: ExitStatus, stderr: &str) -> Outcome {
 
 async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, String)> {
     let line = input.line?;
-    let mut child = spawn(script, input.variables)?;
-
-    let mut group = Group::of(&child);
-    if let Some(group) = group.0 {
-        guard::register(group)?;
-    }
+    let (mut child, tree) = spawn(script, input.variables).await?;
 
     let stdin = child.stdin.take();
     let stderr = child.stderr.take();
     let writing = async {
         if let Some(mut stdin) = stdin {
-            let _ = stdin.write_all(b"go\n").await;
             // The command may close the pipe without reading its input.
             let _ = stdin.write_all(&line).await;
             let _ = stdin.write_all(b"\n").await;
+            let _ = stdin.flush().await;
         }
     };
 
@@ -144,26 +134,23 @@ async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, 
         }
     };
 
-    group.ended();
+    tree.release();
     // PostgreSQL text cannot contain NUL.
     Ok((status, String::from_utf8_lossy(&reason).replace('\0', "\u{fffd}")))
 }
 
-/// Starts a shell that runs the script once it has read a line.
-fn spawn(script: &Script, variables: Vec<(&'static str, String)>) -> std::io::Result<Child> {
-    let mut command = Command::new("/bin/sh");
-    if let Some(database) = &script.database {
-        command.env("DATABASE_URL", &**database);
-    }
-
-    command
-        .args(["-c", WAIT, "sh", &script.text])
-        .envs(variables)
-        .stdin(Stdio::piped())
-        .stderr(Stdio::piped())
-        // A separate process group keeps Ctrl-C from the command, so that it can finish.
-        .process_group(0)
-        .spawn()
+/// Starts the script out of the reach of Ctrl-C, so that it can finish.
+async fn spawn(
+    script: &Script,
+    variables: Vec<(&'static str, String)>,
+) -> std::io::Result<(Child, ProcessTree)> {
+    let spawned = ProcessTree::spawn_guarded(&script.text, |command| {
+        if let Some(database) = &script.database {
+            command.env("DATABASE_URL", &**database);
+        }
+        command.envs(variables).stderr(Stdio::piped());
+    });
+    spawned.await
 }
 
 /// Forwards the command's standard error and keeps its last bytes.
@@ -180,30 +167,5 @@ async fn read_tail(stderr: Option<ChildStderr>, kept: &mut Vec<u8>) {
         kept.extend_from_slice(&buffer[..length]);
         let excess = kept.len().saturating_sub(REASON_BYTES);
         kept.drain(..excess);
-    }
-}
-
-/// A command's process group, which is killed if dropped before the command exits.
-struct Group(Option<Pid>);
-
-impl Group {
-    fn of(child: &Child) -> Self {
-        Self(child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw))
-    }
-
-    /// Releases the group after the command exits, leaving any background processes running.
-    fn ended(&mut self) {
-        if let Some(group) = self.0.take() {
-            guard::unregister(group);
-        }
-    }
-}
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        if let Some(group) = self.0 {
-            let _ = killpg(group, Signal::SIGKILL);
-            guard::unregister(group);
-        }
     }
 }

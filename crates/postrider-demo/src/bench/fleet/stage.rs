@@ -12,7 +12,7 @@ use tokio::process::{ChildStdin, ChildStdout};
 use tokio_postgres::Client;
 
 use crate::bench::BenchError;
-use crate::bench::webhook::memory_mb;
+use crate::bench::memory::resident_mb;
 
 pub(super) const LIST: &str = "select name, url from registry where is_listed";
 const PATIENCE: Duration = Duration::from_secs(600);
@@ -88,7 +88,7 @@ impl Stage {
 
     /// Returns the resident memory of all processes.
     pub(super) fn memory_mb(&self) -> Result<f64, BenchError> {
-        self.processes.iter().map(|(process, _)| memory_mb(process.pid())).sum()
+        self.processes.iter().map(|(process, _)| resident_mb(process.pid())).sum()
     }
 }
 

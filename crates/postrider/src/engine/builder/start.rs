@@ -253,6 +253,7 @@ fn host() -> String {
         .ok()
         .filter(|name| !name.trim().is_empty())
         .or_else(|| std::fs::read_to_string("/etc/hostname").ok())
+        .or_else(|| whoami::hostname().ok())
         .map(|name| name.trim().to_owned())
         .filter(|name| !name.is_empty())
         .unwrap_or_else(|| "localhost".to_owned())
