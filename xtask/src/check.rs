@@ -5,7 +5,9 @@
 
 use crate::process::{Failed, announce, cargo, output, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
-use crate::{build, clients, compare, deploy, documentation, features, package, site, tidy};
+use crate::{
+    build, clients, compare, deploy, documentation, features, package, site, systems, tidy,
+};
 use anyhow::ensure;
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -49,6 +51,7 @@ async fn check_sources() -> anyhow::Result<Vec<anyhow::Error>> {
     check(&mut failures, package::lint()).await?;
     check(&mut failures, clients::lint()).await?;
     check(&mut failures, compare::lint()).await?;
+    check(&mut failures, systems::lint()).await?;
     check(&mut failures, dependencies()).await?;
 
     Ok(failures)

@@ -20,6 +20,7 @@ mod services;
 mod setup;
 mod site;
 mod sql;
+mod systems;
 mod test;
 mod tidy;
 mod workspace;
@@ -47,6 +48,7 @@ Tasks:
                        HOST:PORT may follow
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
   check                all lints and checks; .ci/run adds the basic and the full tests
+  systems              the part of `check` that lints for Windows and macOS
   released             prepare the released programs and sources for the compatibility tests
   sql NAME             print a statement or a file of functions as the server gets it; see --help
   mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
@@ -87,6 +89,7 @@ async fn main() -> ExitCode {
         ("site", rest) => site::run(rest).await,
         ("quick", []) => quick::run().await,
         ("check", []) => check::run().await,
+        ("systems", []) => systems::lint().await,
         ("released", []) => released::prepare().await,
         ("sql", rest) => sql::run(rest),
         ("mutants", rest) => mutants::run(rest).await,
@@ -99,7 +102,7 @@ async fn main() -> ExitCode {
             println!("{HELP}");
             return ExitCode::SUCCESS;
         }
-        ("setup" | "tidy" | "quick" | "check" | "released", [argument, ..]) => {
+        ("setup" | "tidy" | "quick" | "check" | "systems" | "released", [argument, ..]) => {
             Err(anyhow::anyhow!("`cargo xtask {task}` takes no arguments, but got {argument:?}"))
         }
         (other, _) => Err(anyhow::anyhow!("unknown task {other:?}\n\n{HELP}")),

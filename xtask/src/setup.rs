@@ -8,6 +8,7 @@ mod install;
 mod jars;
 mod projects;
 mod requirements;
+mod targets;
 
 use crate::process::announce;
 use anyhow::bail;
@@ -16,6 +17,7 @@ use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::NODE_CLIENT;
 pub(crate) use requirements::PYTHON;
 use requirements::{REQUIREMENTS, Requirement, Scope, Source};
+pub(crate) use targets::{OTHER_TARGETS, cross_toolchain};
 
 /// The requirements of other scopes that `cargo xtask package` shares.
 const FOR_PACKAGING: [&str; 5] =
@@ -62,7 +64,8 @@ const FOR_COMPARISON: [(&str, &str); 10] = [
 const FOR_JARS: [&str; 2] = ["JDK", "Maven"];
 /// The parts of `cargo xtask test-install` that start Kafka, and the others that need Java.
 const PARTS_WITH_KAFKA: [&str; 3] = ["sinks", "kafka", "kafka-tls"];
-const PARTS_WITH_JAVA: [&str; 4] = ["binaries", "jar", "sources", "java-client"];
+const PARTS_WITH_JAVA: [&str; 7] =
+    ["binaries", "jar", "handlers", "java", "gradle", "sources", "java-client"];
 /// The requirements of `cargo xtask site`.
 const FOR_SITE: [&str; 2] = ["Python with venv", "Zensical"];
 
@@ -79,6 +82,8 @@ pub(crate) enum Purpose<'a> {
     Quick,
     /// The full tier and all checks.
     Everything,
+    /// The lints for Windows and macOS.
+    OtherSystems,
     /// Building the manual's site.
     Site,
     /// Building the packages.
@@ -99,6 +104,7 @@ impl Purpose<'_> {
             (Self::BasicTier, _) => need.name == "PostgreSQL",
             (Self::LongTier, scope) => *scope == Scope::LongTier || FOR_JARS.contains(&need.name),
             (Self::Quick, _) => FOR_QUICK.contains(&need.name),
+            (Self::OtherSystems, _) => matches!(need.source, Source::OtherTargets),
             (Self::Site, _) => FOR_SITE.contains(&need.name),
             (Self::Packaging, Scope::Packaging) => true,
             (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),

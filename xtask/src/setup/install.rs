@@ -3,8 +3,8 @@
 //! System packages are installed with apt-get when running as root; other users are shown the
 //! command. Everything else goes under `target` or `node_modules`, which needs no privileges.
 
-use super::jars;
 use super::requirements::{PYTHON, Requirement, Source, TOOLS};
+use super::{jars, targets};
 use crate::process::{command, run as run_command, run_quietly, search_path};
 use anyhow::{Context as _, bail};
 use std::fs::Permissions;
@@ -97,7 +97,7 @@ fn instructions(names: &[&str], has_apt: bool, has_brew: bool, has_sudo: bool) -
     }
 }
 
-/// Installs the missing tools from PyPI, npm, Maven and rustup.
+/// Installs the missing tools from PyPI, npm, Maven, conda-forge and rustup.
 ///
 /// # Errors
 ///
@@ -121,6 +121,7 @@ pub(super) async fn tools(missing: &[&Requirement]) -> anyhow::Result<()> {
             Source::Rustup(component) => {
                 run_command(command("rustup", &["component", "add", component])).await?;
             }
+            Source::OtherTargets => targets::install().await?,
             Source::System { .. } => {}
         }
     }

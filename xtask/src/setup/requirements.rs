@@ -6,6 +6,7 @@
 use super::detect::{debian_has, program, runs};
 use super::jars::{DEBEZIUM, KAFKA, has_jars};
 use super::projects::{self, NODE_CLIENT, PYTHON_CLIENT};
+use super::targets::cross_toolchain;
 use postrider_embedded::find_binaries;
 use std::path::Path;
 
@@ -55,10 +56,12 @@ pub(super) enum Source {
     Maven(&'static str),
     /// A component of the Rust toolchain.
     Rustup(&'static str),
+    /// Rust's standard libraries for other systems.
+    OtherTargets,
 }
 
 use Scope::{Checks, FullTier, LongTier, Packages, Packaging};
-use Source::{Maven, Npm, NpmProject, PyPi, Rustup, System};
+use Source::{Maven, Npm, NpmProject, OtherTargets, PyPi, Rustup, System};
 
 const LIBRARY: &str = "postrider";
 const SERVER: &str = "postrider-server";
@@ -386,6 +389,13 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         scope: FullTier,
         is_installed: || runs("cargo", &["clippy", "--version"]),
         source: Rustup("clippy"),
+    },
+    Requirement {
+        name: "Rust for Windows and macOS",
+        purpose: "lints the code for those systems",
+        scope: Checks,
+        is_installed: || cross_toolchain().is_some(),
+        source: OtherTargets,
     },
     Requirement {
         name: "cargo-deny",

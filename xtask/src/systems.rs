@@ -1,0 +1,44 @@
+//! `cargo xtask systems`: type-checks and lints the program and the test kit for Windows and macOS.
+//!
+//! Nothing is linked, so this needs neither system's C compiler. It leaves out the Kafka sink,
+//! whose build does.
+
+use crate::process::{self, command, output, run as run_command};
+use crate::setup::{self, OTHER_TARGETS, Purpose};
+use anyhow::Context as _;
+
+const SELECTION: [&str; 3] =
+    ["--package=postrider-server", "--package=postrider-testkit", "--features=pubsub,sns,sqs"];
+
+/// Runs Clippy for each system.
+///
+/// # Errors
+///
+/// If the standard libraries cannot be installed, or on a warning.
+pub(crate) async fn lint() -> anyhow::Result<()> {
+    setup::run(Purpose::OtherSystems, false).await?;
+    let toolchain = setup::cross_toolchain().context("no toolchain has the other targets")?;
+
+    let mut clippy = command(toolchain.join("cargo"), &["clippy", "--locked"]);
+    clippy.args(SELECTION).arg("--target-dir=target/systems");
+
+    // Cargo runs no build script for a native library that has settings.
+    let ring = library_of_ring().await?;
+    for target in OTHER_TARGETS {
+        clippy.arg(format!("--target={target}"));
+        clippy.arg(format!("--config=target.{target}.{ring}.rustc-link-lib=[]"));
+    }
+    clippy.args(["--", "--deny", "warnings"]);
+
+    let path = std::env::join_paths([toolchain].into_iter().chain(process::search_path()))?;
+    clippy.env("PATH", path).env_remove("CARGO");
+    process::remove_package_variables(&mut clippy);
+    run_command(clippy).await
+}
+
+/// Returns the name of the only C library, which contains the version of its crate.
+async fn library_of_ring() -> anyhow::Result<String> {
+    let id = output(&mut process::cargo(["pkgid", "ring"])).await?;
+    let (_, version) = id.trim().rsplit_once('@').context("ring has no version")?;
+    Ok(format!("ring_core_{}_", version.replace('.', "_")))
+}
