@@ -156,6 +156,17 @@ const DAMAGES: &[Damage] = &[
     },
 ];
 
+/// The traces of a run that failed during a database outage, and so used no attempt.
+const FAILURE_IN_AN_OUTAGE: &str = "
+    with job as (
+      select h.id, e.id as event_id, h.attempt from postrider_demo.job_history h
+      join postrider_demo.subscription s on s.id = h.subscription_id and s.name = 'audit'
+      join postrider_demo.event e on e.seq = h.event_seq limit 1),
+    logged as (
+      insert into postrider_demo.job_attempt (job_id, attempt, started_at, finished_at, outcome)
+      select id, attempt, now(), now(), 'snoozed' from job)
+    insert into audit select event_id, attempt, false, 'outage' from job";
+
 /// Returns the verdict's failing fields. `fanned_out` fails if it differs from `recorded`.
 async fn failing_fields(database: &TestDatabase, code: i32) -> Vec<&'static str> {
     let ended = ended(database, "--verdict-only --chaos --json").await;
@@ -195,6 +206,10 @@ async fn the_verdict_finds_every_kind_of_damage() {
             .unwrap_or_else(|e| panic!("{}: {e:?}", damage.what));
         assert_eq!(failing_fields(&database, 0).await, [""; 0], "after undoing: {}", damage.what);
     }
+
+    assert_eq!(client.execute(FAILURE_IN_AN_OUTAGE, &[]).await.unwrap(), 1);
+    assert_eq!(failing_fields(&database, 0).await, [""; 0], "an uncounted run is no second job");
+
     client.batch_execute("delete from kill").await.unwrap();
     let unproven = ended(&database, "--verdict-only --chaos --json").await;
     assert_eq!(unproven.code(), Some(1), "chaos without a kill proves nothing: {unproven:#?}");

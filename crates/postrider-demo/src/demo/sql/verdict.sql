@@ -84,19 +84,20 @@ job_twins as (
   select count(*) as n from postrider_demo.fanout f
   where cardinality(f.subscription_ids) <> (select count(distinct id) from unnest(f.subscription_ids) id)
 ),
--- A process that loses its lease stops its handlers and releases their attempts. An audit row
--- written before that shares its attempt number with the next run, and is not a duplicate job.
-released as (
+-- A run uses no attempt if its process lost the lease ('released'), or if it failed while the
+-- database was unreachable ('snoozed'). Its audit row shares the attempt number with the next run,
+-- and is not a duplicate job.
+uncounted as (
   select e.id as event_id, t.attempt, count(*) as n
   from postrider_demo.job_attempt t
   join job on job.id = t.job_id
   join subscription s on s.id = job.subscription_id and s.name = 'audit'
   join postrider_demo.event e on e.seq = job.event_seq
-  where t.outcome = 'released' group by e.id, t.attempt
+  where t.outcome in ('released', 'snoozed') group by e.id, t.attempt
 ), audit_twins as (
   select coalesce(sum(greatest(g.n - 1 - coalesce(r.n, 0), 0)), 0)::bigint as n from (
     select event_id, attempt, count(*) as n from postrider_demo_shop.audit group by event_id, attempt) g
-  left join released r on r.event_id = g.event_id and r.attempt = g.attempt
+  left join uncounted r on r.event_id = g.event_id and r.attempt = g.attempt
 ),
 -- The ledger must hold exactly one row per paid order, with the right amount.
 ledger_mismatch as (
