@@ -191,19 +191,23 @@ fn version_of(directory: &Path) -> Result<Version, String> {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use std::fs::Permissions;
-    use std::os::unix::fs::PermissionsExt as _;
+    use std::process::Command;
 
     /// Calls `check` with a temporary directory whose `initdb` and `postgres` print `output`.
     fn with_fake_programs(output: &str, check: impl FnOnce(&Path)) {
         let directory =
             std::env::temp_dir().join(format!("postrider-bin-{}", crate::random::hex(6)));
         std::fs::create_dir(&directory).unwrap();
+        let script = directory.join("script");
+        std::fs::write(&script, format!("#!/bin/sh\necho '{output}'\n")).unwrap();
+
+        // Another process writes the programs. A child of a parallel test could inherit our open
+        // file, and Linux runs no file that is open for writing.
         for program in ["initdb", "postgres"] {
-            let path = directory.join(program);
-            std::fs::write(&path, format!("#!/bin/sh\necho '{output}'\n")).unwrap();
-            std::fs::set_permissions(&path, Permissions::from_mode(0o755)).unwrap();
+            let copied = Command::new("install").arg(&script).arg(directory.join(program)).status();
+            assert!(copied.unwrap().success());
         }
+
         check(&directory);
         std::fs::remove_dir_all(&directory).unwrap();
     }
