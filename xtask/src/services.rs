@@ -8,7 +8,7 @@ mod databases;
 mod kafka;
 mod moto;
 
-use anyhow::bail;
+use anyhow::{Context as _, bail};
 use postrider_embedded::{
     BrokerError, BrokerKind, PrivateBroker, PrivateServer, ServerOptions, StartError,
 };
@@ -96,18 +96,33 @@ async fn postgresql() -> anyhow::Result<Service> {
         }));
     }
 
-    match PrivateServer::start(server_options()).await {
-        Ok(server) => Ok(service(State::Started {
-            version: server.version().to_string(),
-            variables: vec![(DATABASE_VARIABLE, server.url())],
-            process: {
-                let cleanup = tokio::spawn(databases::tidy_up(server.url()));
-                Process::PostgreSql(Box::new(server), cleanup)
-            },
-        })),
-        Err(StartError::Find(error)) => Ok(service(State::Missing { how: error.to_string() })),
-        Err(error) => Err(error.into()),
-    }
+    let server = match PrivateServer::start(server_options()).await {
+        Ok(server) => server,
+        Err(StartError::Find(error)) => {
+            return Ok(service(State::Missing { how: error.to_string() }));
+        }
+        Err(error) => return Err(error.into()),
+    };
+    quicken_logins(&server.url()).await?;
+
+    let cleanup = tokio::spawn(databases::tidy_up(server.url()));
+    Ok(service(State::Started {
+        version: server.version().to_string(),
+        variables: vec![(DATABASE_VARIABLE, server.url())],
+        process: Process::PostgreSql(Box::new(server), cleanup),
+    }))
+}
+
+/// Stores the owner's random password again, in the form that is quickest to check.
+async fn quicken_logins(url: &str) -> anyhow::Result<()> {
+    let config: tokio_postgres::Config = url.parse()?;
+    let (client, connection) = config.connect(tokio_postgres::NoTls).await?;
+    // The task ends when the client is dropped.
+    tokio::spawn(connection);
+
+    let password = config.get_password().context("the private server has no password")?;
+    postrider_testkit::set_quick_password(&client, "current_user", password).await;
+    Ok(())
 }
 
 /// Keeps the server's files in memory if there is room. Each test copies and deletes a thousand of

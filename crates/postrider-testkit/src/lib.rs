@@ -37,6 +37,7 @@
 mod database;
 mod pooler;
 mod proxy;
+mod savings;
 mod server;
 mod sweeper;
 mod template;
@@ -47,6 +48,8 @@ mod wait;
 pub use database::TestDatabase;
 pub use pooler::Pooler;
 pub use proxy::Proxy;
+#[doc(hidden)]
+pub use savings::{key_of_this_build, set_quick_password};
 pub use server::TestServer;
 #[doc(hidden)]
 pub use tier::by_tier;

@@ -67,7 +67,7 @@ const ALLOWED: [(&str, &[&str]); 20] = [
         "postrider-testkit",
         &["postrider", "postrider-core", "postrider-embedded", "postrider-harness"],
     ),
-    ("xtask", &["postrider-embedded", "postrider-sql"]),
+    ("xtask", &["postrider-embedded", "postrider-sql", "postrider-testkit"]),
 ];
 
 /// Extra dev-dependencies allowed for every listed crate except the core: the test kit and the

@@ -3,16 +3,15 @@
 //! On a migrated database it logs in as an `operator`, unless the manual gives the command to the
 //! owner. So every test of a command, a route or a page also shows that this role may use it.
 
-use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::process::Stdio;
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use postrider::admin::{self, DatabaseRole};
 use postrider::{Database, Schema, migrate};
-use postrider_testkit::{TestDatabase, wait_until};
+use postrider_testkit::{TestDatabase, key_of_this_build, set_quick_password, wait_until};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, Command};
 
@@ -21,12 +20,6 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
 /// The role of the kind `operator`, and its password.
 pub(crate) const OPERATOR: &str = "operator_of_tests";
-
-/// The key of the template: another schema, another template.
-static TEMPLATE: LazyLock<String> = LazyLock::new(|| {
-    let hasher = BuildHasherDefault::<DefaultHasher>::new();
-    format!("{OPERATOR} {}", hasher.hash_one(migrate::print(&Schema::default())))
-});
 
 /// A database of its own, and the binary pointed at it.
 pub(crate) struct Program {
@@ -92,16 +85,18 @@ impl Ended {
 impl Program {
     /// On a database with a current schema.
     pub(crate) async fn migrated() -> Self {
-        let db = TestDatabase::create_from_template(&TEMPLATE, async |url: String| {
+        let db = TestDatabase::create_from_template(&key_of_this_build(), async |url: String| {
             let database = Database::new(&url).unwrap();
             let schema = Schema::default();
             let mut client = database.connect().await.unwrap();
             migrate::apply(&mut client, &schema).await.unwrap();
             let kind = DatabaseRole::Operator;
             admin::database_role(&database, &schema, kind, OPERATOR, true).await.unwrap();
+            set_quick_password(&client, OPERATOR, OPERATOR.as_bytes()).await;
+
             // The functions of SQL sinks write to the tests' own tables.
             let more = format!(
-                "alter role {OPERATOR} password '{OPERATOR}'; grant pg_monitor to {OPERATOR};
+                "grant pg_monitor to {OPERATOR};
                  alter default privileges in schema public grant all on tables to {OPERATOR};
                  alter default privileges in schema public grant all on sequences to {OPERATOR}"
             );

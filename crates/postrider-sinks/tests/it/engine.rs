@@ -29,7 +29,7 @@ pub(crate) struct Outbox {
 
 impl Outbox {
     pub(crate) async fn new() -> Self {
-        let key = format!("sinks {}", migrate::print(&Schema::default()));
+        let key = postrider_testkit::key_of_this_build();
         let db = TestDatabase::create_from_template(&key, async |url: String| {
             let mut client = Database::new(&url).unwrap().connect().await.unwrap();
             migrate::apply(&mut client, &Schema::default()).await.unwrap();

@@ -1,24 +1,16 @@
 //! Common fixtures: a migrated database, events and counts.
 
-use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use postrider::admin::Admin;
 use postrider::{
     Database, Engine, EngineBuilder, EventType, NewEvent, Recorder, Schema, for_tests, migrate,
 };
-use postrider_testkit::TestDatabase;
+use postrider_testkit::{TestDatabase, key_of_this_build};
 use tokio_postgres::Client;
 
 /// How long a test waits for what should come within moments on a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(120);
-
-/// The key of the template: another schema, another template.
-static TEMPLATE: LazyLock<String> = LazyLock::new(|| {
-    let hasher = BuildHasherDefault::<DefaultHasher>::new();
-    format!("postrider {}", hasher.hash_one(migrate::print(&Schema::default())))
-});
 
 /// A migrated database of its own.
 pub struct Fixture {
@@ -30,7 +22,7 @@ pub struct Fixture {
 impl Fixture {
     /// Makes one from a template that is migrated once.
     pub async fn new() -> Self {
-        let db = TestDatabase::create_from_template(&TEMPLATE, async |url: String| {
+        let db = TestDatabase::create_from_template(&key_of_this_build(), async |url: String| {
             let database = Database::new(&url).unwrap();
             let mut client = database.connect().await.unwrap();
             migrate::apply(&mut client, &Schema::default()).await.unwrap();

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use super::{Shell, blocks, page};
-use crate::program::Program;
+use crate::program::{Program, url_as};
 
 /// The language of each code block, its file, and the command that runs it.
 const SNIPPETS: [(&str, &str, &str); 4] = [
@@ -32,13 +32,18 @@ async fn each_snippet_commits_an_order_with_its_event_and_its_job() {
     let url = reqwest::Url::parse(&program.db.url()).unwrap();
     let host = url.host_str().unwrap();
     let port = url.port().unwrap_or(5432).to_string();
-    let user = url.username();
-    let password = url.password().unwrap_or_default();
     let database = url.path().trim_start_matches('/');
+
+    // The drivers of Go and Java refuse the few hash rounds of the owner's password.
+    let user = format!("{database}_shop");
+    let password = url.password().unwrap_or(database);
+    let role = format!("create role {user} login password '{password}' in role {}", url.username());
+    program.client.batch_execute(&role).await.unwrap();
+
     let jdbc =
         format!("jdbc:postgresql://{host}:{port}/{database}?user={user}&password={password}");
     let pdo = format!("pgsql:host={host};port={port};dbname={database};user={user}");
-    let shell = Shell::on(&program.db.url())
+    let shell = Shell::on(&url_as(url.as_str(), &user, password))
         .with("JDBC_URL", &jdbc)
         .with("PDO_DSN", &pdo)
         .with("PGPASSWORD", password)
