@@ -1,14 +1,17 @@
 //! `cargo xtask check`: everything but the tests that must pass before a change is merged.
 //!
 //! All checks run even after a failure. Those that need no build run beside it, because they
-//! often wait for downloads or use only one core.
+//! often wait for downloads or use only one core. `--long` adds those that compile or install
+//! much that nothing else needs.
 
 use crate::process::{Failed, announce, cargo, output, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
+use crate::summary::Summary;
+use crate::systems::Extent;
 use crate::{
     build, clients, compare, deploy, documentation, features, package, site, systems, tidy,
 };
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use std::collections::BTreeSet;
 use std::process::Stdio;
 
@@ -16,15 +19,24 @@ use std::process::Stdio;
 /// for running an engine.
 const CRATES_MAX: [(&str, usize); 2] = [("tokio-postgres", 80), ("engine", 130)];
 
-/// Runs every check.
+/// Runs the checks.
 ///
 /// # Errors
 ///
 /// The first failure, after all checks have run. A tool that cannot be installed or a compile error
 /// ends the checks that need it.
-pub(crate) async fn run() -> anyhow::Result<()> {
+pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
+    let is_long = match arguments {
+        [] => false,
+        [flag] if flag == "--long" => true,
+        _ => bail!("`cargo xtask check` takes only --long, but got {arguments:?}"),
+    };
+
+    let summary = Summary::default();
     setup::run(Purpose::Quick, false).await?;
-    let (of_sources, of_build) = tokio::join!(check_sources(), check_build());
+    let (of_sources, of_build) =
+        tokio::join!(check_sources(&summary, is_long), check_build(&summary, is_long));
+    summary.publish();
 
     let mut failures = of_sources?;
     failures.extend(of_build?);
@@ -37,57 +49,79 @@ pub(crate) async fn run() -> anyhow::Result<()> {
 }
 
 /// Installs all tools, and runs the checks that need no build. Returns their failures.
-async fn check_sources() -> anyhow::Result<Vec<anyhow::Error>> {
-    let mut failures = Vec::new();
+async fn check_sources(summary: &Summary, is_long: bool) -> anyhow::Result<Vec<anyhow::Error>> {
+    let mut checks = Checks { summary, failures: Vec::new() };
 
-    check(&mut failures, run_command(cargo(["fmt", "--all", "--check"]))).await?;
-    check(&mut failures, tidy::run()).await?;
-    check(&mut failures, build::sharing::check()).await?;
-    check(&mut failures, library_size()).await?;
+    checks.run("formatting", run_command(cargo(["fmt", "--all", "--check"]))).await?;
+    checks.run("tidy", tidy::run()).await?;
+    checks.run("shared builds", build::sharing::check()).await?;
+    checks.run("size of the library", library_size()).await?;
 
-    setup::run(Purpose::Everything, false).await?;
-    check(&mut failures, deploy::run()).await?;
-    check(&mut failures, site::run(&[])).await?;
-    check(&mut failures, package::lint()).await?;
-    check(&mut failures, clients::lint()).await?;
-    check(&mut failures, compare::lint()).await?;
-    check(&mut failures, systems::lint()).await?;
-    check(&mut failures, dependencies()).await?;
+    summary.time("installing tools", setup::run(Purpose::Ci, false)).await?;
+    checks.run("deployment files", deploy::run()).await?;
+    checks.run("site", site::run(&[])).await?;
+    checks.run("packaging", package::lint()).await?;
+    checks.run("clients", clients::lint()).await?;
+    checks.run("sources of the comparison", compare::lint_sources()).await?;
+    checks.run("dependencies", dependencies()).await?;
 
-    Ok(failures)
+    let extent = if is_long { Extent::Program } else { Extent::SystemCrates };
+    checks.run("other systems", systems::lint(extent)).await?;
+    if is_long {
+        checks.run("comparison, against the peers", compare::lint_against_peers()).await?;
+    }
+
+    Ok(checks.failures)
 }
 
 /// Builds everything with Clippy, and runs the checks that reuse that build. Returns their
 /// failures.
-async fn check_build() -> anyhow::Result<Vec<anyhow::Error>> {
-    let mut failures = Vec::new();
-    let built = build::run(&["build"], build::EVERYTHING).await?;
-    check(&mut failures, async { built.without_warnings() }).await?;
+async fn check_build(summary: &Summary, is_long: bool) -> anyhow::Result<Vec<anyhow::Error>> {
+    let mut checks = Checks { summary, failures: Vec::new() };
+    let built =
+        summary.time("build with Clippy", build::run(&["build"], build::EVERYTHING)).await?;
+    checks.note(built.without_warnings())?;
 
     // Each of these uses one core, so they run concurrently.
-    let artifacts = &built.artifacts;
-    let (documented, chosen) =
-        tokio::join!(documentation::run(artifacts), features::run(artifacts));
-    check(&mut failures, async { documented }).await?;
-    check(&mut failures, async { chosen }).await?;
+    let (documented, chosen) = tokio::join!(
+        summary.time("documentation", documentation::run(&built.artifacts)),
+        summary.time("feature sets", features::run(&built.artifacts, is_long)),
+    );
+    checks.note(documented)?;
+    checks.note(chosen)?;
 
-    Ok(failures)
+    Ok(checks.failures)
 }
 
-/// Waits for a check, and keeps its failure for the end.
-async fn check(
-    failures: &mut Vec<anyhow::Error>,
-    check: impl Future<Output = anyhow::Result<()>>,
-) -> anyhow::Result<()> {
-    match check.await {
-        Err(error) if Failed::is_interrupt(&error) => return Err(error),
-        Err(error) => {
-            eprintln!("{error:#}");
-            failures.push(error);
-        }
-        Ok(()) => {}
+/// A series of checks, which only an interrupt ends early.
+struct Checks<'a> {
+    summary: &'a Summary,
+    failures: Vec<anyhow::Error>,
+}
+
+impl Checks<'_> {
+    /// Waits for a check, and notes its time and its result.
+    async fn run(
+        &mut self,
+        name: &str,
+        check: impl Future<Output = anyhow::Result<()>>,
+    ) -> anyhow::Result<()> {
+        let result = self.summary.time(name, check).await;
+        self.note(result)
     }
-    Ok(())
+
+    /// Keeps a check's failure for the end.
+    fn note(&mut self, result: anyhow::Result<()>) -> anyhow::Result<()> {
+        match result {
+            Err(error) if Failed::is_interrupt(&error) => return Err(error),
+            Err(error) => {
+                eprintln!("{error:#}");
+                self.failures.push(error);
+            }
+            Ok(()) => {}
+        }
+        Ok(())
+    }
 }
 
 /// Checks how many crates the library pulls in.

@@ -79,40 +79,50 @@ async fn prepare(needs: &[String]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Lints and type-checks the driver and the adapters.
+/// Checks the format of the driver and the adapters, and runs the lints that need no peer.
 ///
 /// # Errors
 ///
 /// The error of the first check that fails.
-pub(crate) async fn lint() -> anyhow::Result<()> {
-    install_python_peers().await?;
-    install_node_peers().await?;
-
-    run_command(cargo(["fmt", "--check", "--all", "--manifest-path", "compare/Cargo.toml"]))
+pub(crate) async fn lint_sources() -> anyhow::Result<()> {
+    run_command(cargo(["fmt", "--check", "--manifest-path", "compare/Cargo.toml", "--all"]))
         .await?;
 
-    for check in [
-        "ruff format --no-cache --config=packaging/ruff.toml --check",
-        "ruff check --no-cache --config=packaging/ruff.toml",
-        &format!("mypy --strict --cache-dir={TARGET}/mypy --python-executable={PEERS_PYTHON}"),
-    ] {
-        let mut python = command(PYTHON, &["-m"]);
-        python.args(check.split(' ')).arg("compare/python");
-        // The package has a check of its own, with the drivers that it names.
-        python.args(check.starts_with("mypy").then_some("--follow-imports=silent"));
-        python.env("MYPYPATH", "clients/python/src");
-        run_command(python).await?;
+    for check in ["format --check", "check"] {
+        let mut ruff = command(PYTHON, &["-m", "ruff"]);
+        ruff.args(check.split(' ')).args(["--no-cache", "--config=packaging/ruff.toml"]);
+        ruff.arg("compare/python");
+        run_command(ruff).await?;
     }
 
-    let tool = |name| format!("{NODE_CLIENT}/node_modules/.bin/{name}");
     let biome = ["ci", "--error-on-warnings", "--config-path", NODE_CLIENT, "compare/node"];
-    run_command(command(tool("biome"), &biome)).await?;
-    run_command(command(tool("tsc"), &["--project", "compare/node"])).await?;
+    run_command(command(node_tool("biome"), &biome)).await
+}
+
+/// Installs the peers, and type-checks and lints the driver and the adapters against them.
+///
+/// # Errors
+///
+/// The error of the first check that fails.
+pub(crate) async fn lint_against_peers() -> anyhow::Result<()> {
+    install_python_peers().await?;
+    let mut mypy = command(PYTHON, &["-m", "mypy", "--strict", "compare/python"]);
+    mypy.arg(format!("--cache-dir={TARGET}/mypy")).args(["--python-executable", PEERS_PYTHON]);
+    // The package has a check of its own, with the drivers that it names.
+    mypy.arg("--follow-imports=silent").env("MYPYPATH", "clients/python/src");
+    run_command(mypy).await?;
+
+    install_node_peers().await?;
+    run_command(command(node_tool("tsc"), &["--project", "compare/node"])).await?;
 
     lint_go_adapter().await?;
     build_java_adapters("checks").await?;
 
     run_command(project("clippy", &["--all-targets", "--", "--deny", "warnings"])).await
+}
+
+fn node_tool(name: &str) -> String {
+    format!("{NODE_CLIENT}/node_modules/.bin/{name}")
 }
 
 /// Compiles the Java adapters against the checkout's libraries, with a profile of their POM.

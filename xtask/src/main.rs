@@ -20,12 +20,12 @@ mod services;
 mod setup;
 mod site;
 mod sql;
+mod summary;
 mod systems;
 mod test;
 mod tidy;
 mod workspace;
 
-use setup::Purpose;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -36,19 +36,23 @@ Usage: cargo xtask TASK
 
 Tasks:
   demo [OPTIONS]       build the program as the tests need it, and run `postrider demo`
-  test [-- ARGUMENTS]  the basic tests, which need only Rust and PostgreSQL; takes the arguments
-                       of `cargo test`
-  test --full          all tests: also browsers, brokers, other languages, old programs and
-                       torture. Installs their tools; `--anyway` continues if that fails, and
-                       `--without-basic` leaves out the basic tests
-  test --long          all tests, those that have two sizes at the larger one
+  test                 the basic tests: every guarantee and each feature's main path
+  test -- ARGUMENTS    any tests that need only Rust and PostgreSQL; takes the arguments of
+                       `cargo test`
+  test --full          the tests of CI: also brokers, other languages and old programs. Installs
+                       their tools; `--anyway` continues if that fails, and `--without-basic`
+                       leaves out the basic tests
+  test --long          all tests, those that have two sizes at the larger one. `--part=NAME`, which
+                       may be repeated, runs only engine, program, panel, clients, brokers,
+                       releases or torture
   setup                install the tools that tests and checks need
   tidy                 check links, and the project rules that no other tool covers
   site [--serve]       build the manual as a site in target/site/html, or serve it while you edit;
                        HOST:PORT may follow
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
-  check                all lints and checks; .ci/run adds the basic and the full tests
-  systems              the part of `check` that lints for Windows and macOS
+  check [--long]       the lints and checks; .ci/run adds the basic and the full tests. `--long`
+                       adds `systems`, rare feature sets, and the lints of the peers' adapters
+  systems              lint the whole program for Windows and macOS
   released             prepare the released programs and sources for the compatibility tests
   sql NAME             print a statement or a file of functions as the server gets it; see --help
   mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
@@ -62,7 +66,8 @@ Tasks:
 Examples:
   cargo xtask test
   cargo xtask test -- --test library retry -- --nocapture
-  cargo xtask test --full -- --test sinks kafka";
+  cargo xtask test --full -- --test sinks kafka
+  cargo xtask test --long --part=engine";
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
@@ -84,12 +89,12 @@ async fn main() -> ExitCode {
     let result = match (task, rest) {
         ("demo", rest) => demo::run(rest).await,
         ("test", rest) => test::run(rest).await,
-        ("setup", []) => setup::run(Purpose::Everything, false).await,
+        ("setup", []) => setup::everything().await,
         ("tidy", []) => tidy::run().await,
         ("site", rest) => site::run(rest).await,
         ("quick", []) => quick::run().await,
-        ("check", []) => check::run().await,
-        ("systems", []) => systems::lint().await,
+        ("check", rest) => Box::pin(check::run(rest)).await,
+        ("systems", []) => systems::lint(systems::Extent::Program).await,
         ("released", []) => released::prepare().await,
         ("sql", rest) => sql::run(rest),
         ("mutants", rest) => mutants::run(rest).await,
@@ -102,7 +107,7 @@ async fn main() -> ExitCode {
             println!("{HELP}");
             return ExitCode::SUCCESS;
         }
-        ("setup" | "tidy" | "quick" | "check" | "systems" | "released", [argument, ..]) => {
+        ("setup" | "tidy" | "quick" | "systems" | "released", [argument, ..]) => {
             Err(anyhow::anyhow!("`cargo xtask {task}` takes no arguments, but got {argument:?}"))
         }
         (other, _) => Err(anyhow::anyhow!("unknown task {other:?}\n\n{HELP}")),

@@ -18,6 +18,9 @@ use tokio::signal::unix::{SignalKind, signal};
 /// How long a command may take to exit after SIGTERM.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 
+/// How much of a command is printed. Some name hundreds of tests.
+const SHOWN_CHARACTERS_MAX: usize = 240;
+
 /// The shell's exit code for an interrupted process.
 const INTERRUPTED: u8 = 130;
 
@@ -102,17 +105,9 @@ pub(crate) fn announce(step: &str) {
 ///
 /// [`Failed`] when it does not succeed or is interrupted.
 pub(crate) async fn run(command: Command) -> anyhow::Result<()> {
-    run_as(&show(&command), command).await
-}
-
-/// Runs a command whose arguments are too long to print, and announces it as `shown`.
-///
-/// # Errors
-///
-/// [`Failed`] when it does not succeed or is interrupted.
-pub(crate) async fn run_as(shown: &str, command: Command) -> anyhow::Result<()> {
-    announce(shown);
-    succeeded(shown, run_quietly(command).await?)
+    let shown = show(&command);
+    announce(&shown);
+    succeeded(&shown, run_quietly(command).await?)
 }
 
 /// Announces and runs a command, passing each line of its standard output to `read`.
@@ -226,13 +221,18 @@ async fn kill_group(child: &mut Child) {
     let _ = child.wait().await;
 }
 
-/// Formats a command as it would be typed.
+/// Formats a command as it would be typed, without the end of a very long one.
 fn show(command: &Command) -> String {
     let command = command.as_std();
     let program = std::path::Path::new(command.get_program());
     let program = program.file_name().unwrap_or(program.as_os_str());
     let words = std::iter::once(program).chain(command.get_args());
-    words.map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
+    let typed = words.map(OsStr::to_string_lossy).collect::<Vec<_>>().join(" ");
+
+    match typed.char_indices().nth(SHOWN_CHARACTERS_MAX) {
+        Some((end, _)) => format!("{} …", &typed[..end]),
+        None => typed,
+    }
 }
 
 #[cfg(test)]

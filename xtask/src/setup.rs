@@ -81,7 +81,7 @@ pub(crate) enum Purpose<'a> {
     /// The lints and unit tests.
     Quick,
     /// The full tier and all checks.
-    Everything,
+    Ci,
     /// The lints for Windows and macOS.
     OtherSystems,
     /// Building the manual's site.
@@ -122,7 +122,7 @@ impl Purpose<'_> {
                 needs.iter().any(|name| FOR_COMPARISON.contains(&(name.as_str(), need.name)))
             }
             (_, Scope::Packaging | Scope::LongTier) | (Self::FullTier(_), Scope::Checks) => false,
-            (Self::Everything, _) | (Self::FullTier(_), Scope::FullTier) => true,
+            (Self::Ci, _) | (Self::FullTier(_), Scope::FullTier) => true,
             (Self::FullTier(named), Scope::Packages(packages)) => may_select(named, packages),
         }
     }
@@ -176,6 +176,16 @@ pub(crate) async fn postgresql() -> anyhow::Result<()> {
     }
 }
 
+/// Installs the tools of all tiers and checks.
+///
+/// # Errors
+///
+/// If an installation fails or requires root.
+pub(crate) async fn everything() -> anyhow::Result<()> {
+    run(Purpose::Ci, false).await?;
+    run(Purpose::LongTier, false).await
+}
+
 /// Installs the tools missing for `purpose`. With `anyway`, installs the other tools even if the
 /// system packages fail.
 ///
@@ -224,7 +234,7 @@ mod tests {
 
     #[test]
     fn only_packaging_requires_its_toolchain() {
-        assert!(needed(Purpose::Packaging, "Zig") && !needed(Purpose::Everything, "Zig"));
+        assert!(needed(Purpose::Packaging, "Zig") && !needed(Purpose::Ci, "Zig"));
         assert!(!needed(Purpose::Packaging, "PostgreSQL"));
         assert!(FOR_PACKAGING.iter().all(|name| needed(Purpose::Packaging, name)));
         assert!(FOR_INSTALL_TESTS.iter().all(|name| needed(Purpose::InstallTests, name)));
@@ -253,9 +263,10 @@ mod tests {
     }
 
     #[test]
-    fn only_the_long_tier_requires_debezium() {
+    fn only_the_long_tier_requires_debezium_and_chromium() {
         assert!(needed(Purpose::LongTier, "Debezium") && needed(Purpose::LongTier, "Maven"));
-        assert!(!needed(Purpose::Everything, "Debezium"));
+        assert!(!needed(Purpose::Ci, "Debezium"));
+        assert!(needed(Purpose::LongTier, "Chromium") && !needed(Purpose::Ci, "Chromium"));
     }
 
     #[test]
@@ -268,15 +279,15 @@ mod tests {
     fn tests_of_one_package_require_only_its_tools() {
         let core = ["postrider-core".to_owned()];
         assert!(needed(Purpose::FullTier(&core), "PostgreSQL"));
-        assert!(!needed(Purpose::FullTier(&core), "Chromium"));
-        assert!(needed(Purpose::FullTier(&["postrider-server".to_owned()]), "Chromium"));
-        assert!(needed(Purpose::FullTier(&["postrider-*".to_owned()]), "Chromium"));
+        assert!(!needed(Purpose::FullTier(&core), "Tinyproxy"));
+        assert!(needed(Purpose::FullTier(&["postrider-server".to_owned()]), "Tinyproxy"));
+        assert!(needed(Purpose::FullTier(&["postrider-*".to_owned()]), "Tinyproxy"));
     }
 
     #[test]
     fn tests_do_not_require_the_tools_of_other_checks() {
-        assert!(needed(Purpose::FullTier(&[]), "Chromium"));
+        assert!(needed(Purpose::FullTier(&[]), "Tinyproxy"));
         assert!(!needed(Purpose::FullTier(&[]), "cargo-deny"));
-        assert!(needed(Purpose::Everything, "cargo-deny"));
+        assert!(needed(Purpose::Ci, "cargo-deny"));
     }
 }

@@ -7,20 +7,39 @@ use crate::process::{self, command, output, run as run_command};
 use crate::setup::{self, OTHER_TARGETS, Purpose};
 use anyhow::Context as _;
 
-const SELECTION: [&str; 3] =
-    ["--package=postrider-server", "--package=postrider-testkit", "--features=pubsub,sns,sqs"];
+/// What is linted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Extent {
+    /// The crates that have most of the code for other systems, and few dependencies.
+    SystemCrates,
+    /// The program and the test kit, with all that they use.
+    Program,
+}
+
+impl Extent {
+    fn selection(self) -> &'static [&'static str] {
+        match self {
+            Self::SystemCrates => &["--package=postrider-system", "--package=postrider-embedded"],
+            Self::Program => &[
+                "--package=postrider-server",
+                "--package=postrider-testkit",
+                "--features=pubsub,sns,sqs",
+            ],
+        }
+    }
+}
 
 /// Runs Clippy for each system.
 ///
 /// # Errors
 ///
 /// If the standard libraries cannot be installed, or on a warning.
-pub(crate) async fn lint() -> anyhow::Result<()> {
+pub(crate) async fn lint(extent: Extent) -> anyhow::Result<()> {
     setup::run(Purpose::OtherSystems, false).await?;
     let toolchain = setup::cross_toolchain().context("no toolchain has the other targets")?;
 
     let mut clippy = command(toolchain.join("cargo"), &["clippy", "--locked"]);
-    clippy.args(SELECTION).arg("--target-dir=target/systems");
+    clippy.args(extent.selection()).arg("--target-dir=target/systems");
 
     // Cargo runs no build script for a native library that has settings.
     let ring = library_of_ring().await?;

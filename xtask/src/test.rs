@@ -3,21 +3,32 @@
 //! All tests run even after a failure. The last line printed says how many passed and failed.
 
 mod basic;
+mod basic_list;
 mod flags;
 mod full;
+mod long_marks;
+mod parts;
 mod report;
 mod selection;
 
 use crate::process::{Failed, announce};
+use crate::summary::Summary;
 use crate::{services, workspace};
 use anyhow::ensure;
 use flags::{Flags, Tier};
 use report::Report;
 use selection::Selection;
-use std::time::Instant;
 
-/// Holds the panics of the last run, which `.ci/run` repeats at the end of its long output.
-const PANICS: &str = "target/panics.txt";
+/// How many panics are repeated at the end of a run.
+const PANICS_MAX: usize = 5;
+
+/// What the basic tests print at their end.
+const MORE: &str = "\
+These were the basic tests. To run more:
+  cargo xtask test -- --tests   all quick tests that need only PostgreSQL
+  .ci/run                       also the lints, other languages and brokers; installs their tools
+  .ci/run --long                everything
+";
 
 /// Sets up what is missing, builds, starts the services, runs the selected tests, and always stops
 /// the services.
@@ -26,52 +37,60 @@ const PANICS: &str = "target/panics.txt";
 ///
 /// When something is missing, the build fails or a test fails; with the exit code of the command.
 pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
-    let begin = Instant::now();
     let (flags, arguments) = Flags::parse(arguments)?;
     let metadata = workspace::metadata().await?;
     let selection = Selection::of(arguments, workspace::test_targets(&metadata));
-
     let is_basic = flags.tier == Tier::Basic;
+    let summary = Summary::default();
 
     if is_basic {
-        basic::prepare(&selection).await?;
+        summary.time("building", basic::prepare(&selection)).await?;
     } else {
-        full::prepare(&selection, flags).await?;
+        summary.time("installing and building", full::prepare(&selection, &flags)).await?;
     }
 
     announce("services for the tests");
-    let services = services::start(!is_basic && selection.needs_brokers()).await?;
+    let needs_brokers = !is_basic && selection.needs_brokers() && parts::need_brokers(&flags.parts);
+    let services = summary.time("starting services", services::start(needs_brokers)).await?;
 
     let mut report = Report::default();
     let tested = if is_basic {
-        basic::test(&selection, &services, &mut report).await
+        summary.time("tests", basic::test(&selection, &services, &mut report)).await
     } else {
-        let libraries = workspace::libraries(&metadata);
-        full::test(&selection, flags, &libraries, &services, &mut report).await
+        let tests = full::test(&selection, &flags, &services, &mut report);
+        let mut tested = summary.time("tests", tests).await;
+
+        if parts::have_doc_tests(&flags.parts) && !tested.as_ref().is_err_and(Failed::is_interrupt)
+        {
+            let libraries = workspace::libraries(&metadata);
+            let tests = full::test_docs(&selection, &libraries, &services, &mut report);
+            tested = tested.and(summary.time("doc tests", tests).await);
+        }
+        tested
     };
 
     let stopped = services.stop().await;
 
-    // The output has the panics too, so the run does not depend on this file.
-    let panics = String::from_iter(report.panics.iter().flat_map(|panic| [panic, "\n"]));
-    let _ = std::fs::write(PANICS, panics);
-
     let failures: Vec<_> = [tested, stopped].into_iter().filter_map(Result::err).collect();
-    ensure!(
-        !failures.is_empty() || report.ran() > 0,
-        "no test matches the filter{}",
-        if is_basic { "; `cargo xtask test --full` has more" } else { "" }
-    );
+    let more = match flags.tier {
+        Tier::Basic => "; `cargo xtask test --full` has more",
+        Tier::Full => "; `cargo xtask test --long` has more",
+        Tier::Long => "",
+    };
+    ensure!(!failures.is_empty() || report.ran() > 0, "no test matches the filter{more}");
 
-    eprintln!("\nafter {:.0} s:", begin.elapsed().as_secs_f64());
-    for name in &report.flaky {
-        eprintln!("flaky, passed on a retry: {name}");
+    for panic in report.panics.iter().take(PANICS_MAX) {
+        summary.add(panic.clone());
     }
     for failure in &failures {
-        eprintln!("{failure:#}");
+        summary.add(format!("{failure:#}"));
     }
-    if is_basic {
-        eprintln!("`cargo xtask test --full` also runs the skipped tests, and those of brokers.");
+    summary.publish();
+
+    if is_basic && selection.is_default() {
+        eprintln!("\n{MORE}");
+    } else if is_basic && report.skipped > 0 {
+        eprintln!("The skipped tests need --full or --long after `test`.");
     }
 
     println!("{report}");

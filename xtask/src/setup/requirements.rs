@@ -255,7 +255,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "Chromium",
         purpose: "tests of the panel",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed: || {
             let names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
             names.into_iter().any(program)
@@ -265,7 +265,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "ChromeDriver",
         purpose: "drives Chromium",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         // Without snap support, Ubuntu installs a stub that only prints an error.
         is_installed: || runs("chromedriver", &["--version"]),
         source: System { apt: "chromium-driver", brew: "chromedriver" },
@@ -273,14 +273,14 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "axe-core",
         purpose: "checks the panel's accessibility",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed: || Path::new(TOOLS).join("node_modules/axe-core/axe.min.js").is_file(),
         source: Npm("axe-core@4.14.1"),
     },
     Requirement {
         name: "schemathesis",
         purpose: "fuzzes the HTTP API from its OpenAPI document",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed: || program("schemathesis"),
         // Pinned: another version sends different requests and could fail an unrelated change.
         source: PyPi { package: "schemathesis==4.32.5", programs: &[] },
@@ -295,7 +295,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "kubernetes-validate",
         purpose: "validates `deploy/kubernetes` against the Kubernetes schemas",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed: || Path::new(TOOLS).join("bin/kubernetes-validate").is_file(),
         source: PyPi { package: "kubernetes-validate==1.37.0", programs: &[] },
     },
@@ -337,21 +337,21 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "pg-boss",
         purpose: "tests its migration guide",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed: || has_npm("pg-boss"),
         source: Npm("pg-boss@12.40.0"),
     },
     Requirement {
         name: "graphile-worker",
         purpose: "tests its migration guide",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed: || has_npm("graphile-worker"),
         source: Npm("graphile-worker@0.18.0"),
     },
     Requirement {
         name: "procrastinate",
         purpose: "tests its migration guide",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed: || Path::new(TOOLS).join("bin/procrastinate").is_file(),
         source: PyPi { package: "procrastinate==3.10.0", programs: &[] },
     },
@@ -511,7 +511,7 @@ const fn for_snippets(apt: &'static str, is_installed: fn() -> bool) -> Requirem
     Requirement {
         name: apt,
         purpose: "runs a snippet of `docs/application/languages.md`",
-        scope: Packages(&[SERVER]),
+        scope: LongTier,
         is_installed,
         source: System { apt, brew: "" },
     }

@@ -1,12 +1,14 @@
-//! The basic tier: `cargo test` without the tests marked `#[ignore]`.
+//! The basic tier: the listed tests, or those that the arguments select and that are not marked
+//! `#[ignore]`. It uses `cargo test`, so it needs no tool.
 
+use super::basic_list::{self, BasicList};
 use super::report::Report;
 use super::selection::Selection;
 use crate::build::Build;
-use crate::process::{announce, run as run_command};
+use crate::process::{announce, output, run as run_command};
 use crate::services::Services;
 use crate::setup::{self, Purpose};
-use anyhow::bail;
+use anyhow::{bail, ensure};
 use tokio::process::Command;
 
 /// How many tests run at once. Most wait rather than compute, and more would need more connections
@@ -40,7 +42,17 @@ pub(super) async fn test(
     let mut tests = cargo_test(selection, &[]);
     tests.envs(services.environment());
     tests.env("RUST_TEST_THREADS", std::env::var("RUST_TEST_THREADS").unwrap_or(THREADS.into()));
-    report.run(tests).await
+    if !selection.is_default() {
+        return report.run(tests).await;
+    }
+
+    let list = BasicList::read()?;
+    list.check_against(&output(cargo_test(selection, &[]).arg("--list")).await?)?;
+
+    tests.arg("--exact").args(list.names());
+    report.run(tests).await?;
+    ensure!(report.skipped == 0, "{} names a test that is marked `#[ignore]`", basic_list::FILE);
+    Ok(())
 }
 
 fn cargo_test(selection: &Selection, options: &[&str]) -> Command {

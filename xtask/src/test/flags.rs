@@ -1,27 +1,31 @@
 //! The flags of `cargo xtask test` itself, which precede the arguments for cargo.
 
+use super::parts::Part;
 use anyhow::ensure;
 
 const FULL: &str = "--full";
 const LONG: &str = "--long";
+const PART: &str = "--part";
 const WITHOUT_BASIC: &str = "--without-basic";
 pub(super) const ANYWAY: &str = "--anyway";
 
 /// Which tests run. Each tier includes the one before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tier {
-    /// The tests that need only Rust and PostgreSQL, and little time.
+    /// Tests that need only Rust and PostgreSQL: by default, the listed ones.
     Basic,
-    /// All tests but the longest torture runs.
+    /// All tests but those that are marked for the long tier.
     Full,
     /// All tests. Those that have two sizes run at the larger one.
     Long,
 }
 
 /// The parsed flags.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Flags {
     pub(super) tier: Tier,
+    /// The parts to run; empty means all.
+    pub(super) parts: Vec<Part>,
     /// Leaves out the tests of the basic tier, for a caller that runs them separately.
     pub(super) is_without_basic: bool,
     /// Continues when a tool cannot be installed. Tests that need the tool fail.
@@ -31,8 +35,10 @@ pub(super) struct Flags {
 impl Flags {
     /// Returns the flags at the start of `arguments`, and the remaining arguments.
     pub(super) fn parse(arguments: &[String]) -> anyhow::Result<(Self, &[String])> {
-        let is_flag =
-            |argument: &&String| [FULL, LONG, WITHOUT_BASIC, ANYWAY].contains(&argument.as_str());
+        let is_flag = |argument: &&String| {
+            let name = argument.split('=').next();
+            name == Some(PART) || [FULL, LONG, WITHOUT_BASIC, ANYWAY].contains(&argument.as_str())
+        };
         let (given, rest) = arguments.split_at(arguments.iter().take_while(is_flag).count());
         if let Some(late) = rest.iter().find(is_flag) {
             anyhow::bail!("put {late} right after `test`");
@@ -46,11 +52,21 @@ impl Flags {
         } else {
             Tier::Basic
         };
-        let flags = Self { tier, is_without_basic: has(WITHOUT_BASIC), is_anyway: has(ANYWAY) };
-        ensure!(
-            tier != Tier::Basic || !flags.is_without_basic,
-            "{WITHOUT_BASIC} leaves no test to run; add {FULL} or {LONG}"
-        );
+
+        let names = given.iter().filter_map(|argument| argument.strip_prefix(PART));
+        let parts = names.map(|name| Part::named(name.trim_start_matches('=')));
+        let flags = Self {
+            tier,
+            parts: parts.collect::<anyhow::Result<_>>()?,
+            is_without_basic: has(WITHOUT_BASIC),
+            is_anyway: has(ANYWAY),
+        };
+
+        if tier == Tier::Basic {
+            let advice = format!("add {FULL} or {LONG}");
+            ensure!(!flags.is_without_basic, "{WITHOUT_BASIC} leaves no test to run; {advice}");
+            ensure!(flags.parts.is_empty(), "the basic tests have no parts; {advice}");
+        }
         Ok((flags, rest))
     }
 }
@@ -72,9 +88,17 @@ mod tests {
     }
 
     #[test]
+    fn several_parts_can_be_named() {
+        let arguments = ["--long", "--part=panel", "--part=engine"].map(str::to_owned);
+        assert_eq!(Flags::parse(&arguments).unwrap().0.parts, [Part::Panel, Part::Engine]);
+    }
+
+    #[test]
     fn flags_that_would_have_no_effect_are_refused() {
         let refusal = |arguments| parsed(arguments).unwrap_err().to_string();
         assert_eq!(refusal("-- retry --long"), "put --long right after `test`");
         assert!(refusal("--without-basic").ends_with("add --full or --long"));
+        assert!(refusal("--part=engine").ends_with("add --full or --long"));
+        assert!(refusal("--long --part engine").contains("--part=engine"));
     }
 }

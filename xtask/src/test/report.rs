@@ -17,9 +17,7 @@ pub(super) struct Report {
     pub(super) passed: usize,
     pub(super) failed: usize,
     pub(super) skipped: usize,
-    /// Tests that failed and then passed on a retry.
-    pub(super) flaky: Vec<String>,
-    /// The first lines of each panic in a failed or flaky test.
+    /// The first lines of each panic in a failed test.
     pub(super) panics: BTreeSet<String>,
 }
 
@@ -50,13 +48,8 @@ impl Report {
 
             if case.contains("<failure") || case.contains("<error") {
                 self.failed += 1;
-                continue;
-            }
-
-            self.passed += 1;
-            if case.contains("<flakyFailure") || case.contains("<flakyError") {
-                let part = |name| attribute(case, name).unwrap_or_default();
-                self.flaky.push(format!("{} {}", part("classname"), part("name")));
+            } else {
+                self.passed += 1;
             }
         }
     }
@@ -105,12 +98,6 @@ impl Display for Report {
     }
 }
 
-/// Returns an attribute of the first element in `xml`, which starts after the tag name.
-fn attribute<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
-    let (_, rest) = xml.split_once(&format!("{name}=\""))?;
-    rest.split('"').next()
-}
-
 /// Replaces the entities in a text of XML.
 fn unescape(xml: &str) -> String {
     let entities =
@@ -123,24 +110,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_test_that_passes_on_a_retry_is_flaky_not_failed() {
+    fn results_are_counted() {
         let junit = r#"<testsuites><testsuite name="postrider::it">
             <testcase name="a" classname="postrider::it" time="0.1"/>
-            <testcase name="b" classname="postrider::it"><flakyFailure/></testcase>
             <testcase name="c" classname="postrider::it"><failure type="x"/></testcase>
             </testsuite></testsuites>"#;
 
         let mut report = Report::default();
         report.add_junit(junit);
-        let flaky = vec!["postrider::it b".to_owned()];
-        assert_eq!(report, Report { passed: 2, failed: 1, flaky, ..Report::default() });
+        assert_eq!(report, Report { passed: 1, failed: 1, ..Report::default() });
     }
 
     #[test]
-    fn the_panic_of_a_flaky_test_is_kept_without_its_backtrace() {
-        let junit = "<testcase name=\"b\"><flakyFailure><system-err>a log line\n\
+    fn a_panic_is_kept_without_its_backtrace() {
+        let junit = "<testcase name=\"b\"><failure/><system-err>a log line\n\
             thread &apos;b&apos; panicked at b.rs:1:1:\n2 &lt; 1\nstack backtrace:\n0: main\
-            </system-err></flakyFailure></testcase>";
+            </system-err></testcase>";
 
         let mut report = Report::default();
         report.add_junit(junit);

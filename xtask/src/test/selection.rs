@@ -3,6 +3,7 @@
 //! cargo-nextest accepts the same arguments but does not run doc tests. They run separately, unless
 //! the arguments select other targets.
 
+use super::basic_list;
 use crate::build::{Build, RELEASED};
 use crate::setup::{is_glob, may_select};
 use crate::workspace::TestTarget;
@@ -27,7 +28,7 @@ const WITH_BROKERS: [&str; 2] = ["postrider-server", "postrider-sinks"];
 const WITH_KAFKA: [&str; 3] = ["postrider-cli", "postrider-server", "postrider-sinks"];
 
 /// The test programs that the basic tier leaves out: they need brokers, or old programs.
-pub(super) const OUTSIDE_BASIC: [&str; 2] = ["releases", "sinks"];
+const OUTSIDE_BASIC: [&str; 2] = ["releases", "sinks"];
 
 /// The parsed arguments.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -96,6 +97,11 @@ impl Selection {
         selection
     }
 
+    /// Returns whether the arguments leave the choice of tests to the tier.
+    pub(super) fn is_default(&self) -> bool {
+        self.for_cargo.is_empty() && self.for_programs.is_empty()
+    }
+
     /// Returns whether only doc tests are selected.
     pub(super) fn is_doc_only(&self) -> bool {
         self.for_cargo.iter().any(|argument| argument == "--doc")
@@ -148,6 +154,9 @@ impl Selection {
 
     /// Returns the options that select the targets of the basic tier.
     fn basic_targets(&self, build: Build) -> Vec<&str> {
+        if self.is_default() {
+            return basic_list::PROGRAMS.into_iter().flat_map(|name| ["--test", name]).collect();
+        }
         if build == Build::Basic || !self.packages.is_empty() {
             // Cargo skips the sinks' tests, whose features are off.
             return vec!["--tests"];
@@ -234,10 +243,16 @@ mod tests {
     }
 
     #[test]
+    fn the_listed_tests_need_only_two_test_programs() {
+        let arguments = selected(&[]).for_basic(Build::Basic).join(" ");
+        assert!(arguments.ends_with("postrider-released --test library --test program --"));
+    }
+
+    #[test]
     fn the_full_build_gives_the_basic_tier_no_further_test_programs() {
-        let selection = selected(&[]);
+        let selection = selected(&["x"]);
         let arguments = selection.for_basic(Build::Full).join(" ");
-        assert!(arguments.ends_with("--all-features --lib --test library --bin xtask --"));
+        assert!(arguments.ends_with("--all-features --lib --test library --bin xtask x --"));
         assert_eq!(selected(&["--test=sinks"]).named_outside_basic().unwrap(), "sinks");
     }
 

@@ -4,7 +4,8 @@
 use super::lexer::Source;
 use super::{File, Problem};
 
-const IGNORED: &str = "a test is ignored: fix it, or give the reason \"full tier: WHY\"";
+const IGNORED: &str =
+    "a test is ignored: fix it, or give the reason \"full tier: WHY\" or \"long tier: WHY\"";
 
 const TUPLE: &str = "a tuple is built only to be taken apart: assign each value on its own line";
 
@@ -34,7 +35,8 @@ pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
         if line.contains(concat!("dbg", "!")) {
             problems.push(file.problem(number, "a debugging print was left in"));
         }
-        if line.contains(concat!("#[ign", "ore")) && !written.contains("\"full tier: ") {
+        let names_a_tier = written.contains("\"full tier: ") || written.contains("\"long tier: ");
+        if line.contains(concat!("#[ign", "ore")) && !names_a_tier {
             problems.push(file.problem(number, IGNORED));
         }
         if assigns_a_tuple(line) && !file.is_released() {
@@ -172,13 +174,15 @@ mod tests {
     }
 
     #[test]
-    fn an_ignored_test_fails_unless_it_is_in_the_full_tier() {
+    fn an_ignored_test_fails_unless_it_names_its_tier() {
         for attribute in ["ignore]", "ignore = \"slow\"]"] {
             let bad = format!("//! Docs.\n#[{attribute}\nfn f() {{}}\n");
             assert_eq!(problems("a.rs", &bad), [format!("2: {IGNORED}")]);
         }
-        let full = format!("//! Docs.\n#[{}]\nfn f() {{}}\n", "ignore = \"full tier: slow\"");
-        assert!(problems("a.rs", &full).is_empty());
+        for tier in ["full", "long"] {
+            let good = format!("//! Docs.\n#[{} = \"{tier} tier: slow\"]\nfn f() {{}}\n", "ignore");
+            assert!(problems("a.rs", &good).is_empty());
+        }
     }
 
     #[test]

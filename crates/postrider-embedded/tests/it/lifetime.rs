@@ -93,7 +93,7 @@ async fn a_port_that_is_taken_is_named() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn many_servers_run_side_by_side() {
     let (one, two, three) = tokio::join!(fast_server(), fast_server(), fast_server());
     for server in [&one, &two, &three] {

@@ -15,7 +15,7 @@ fn bench(database: &TestDatabase) -> Child {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_benchmark_leaves_a_schema_that_it_did_not_create_alone() {
     for name in ["ceiling", "postrider_bench"] {
         let database = TestDatabase::create().await;
@@ -31,7 +31,7 @@ async fn a_benchmark_leaves_a_schema_that_it_did_not_create_alone() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_benchmark_replaces_leftovers_excludes_another_and_cleans_up_when_interrupted() {
     let database = TestDatabase::create().await;
     let client = database.client().await;

@@ -51,7 +51,7 @@ async fn a_conflicting_schema_is_reported_and_left_untouched() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_second_demo_in_the_same_database_is_refused_and_an_interrupt_cleans_up() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
@@ -69,7 +69,7 @@ async fn a_second_demo_in_the_same_database_is_refused_and_an_interrupt_cleans_u
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn workers_exit_when_the_demo_is_killed_and_the_next_demo_replaces_its_schemas() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
@@ -86,7 +86,7 @@ async fn workers_exit_when_the_demo_is_killed_and_the_next_demo_replaces_its_sch
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn an_externally_killed_worker_is_reported_and_replaced() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
@@ -135,7 +135,7 @@ async fn an_unreachable_database_and_an_invalid_url_have_distinct_exit_codes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_demo_finishes_and_cleans_up_when_its_output_is_closed() {
     let database = TestDatabase::create().await;
     let client = database.client().await;

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::support::{all_gone, count, ended, schemas};
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs a broker"]
+#[ignore = "long tier: takes long"]
 async fn chaos_interrupts_jobs_and_nothing_is_lost_invented_or_duplicated() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
@@ -54,7 +54,7 @@ async fn chaos_interrupts_jobs_and_nothing_is_lost_invented_or_duplicated() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn without_json_the_verdict_is_plain_text() {
     let database = TestDatabase::create().await;
     let ended = ended(&database, "--events 1 --producers 1").await;
@@ -65,7 +65,7 @@ async fn without_json_the_verdict_is_plain_text() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_timeout_reports_the_unfinished_work_and_cleans_up() {
     let database = TestDatabase::create().await;
     let client = database.client().await;

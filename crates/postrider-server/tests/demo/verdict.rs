@@ -184,7 +184,7 @@ async fn failing_fields(database: &TestDatabase, code: i32) -> Vec<&'static str>
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs a broker"]
+#[ignore = "long tier: takes long"]
 async fn the_verdict_finds_every_kind_of_damage() {
     let database = TestDatabase::create().await;
     let none_kept = ended(&database, "--verdict-only").await;

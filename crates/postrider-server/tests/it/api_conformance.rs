@@ -39,7 +39,7 @@ async fn document(served: &Served) -> Value {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Python"]
+#[ignore = "long tier: needs schemathesis"]
 async fn every_response_matches_the_openapi_document() {
     let served = Served::start().await;
     let token = served.token("schemathesis", "admin").await;

@@ -53,7 +53,7 @@ async fn showing_a_subscription_reports_its_concerns() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_error() {
     let served = troubled(&[]).await;
     let browser = Browser::start(&served.url).await;
@@ -100,7 +100,7 @@ async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_test() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;

@@ -73,7 +73,7 @@ async fn portal_link(served: &Served) -> String {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn every_link_stays_under_the_path_whether_or_not_the_proxy_strips_it() {
     let flags = ["--base-path", "/ops/bus", "--portal-address", "https://shop.example/hooks"];
     let served = Served::serve(Program::migrated().await, &flags).await;

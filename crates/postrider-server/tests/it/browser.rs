@@ -1,5 +1,5 @@
 //! Headless Chromium, driven through chromedriver with the few WebDriver commands that the tests
-//! need. `cargo xtask test --full` installs both programs.
+//! need. `cargo xtask test --long` installs both programs.
 
 use std::path::PathBuf;
 use std::process::Stdio;

@@ -36,7 +36,7 @@ async fn the_installation_refuses_a_database_without_citus() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs Citus"]
+#[ignore = "long tier: needs Citus"]
 async fn the_page_on_citus_works_as_written() {
     let Some(mut cluster) = Cluster::start(2).await else { return };
     let [tables, write, find] = blocks("sql");
@@ -81,7 +81,7 @@ async fn the_page_on_citus_works_as_written() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs Citus"]
+#[ignore = "long tier: needs Citus"]
 async fn the_layout_that_loses_events_is_refused_until_calls_are_routed() {
     let Some(mut cluster) = Cluster::start(0).await else { return };
     // Older programs let Citus copy their functions.
@@ -140,7 +140,7 @@ async fn load(cluster: &Cluster) -> Load {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs Citus"]
+#[ignore = "long tier: needs Citus"]
 async fn the_guarantees_hold_through_crashes_of_the_coordinator_and_a_node() {
     let Some(mut cluster) = Cluster::start(2).await else { return };
     let load = load(&cluster).await;
@@ -169,7 +169,7 @@ async fn the_guarantees_hold_through_crashes_of_the_coordinator_and_a_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs Citus"]
+#[ignore = "long tier: needs Citus"]
 async fn the_guarantees_hold_through_moves_of_a_shard_under_load() {
     let Some(cluster) = Cluster::start(2).await else { return };
     let load = load(&cluster).await;

@@ -30,7 +30,7 @@ async fn eight_at_once(program: &Program, pooler: &Pooler) -> Vec<String> {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs PgBouncer"]
+#[ignore = "long tier: takes long"]
 async fn eight_processes_that_migrate_at_once_half_of_them_through_a_pooler_all_succeed() {
     for _ in 0..ROUNDS {
         let program = Program::empty().await;

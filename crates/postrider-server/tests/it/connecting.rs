@@ -101,7 +101,7 @@ impl Fixture {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn variables_password_files_and_services_work_as_in_psql() {
     let fixture = Fixture::start().await;
     let line = r"localhost:*:postgres:app:Geheim @\:/\\%41";

@@ -274,7 +274,7 @@ fn with_user(url: &str, user: &str) -> String {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_table_that_is_not_vacuumed_is_found_with_its_dead_rows() {
     let program = Program::migrated().await;
     // Autovacuum passes by a table that is locked like this.
@@ -346,7 +346,7 @@ async fn a_vacuum_blocker_is_named_with_the_way_to_end_it() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_faults_of_a_whole_server_are_found() {
     let server = TestServer::own().await;
     let (client, connection) =

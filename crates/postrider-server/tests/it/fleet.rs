@@ -140,7 +140,7 @@ impl World {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: waits for real leases"]
+#[ignore = "long tier: waits for real leases"]
 async fn torture_loses_repeats_and_reorders_nothing() {
     let servers = [TestServer::own().await, TestServer::own().await];
     let main = shop(&servers[0]).await;

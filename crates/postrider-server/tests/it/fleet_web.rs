@@ -169,7 +169,7 @@ async fn overview_metrics_and_search_name_the_database_that_fails() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn the_pages_of_a_fleet_have_no_barriers_and_an_action_stays_in_its_database() {
     let stage = Stage::new(&[]).await;
     stage.post("/db/acme/v1/jobs", json!({ "kind": "mail" })).await;

@@ -37,7 +37,7 @@ async fn keys_are_paused_listed_released_and_limited() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn held_keys_go_on_by_hand_with_the_delivery_that_failed_or_without_it() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;

@@ -44,7 +44,7 @@ async fn catalog(client: &Client, schema: &str) -> BTreeSet<String> {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn printed_sql_gives_the_same_catalog_as_running_it() {
     let printed = Program::empty().await;
     let applied = Program::empty().await;

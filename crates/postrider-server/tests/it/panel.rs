@@ -189,7 +189,7 @@ const ALL: &[(&str, &str, &str, &str, &str)] = &[
 ];
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn every_button_does_what_it_says() {
     let served = Served::start().await;
     served.program.client.batch_execute(FILL).await.unwrap();
@@ -223,7 +223,7 @@ async fn every_button_does_what_it_says() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn people_sign_in_with_a_token_and_out_again() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;
@@ -245,7 +245,7 @@ async fn people_sign_in_with_a_token_and_out_again() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn a_page_follows_what_happens_and_can_be_used_with_the_keyboard_alone() {
     let served = Served::start().await;
     served.program.client.batch_execute(FILL).await.unwrap();
@@ -303,19 +303,19 @@ fn is_about_events_or_jobs(path: &&str) -> bool {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn pages_of_events_and_jobs_are_accessible_and_fit_every_screen() {
     check_pages(PAGES.into_iter().filter(is_about_events_or_jobs)).await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn all_other_pages_are_accessible_and_fit_every_screen() {
     check_pages(PAGES.into_iter().filter(|path| !is_about_events_or_jobs(path))).await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn empty_pages_are_accessible_and_payloads_are_escaped() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;

@@ -54,7 +54,7 @@ async fn the_newer_jobs_of_others_do_not_hide_the_errors_of_a_subscription() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn the_span_can_be_switched_a_point_shows_its_values_and_an_error_leads_to_its_jobs() {
     let served = served().await;
     let browser = Browser::start(&served.url).await;

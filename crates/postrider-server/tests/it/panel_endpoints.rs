@@ -7,7 +7,7 @@ use crate::endpoints::{declare, deliveries, receiver};
 use crate::http::{Served, read_json};
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn an_endpoint_is_made_changed_tested_disabled_and_deleted_by_hand() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;
@@ -61,7 +61,7 @@ async fn an_endpoint_is_made_changed_tested_disabled_and_deleted_by_hand() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn a_failed_delivery_is_found_from_its_event_and_sent_again_by_hand() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;

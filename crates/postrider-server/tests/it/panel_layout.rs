@@ -56,7 +56,7 @@ fn kind_of(path: &str) -> String {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn long_texts_fit_every_page_at_every_width() {
     let long = "unbreakable".repeat(9);
     let served = Served::serve(Program::migrated().await, &["--portal-name", &long]).await;

@@ -31,7 +31,7 @@ async fn listed_arguments_are_shortened_redacted_and_erased() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn fifty_rows_are_short_on_a_phone_and_a_refresh_keeps_what_was_unfolded() {
     let served = Served::start().await;
     served.program.ok(&["jobs", "declare", "mail"]).await;

@@ -80,7 +80,7 @@ async fn everything_is_arriving_only_while_nothing_is_paused_or_failing() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn twenty_problems_and_the_map_fit_the_first_screen() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;

@@ -67,7 +67,7 @@ async fn one_text_finds_ids_subjects_keys_and_names_and_says_what_was_left_out()
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn the_slash_key_starts_a_search() {
     let served = shop().await;
     let browser = Browser::start(&served.url).await;

@@ -116,7 +116,7 @@ async fn the_forms_of_a_queue_need_their_role_their_proof_and_a_valid_limit() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn a_queue_is_limited_and_paused_in_the_browser_and_leads_to_its_workers() {
     let served = with_a_pull_worker().await;
     let browser = Browser::start(&served.url).await;

@@ -132,7 +132,7 @@ async fn the_operators_encrypted_headers_cannot_be_sent_elsewhere_via_portal_or_
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_tenant_can_create_fifty_endpoints_in_addition_to_the_operators() {
     let served = Served::start().await;
     let new = json!({ "url": "https://example.com/", "types": ["**"], "tenant": "acme" });
@@ -213,7 +213,7 @@ async fn the_portal_has_the_operators_name_and_colour_and_only_its_site_may_fram
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn a_tenant_makes_an_endpoint_and_repeats_a_delivery_by_hand() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;

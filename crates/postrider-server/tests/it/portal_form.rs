@@ -58,7 +58,7 @@ async fn ticks_and_patterns_are_saved_together_or_refused_with_the_input_kept() 
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn a_tenant_finds_and_ticks_types_and_an_edit_keeps_every_pattern() {
     let (served, base) = catalogue().await;
     let (_receiver, url) = receiver(&served, &[]).await;

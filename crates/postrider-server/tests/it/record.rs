@@ -95,7 +95,7 @@ async fn ndjson_is_recorded_in_order_in_batches() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_bad_line_is_named_and_nothing_of_its_batch_is_recorded() {
     let bad_lines = [
         ("{", "invalid JSON"),

@@ -144,7 +144,7 @@ fn is_denied(ended: &Ended) -> bool {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn each_database_role_can_run_its_commands_and_no_others() {
     let program = seeded().await;
     let mut commands = commands().await;
@@ -191,7 +191,7 @@ async fn each_database_role_can_run_its_commands_and_no_others() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_operator_role_serves_every_route_and_no_lesser_role_serves_any() {
     let program = seeded().await;
     for kind in ["consumer", "producer", "engine"] {

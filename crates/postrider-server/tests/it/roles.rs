@@ -26,7 +26,7 @@ fn forms() -> Vec<String> {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn no_panel_form_accepts_a_viewer_producer_or_consumer() {
     let served = Served::start().await;
     let proof = served.form_proof().await;
@@ -135,7 +135,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn the_panel_and_the_api_let_each_role_do_the_same() {
     let known: BTreeSet<String> = pairs()
         .into_iter()

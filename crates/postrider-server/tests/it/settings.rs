@@ -203,7 +203,7 @@ async fn endpoint(served: &Served, id: i64) -> Value {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn every_setting_round_trips_through_every_surface() {
     let served = Served::start().await;
     run(&served, &["types", "declare", "order.placed", "--external"]).await;
@@ -224,7 +224,7 @@ async fn every_setting_round_trips_through_every_surface() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn every_endpoint_setting_can_be_reset_and_set_again() {
     let served = Served::start().await;
     ENDPOINTS.create_by_api(&served, "").await;

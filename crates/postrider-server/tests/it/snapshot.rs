@@ -15,7 +15,7 @@ async fn program() -> Program {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_events_of_a_snapshot_under_writes_and_kills_add_up_to_the_table() {
     let program = program().await;
     program.ok(&["watch", "public.item", "a", "item:{id}", "--include", "new"]).await;

@@ -126,7 +126,7 @@ async fn the_attempt_of_an_enqueued_job_is_a_child_of_its_caller() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_webhook_that_fails_once_is_one_trace_up_to_its_receiver() {
     let (collector, spans) = collector().await;
     let program = Program::migrated().await;

@@ -70,7 +70,7 @@ async fn sql(program: &Program, statements: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn keys_stay_in_order_through_a_cancelled_move_a_move_with_a_backlog_and_a_move_back() {
     let pair = Pair::new().await;
     let urls = [pair.main.db.url(), pair.new.db.url()];

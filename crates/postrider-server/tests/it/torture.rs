@@ -89,7 +89,7 @@ pub(crate) fn assert_that_rules_were_checked(report: &Value) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: runs torture"]
+#[ignore = "long tier: runs torture"]
 async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
     let plans = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/torture");
     for plan in plans.read_dir().unwrap() {
@@ -127,7 +127,7 @@ pub(crate) async fn with_workers(mut command: Command, files: &[&str]) -> Comman
 }
 
 #[tokio::test]
-#[ignore = "full tier: runs torture, and needs other languages"]
+#[ignore = "long tier: runs torture, and needs other languages"]
 async fn python_and_node_workers_survive_a_kill() {
     let scratch = Scratch::new();
     let mut command = scratch.torture("--seed=1 --minutes=0.2 --rate=5 --faults=kill");
@@ -141,7 +141,7 @@ async fn python_and_node_workers_survive_a_kill() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: runs torture"]
+#[ignore = "long tier: runs torture"]
 async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
     let scratch = Scratch::new();
     scratch.break_program(r#"[ "$2" = create ] && set -- "$@" --filter '$.type == "none"'"#);
@@ -154,7 +154,7 @@ async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: runs torture"]
+#[ignore = "long tier: runs torture"]
 async fn ctrl_c_during_a_freeze_leaves_no_process_or_file() {
     let scratch = Scratch::new();
     let mut command =

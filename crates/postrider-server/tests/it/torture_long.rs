@@ -4,7 +4,7 @@
 use crate::torture::{Scratch, assert_that_rules_were_checked, report_of, with_workers};
 
 #[tokio::test]
-#[ignore = "full tier: runs torture, and needs other languages"]
+#[ignore = "long tier: runs torture, and needs other languages"]
 async fn each_language_runs_programs_beside_guilty_jobs() {
     for files in [&[][..], &["worker.py"], &["worker.mjs"]] {
         let scratch = Scratch::new();
@@ -19,7 +19,7 @@ async fn each_language_runs_programs_beside_guilty_jobs() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: runs torture"]
+#[ignore = "long tier: runs torture"]
 async fn the_loads_that_run_only_if_named_survive_faults() {
     let runs = ["moves,fleet,least-privileges", "sources,logins,snapshots"];
     for loads in runs {
@@ -54,7 +54,7 @@ const BREAKAGES: [(&str, &str, &[&str]); 3] = [
 ];
 
 #[tokio::test]
-#[ignore = "full tier: runs torture"]
+#[ignore = "long tier: runs torture"]
 async fn the_loads_that_run_only_if_named_notice_a_broken_program() {
     for (loads, lines, rules) in BREAKAGES {
         let scratch = Scratch::new();

@@ -30,7 +30,7 @@ async fn two_orders(arguments: &[&str]) -> (Served, String, String) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn the_event_page_shows_what_became_of_an_event_and_why() {
     let (served, url, delivery) = two_orders(&[]).await;
     let browser = Browser::start(&served.url).await;

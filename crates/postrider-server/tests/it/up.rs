@@ -62,7 +62,7 @@ async fn stop(mut up: Running) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn data_key_and_addresses_survive_restarts_and_a_temporarily_taken_port() {
     let project = Project::new();
     let (up, first) = project.up("--listen 127.0.0.1:0").await;
@@ -96,7 +96,7 @@ async fn data_key_and_addresses_survive_restarts_and_a_temporarily_taken_port() 
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn its_settings_apply_only_to_its_own_database() {
     let project = Project::new();
     let other = Program::migrated().await;
@@ -149,7 +149,7 @@ async fn its_settings_apply_only_to_its_own_database() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn an_announcement_that_somebody_else_could_have_written_is_ignored() {
     let project = Project::new();
     let linked = Project::new();

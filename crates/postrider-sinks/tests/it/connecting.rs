@@ -113,6 +113,7 @@ async fn mqtt_takes_a_password_over_tls() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: runs alone"]
 async fn rabbitmq_takes_a_password_over_tls() {
     let server = Server::start(|directory, port| {
         write_certificate(directory);

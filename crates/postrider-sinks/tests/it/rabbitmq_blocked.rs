@@ -60,6 +60,7 @@ async fn bodies(server: &Server) -> Vec<Vec<u8>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: runs alone"]
 async fn a_rejection_an_alarm_and_a_kill_lose_no_valid_message() {
     let mut server = Server::start(server::rabbitmq).await;
     create_durable_queue(&server.address(), "events").await;

@@ -136,6 +136,7 @@ async fn inject_faults(outbox: &Outbox, topic: &Topic, brokers: &mut [Server]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: takes long"]
 async fn kafka_s_leaders_fail_and_each_key_s_events_all_arrive_first_in_order() {
     let controllers = [(); 3].map(|()| free_port());
     let start = |id| Server::start(move |directory, port| node(id, controllers, directory, port));

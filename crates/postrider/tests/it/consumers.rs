@@ -261,7 +261,7 @@ async fn a_consumer_killed_at_any_step_pays_once_and_enters_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn consumers_in_python_and_node_killed_at_any_step_pay_once_and_enter_once() {
     for command in [python_command(), node_command().await] {
         killed_at_any_step_it_pays_once_and_enters_once(command).await;

@@ -151,7 +151,7 @@ async fn every_loop_is_back_after_the_server_crashed_and_started_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn every_loop_is_back_after_the_server_took_no_writes_for_a_while() {
     let server = TestServer::own().await;
     let mut running = Running::new(Fixture::on(&server).await).await;

@@ -40,7 +40,7 @@ fn set(engines: &[Handle; 2], clocks: &mut [OffsetDateTime; 2], to: OffsetDateTi
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn each_daily_schedule_fires_once_a_local_day_and_a_quarter_hourly_keeps_its_spacing() {
     for noon in [datetime!(2027-03-13 12:00 UTC), datetime!(2027-11-06 12:00 UTC)] {
         let fixture = Fixture::new().await;

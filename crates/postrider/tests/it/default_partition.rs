@@ -31,7 +31,7 @@ async fn caught() -> Fixture {
 const IN_NET: &str = "select count(*) from postrider.event_default";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn many_events_leave_the_default_partition_for_their_days_while_others_are_recorded() {
     let fixture = caught().await;
     // Numbered before the default partition is emptied, and committed when much of it was copied.
@@ -66,7 +66,7 @@ async fn many_events_leave_the_default_partition_for_their_days_while_others_are
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn copies_that_somebody_dropped_are_made_anew() {
     let fixture = caught().await;
     fixture
@@ -102,7 +102,7 @@ async fn a_few_events_on_each_of_many_expired_days_get_no_partitions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn more_retained_days_than_can_leave_together_leave_in_turns() {
     let fixture = Fixture::new().await;
     let old =

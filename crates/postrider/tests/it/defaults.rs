@@ -121,7 +121,7 @@ async fn everything_works_under(defaults: &[&str], url: &str, fixture: &mut Fixt
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn database_defaults_do_not_matter_on_a_direct_connection() {
     for defaults in DEFAULTS {
         let mut fixture = Fixture::new().await;

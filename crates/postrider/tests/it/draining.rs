@@ -11,7 +11,7 @@ use crate::support::{Seen, eager};
 const LEASE: Duration = Duration::from_secs(5);
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_process_that_drains_keeps_its_lease_and_the_job_runs_once() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

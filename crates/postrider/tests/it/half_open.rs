@@ -15,7 +15,7 @@ use crate::support::{Seen, eager};
 const LIMIT: Duration = Duration::from_secs(1);
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn every_loop_abandons_a_half_open_connection_and_loses_nothing() {
     let mut fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
@@ -81,7 +81,7 @@ async fn connections_that_stay_silent_for_good_are_replaced_by_new_ones() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_statement_without_a_response_is_cancelled_on_the_server() {
     let fixture = Fixture::new().await;
     let seen = Seen::default();
@@ -121,7 +121,7 @@ async fn a_statement_without_a_response_is_cancelled_on_the_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn after_a_failover_the_server_that_takes_writes_is_found() {
     let old = TestServer::own().await;
     let new = TestServer::own().await;

@@ -67,7 +67,7 @@ async fn payloads_larger_than_a_notification_commit_and_arrive_unchanged() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn five_thousand_events_in_one_transaction_send_one_notification_and_arrive() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();

@@ -23,7 +23,7 @@ fn json(text: impl Into<String>) -> Box<RawValue> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn numbers_that_expand_hugely_as_text_are_rejected_before_expansion() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

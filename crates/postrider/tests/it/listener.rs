@@ -66,7 +66,7 @@ async fn a_listener_that_is_terminated_comes_back_and_finds_what_was_notified_me
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_half_open_listener_is_reported_and_replaced_and_misses_nothing() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

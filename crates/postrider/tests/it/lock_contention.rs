@@ -185,7 +185,7 @@ async fn watching_and_unwatching_a_table_does_not_block_its_writers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn partitions_and_retention_give_way_to_an_open_transaction() {
     let fixture = ready().await;
     fixture.sql("delete from postrider.owed").await;

@@ -124,7 +124,7 @@ async fn rows_in_the_default_partition_move_into_their_partition_when_it_is_made
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn an_open_transaction_keeps_its_day_and_nobody_waits_for_it() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

@@ -81,7 +81,7 @@ async fn forgetful(server: &postrider_embedded::PrivateServer) -> Stage {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn four_relays_with_maintenance_bulk_cancels_replays_and_writers_meet_no_deadlock() {
     let server = TestServer::own().await;
     let stage = forgetful(&server).await;

@@ -61,7 +61,7 @@ async fn connect(db: &TestDatabase) -> Client {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn eight_concurrent_migrators_apply_each_migration_once() {
     for round in 0..3 {
         let db = TestDatabase::create().await;
@@ -90,7 +90,7 @@ async fn eight_concurrent_migrators_apply_each_migration_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_schema_may_have_any_name() {
     let db = TestDatabase::create().await;
     let mut client = connect(&db).await;

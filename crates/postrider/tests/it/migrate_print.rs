@@ -39,7 +39,7 @@ async fn expect_same(client: &Client, schema: &Schema, applied: &HashSet<String>
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_printed_sql_makes_what_the_migration_makes_and_nothing_when_it_runs_again() {
     for name in ["postrider", "it's \"quoted\"", "{text}{quote}$run$"] {
         let schema = Schema::new(name).unwrap();
@@ -55,7 +55,7 @@ async fn the_printed_sql_makes_what_the_migration_makes_and_nothing_when_it_runs
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_printed_sql_brings_a_schema_of_any_version_up_to_date_in_any_number_of_transactions() {
     let schema = Schema::default();
     let applied = applied(&schema).await;

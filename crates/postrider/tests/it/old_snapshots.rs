@@ -69,7 +69,7 @@ async fn walked(fixture: &Fixture, index: &str) -> i64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_engine_does_not_walk_over_what_it_finished_again_and_again() {
     let fixture = with_jobs(6_000).await;
     let holder = held_snapshot(&fixture).await;
@@ -92,7 +92,7 @@ async fn the_engine_does_not_walk_over_what_it_finished_again_and_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_relay_does_not_walk_over_what_it_fanned_out_again_and_again() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
@@ -107,7 +107,7 @@ async fn the_relay_does_not_walk_over_what_it_fanned_out_again_and_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn claims_in_lanes_do_not_walk_over_lanes_that_have_moved_on_again_and_again() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

@@ -76,7 +76,7 @@ const RECORD: &str = "
     end $$;";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn each_key_is_handled_in_order_whoever_is_killed_meanwhile() {
     let by_default = postrider_testkit::by_tier(600, 6_000);
     let events: usize = std::env::var(EVENTS).map_or(by_default, |count| count.parse().unwrap());

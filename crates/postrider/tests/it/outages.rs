@@ -62,7 +62,7 @@ async fn one_running(engine: EngineBuilder, line: &mut Line, seen: &Seen) -> Han
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_handler_runs_on_however_long_the_database_is_away_and_its_only_attempt_counts() {
     for ends_meanwhile in [true, false] {
         let mut line = Line::new().await;
@@ -150,7 +150,7 @@ fn counted(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn ordered_and_limited_jobs_stop_when_the_lease_expires_and_get_their_attempt_back() {
     let mut line = Line::new().await;
     let seen = Seen::default();
@@ -223,7 +223,7 @@ async fn nothing_starts_after_the_lease_has_run_out_until_it_is_renewed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn after_an_outage_every_process_gets_one_lease_period_before_it_is_declared_dead() {
     let line = Line::new().await;
     let other = Proxy::to_database(&line.fixture.db.url()).await;
@@ -252,7 +252,7 @@ async fn after_an_outage_every_process_gets_one_lease_period_before_it_is_declar
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn the_lease_is_renewed_despite_an_exhausted_pool_or_a_dead_connection() {
     let fixture = Fixture::new().await;
     let dying = Proxy::to_database(&fixture.db.url()).await;

@@ -703,7 +703,7 @@ pub(crate) async fn check(client: &Client, filled: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn on_filled_tables_every_hot_statement_uses_its_indexes() {
     let fixture = Fixture::new().await;
     fixture.client.batch_execute(FILL).await.unwrap();
@@ -712,7 +712,7 @@ async fn on_filled_tables_every_hot_statement_uses_its_indexes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn right_after_a_migration_no_hot_statement_reads_a_growing_table_as_a_whole() {
     let fixture = Fixture::new().await;
     check_with_and_without_scans(&fixture.client, false).await;
@@ -739,7 +739,7 @@ const SCANS: &str = "
     where schemaname = 'postrider' and (seq_scan > 0 or idx_scan > 0)";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn the_functions_find_what_they_look_up_by_an_index() {
     let fixture = Fixture::new().await;
     for filled in [false, true] {

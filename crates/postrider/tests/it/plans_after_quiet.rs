@@ -20,7 +20,7 @@ const COME_AND_GO: &str = "
 const BURST: i32 = 1_000;
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn on_emptied_tables_no_hot_statement_reads_a_queue_as_a_whole() {
     let fixture = Fixture::new().await;
     for_tests::set_up(&fixture.client).await.unwrap();

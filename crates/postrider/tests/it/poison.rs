@@ -166,7 +166,7 @@ async fn an_event_that_kills_its_own_backend_is_counted_while_others_succeed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn many_events_that_fail_alike_with_none_succeeding_are_an_outage_and_lose_no_attempt() {
     let fixture = with_trigger("raise exception 'the disk is full';").await;
     fixture.record_many("a.b", "x", 5).await;

@@ -50,7 +50,7 @@ fn last(seen: &Seen, count: usize) -> Vec<(String, i32)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn jobs_behind_a_slow_one_are_released_and_cancelled_ones_never_start() {
     let fixture = Fixture::new().await;
     let seen = Seen::default();

@@ -140,7 +140,7 @@ async fn lacking(client: &Client) -> BTreeSet<Privilege> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
     let fixture = Fixture::new().await;
     let client = &fixture.client;

@@ -211,7 +211,7 @@ async fn a_key_whose_event_clients_give_up_waits_for_a_person() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_limit_counts_what_clients_hold_until_they_answer_or_fall_silent() {
     let out = eager("out", &["a.b"], 9).lanes(Lanes::by(LaneBy::Subscription, 2));
     let (fixture, admin, engine) = subscribed(out).await;

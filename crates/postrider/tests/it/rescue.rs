@@ -7,7 +7,7 @@ use crate::maintenance::keeper;
 use crate::plans_fill::FILL;
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn jobs_of_dead_sessions_are_pending_again_discarded_or_cancelled_each_once() {
     let fixture = Fixture::new().await;
     fixture.client.batch_execute(FILL).await.unwrap();

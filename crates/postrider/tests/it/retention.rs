@@ -157,7 +157,7 @@ async fn a_retention_that_was_changed_holds_at_the_next_round() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn several_processes_that_maintain_at_once_do_not_disturb_each_other() {
     let fixture = one_of_each().await;
     let mut engines = Vec::new();
@@ -191,7 +191,7 @@ async fn several_processes_that_maintain_at_once_do_not_disturb_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_discarded_job_can_be_sent_again_until_its_own_retention_is_over() {
     let fixture = one_of_each().await;
     let engine = keeper(&fixture).await;
@@ -220,7 +220,7 @@ async fn a_discarded_job_can_be_sent_again_until_its_own_retention_is_over() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_partition_with_thousands_of_events_to_keep_still_loses_the_expired_ones() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

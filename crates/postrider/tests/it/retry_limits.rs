@@ -123,7 +123,7 @@ async fn an_event_whose_count_of_fan_outs_cannot_grow_holds_up_no_relay() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn thousands_of_snoozes_use_no_attempt_and_overflow_nothing() {
     let times: i64 = postrider_testkit::by_tier(3_000, 40_000);
     let mut fixture = Fixture::new().await;

@@ -21,7 +21,7 @@ fn memory_mib() -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn ten_thousand_types_and_a_thousand_subscriptions_are_declared_fanned_out_and_listed() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();
@@ -61,7 +61,7 @@ async fn ten_thousand_types_and_a_thousand_subscriptions_are_declared_fanned_out
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_writer_that_stays_open_is_waited_for_without_a_busy_loop_and_others_pass_it() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

@@ -123,7 +123,7 @@ async fn everything_works_on_the_own_tables_whatever_the_search_path_is() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn data_that_pg_restore_puts_back_under_an_empty_path_is_whole() {
     let Some(programs) = programs() else { return };
     let from = TestDatabase::create().await;

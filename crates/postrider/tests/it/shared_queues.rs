@@ -116,7 +116,7 @@ async fn an_idle_service_leaves_the_only_slot_to_a_busy_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_service_whose_jobs_all_wait_behind_a_failed_one_takes_no_slot() {
     let fixture = Fixture::new().await;
     fixture.admin().await.limit_queue("default", Some(1)).await.unwrap();

@@ -26,7 +26,7 @@ fn silent(fixture: &Fixture, proxy: &Proxy) -> EngineBuilder {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn what_a_handler_has_locked_in_its_transaction_is_free_when_its_process_is_given_up() {
     let mut fixture = Fixture::new().await;
     fixture.sql("create table stock (number integer); insert into stock values (5)").await;
@@ -60,7 +60,7 @@ async fn what_a_handler_has_locked_in_its_transaction_is_free_when_its_process_i
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn the_leadership_of_a_relay_goes_on_when_its_process_is_given_up() {
     let mut fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;

@@ -76,7 +76,7 @@ async fn engine(fixture: &Fixture, url: &str, seen: &Seen, gate: &Gate, inside: 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_slow_database_does_not_make_a_healthy_process_lose_its_lease() {
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
@@ -114,7 +114,7 @@ async fn a_slow_database_does_not_make_a_healthy_process_lose_its_lease() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_process_that_is_cut_off_alone_runs_on_until_it_hears_that_others_took_its_jobs() {
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;

@@ -91,7 +91,7 @@ impl Broker {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn an_outage_uses_up_no_attempt_and_after_five_days_it_makes_dead_letters() {
     let stage = Stage::new(|out| out).await;
     let fixture = &stage.fixture;

@@ -99,27 +99,27 @@ async fn a_claim_that_nobody_reads_holds_nobody_up(subscription: Subscription) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_claim_that_nobody_reads_holds_nobody_up_without_lanes() {
     a_claim_that_nobody_reads_holds_nobody_up(eager("s", &["a.b"], 5)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_claim_that_nobody_reads_holds_nobody_up_in_the_lane_of_a_tenant() {
     let lanes = Lanes::by(LaneBy::Tenant, 200);
     a_claim_that_nobody_reads_holds_nobody_up(eager("s", &["a.b"], 5).lanes(lanes)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_claim_that_nobody_reads_holds_nobody_up_in_order() {
     let in_order = eager("s", &["a.b"], 5).in_order(OnFailure::Park);
     a_claim_that_nobody_reads_holds_nobody_up(in_order).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_fan_out_whose_started_jobs_nobody_reads_holds_nobody_up() {
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
@@ -142,7 +142,7 @@ async fn a_fan_out_whose_started_jobs_nobody_reads_holds_nobody_up() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_pull_that_nobody_reads_holds_nobody_up() {
     for lanes in [None, Some(Lanes::by(LaneBy::Tenant, 200))] {
         let fixture = Fixture::new().await;

@@ -27,7 +27,7 @@ async fn wait_for(what: &str, fixture: &Fixture, sql: &str, expected: &[&str]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn rows_that_a_subscription_applies_are_events_of_the_copy_only_when_that_is_asked_for() {
     let server = TestServer::own().await;
     let source = watched(&server).await;

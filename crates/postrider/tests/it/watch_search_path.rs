@@ -68,7 +68,7 @@ async fn copy(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_server() {
     if programs().is_none() {
         return;

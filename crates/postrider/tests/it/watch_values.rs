@@ -144,7 +144,7 @@ const PEAK: &str = r"select (regexp_match(s, 'VmHWM:\s+(\d+)'))[1]::bigint
     - (regexp_match(s, 'RssShmem:\s+(\d+)'))[1]::bigint from pg_read_file('/proc/self/status') s";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_bulk_update_of_a_hundred_thousand_rows_takes_little_memory() {
     let fixture = orders().await;
     fixture

@@ -91,7 +91,7 @@ async fn an_event_of_a_transaction_that_was_open_for_long_is_fanned_out_once_tha
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn nobody_walks_over_deleted_owed_rows_that_an_open_transaction_keeps_in_the_index() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
@@ -123,7 +123,7 @@ async fn nobody_walks_over_deleted_owed_rows_that_an_open_transaction_keeps_in_t
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn events_whose_numbers_were_drawn_before_are_fanned_out_after_the_sequence_went_back() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

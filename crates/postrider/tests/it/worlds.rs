@@ -65,55 +65,55 @@ async fn only_the_holder_of_a_lease_settles() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_jobs_of_a_lost_session_run_again() {
     check("rescue").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_jobs_of_a_key_start_in_sequence() {
     check("order").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_unique_job_is_enqueued_once() {
     check("unique").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn retention_keeps_needed_events() {
     check("retention").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_split_loses_and_doubles_no_job_of_a_batch() {
     check("batch").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_wait_loses_no_event() {
     check("wait").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_wait_for_a_condition_misses_no_change() {
     check("condition").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_parent_is_woken_with_the_results_of_its_children() {
     check("children").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_group_finishes_once_and_after_all_its_jobs() {
     check("group").await;
 }

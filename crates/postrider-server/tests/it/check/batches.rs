@@ -79,7 +79,7 @@ async fn a_job_within_a_batch_has_a_state_and_a_timeline() {
 
 /// On a server of its own, because a new slot waits for the transactions of all other tests.
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_wal_shows_damage_among_splits_of_batches_that_are_stored_out_of_line() {
     let server = TestServer::own().await;
     let db = TestDatabase::create_on(&server.url()).await;

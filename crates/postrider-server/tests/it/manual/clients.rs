@@ -75,7 +75,7 @@ async fn run_shop(shop: &str, client: &str, test: &str, work: &str) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_django_shop_passes_its_tests_and_runs() {
     let test = format!(
         r#"python3 -m venv --without-pip venv
@@ -90,7 +90,7 @@ Client(SERVER_NAME="localhost").post("/orders", {{"email": "ada@example.com"}})'
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_typescript_shop_passes_its_tests_and_runs() {
     let test =
         "npm install --no-fund ./postrider-*.tgz && NO_COLOR=1 npm test && node_modules/.bin/tsc";

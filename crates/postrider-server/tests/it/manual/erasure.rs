@@ -29,7 +29,7 @@ async fn customers() -> (Program, Shell) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_dump_has_no_trace_of_erased_customers_and_all_of_the_others() {
     let [subject, tenant, check] = blocks(&page("docs/operating/erasure.md"), "sh");
     let (program, shell) = customers().await;

@@ -56,7 +56,7 @@ fn container(container: &Value, calls: &str) -> (Shell, String) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: needs kubernetes-validate"]
 async fn the_pod_starts_with_least_privileges_and_outlives_its_database() {
     let pod = pod().await;
     let mut server = server_with_roles().await;

@@ -21,7 +21,7 @@ const COMPLETE: &str = r#"select count(*) from public.orders o
     where e.data = '{"order_id": 42}'"#;
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: needs Go, Ruby and PHP"]
 async fn each_snippet_commits_an_order_with_its_event_and_its_job() {
     if !Path::new("/etc/debian_version").exists() {
         eprintln!("not run: the drivers come from Debian's packages");

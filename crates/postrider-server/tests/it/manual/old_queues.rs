@@ -75,7 +75,7 @@ async fn follow(text: &str, files: &[(&str, String)], install: &str, old_worker:
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: needs the other queue"]
 async fn jobs_move_over_from_pg_boss() {
     let text = page("docs/start/migrating/pg-boss.md");
     let old = include_str!("old_queues/pg_boss.mjs").to_owned();
@@ -85,7 +85,7 @@ async fn jobs_move_over_from_pg_boss() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: needs the other queue"]
 async fn jobs_move_over_from_graphile_worker() {
     let text = page("docs/start/migrating/graphile-worker.md");
     let task = include_str!("old_queues/graphile_task.mjs").to_owned();
@@ -98,7 +98,7 @@ async fn jobs_move_over_from_graphile_worker() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: needs the other queue"]
 async fn jobs_move_over_from_procrastinate() {
     let text = page("docs/start/migrating/procrastinate.md");
     let old = include_str!("old_queues/procrastinate_app.py").to_owned();

@@ -40,7 +40,7 @@ async fn tail(shell: &Shell, subscription: &str, last: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn each_role_can_do_its_work_and_no_more() {
     let server = server_with_roles().await;
     let shell = |role: &str| Shell::on(&url_of(&server, role));
@@ -79,7 +79,7 @@ async fn each_role_can_do_its_work_and_no_more() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
     let source = Program::migrated().await;
     let target = Program::empty().await;
@@ -162,7 +162,7 @@ async fn a_late_subscriber_gets_past_events_once_and_in_order() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_troubleshooting_commands_run() {
     let served = Served::start().await;
     let text = page("docs/operating/troubleshooting.md");

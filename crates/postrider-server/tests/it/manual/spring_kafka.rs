@@ -236,7 +236,7 @@ impl Shop {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Java and Kafka"]
+#[ignore = "long tier: takes long"]
 async fn each_order_is_booked_once_although_both_applications_are_killed() {
     let mut shop = Shop::start().await;
     shop.place(SOME).await;

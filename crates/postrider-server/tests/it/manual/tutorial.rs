@@ -87,20 +87,20 @@ async fn the_python_shop_sends_a_webhook() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_node_shop_sends_a_webhook() {
     follow("Node", shell_with_clients().await).await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_java_shop_sends_a_webhook() {
     let shell = shell_with_stand_in("mvn", MAVEN).await;
     follow("Java", shell.with("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1")).await;
 }
 
 #[test]
-#[ignore = "full tier: starts two PostgreSQL servers"]
+#[ignore = "long tier: starts two PostgreSQL servers"]
 fn the_rust_shop_sends_a_webhook() {
     if std::env::var_os("AS_SHOP").is_some() {
         return shop::run();

@@ -25,7 +25,7 @@ async fn sign_in(browser: &Browser) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs Chromium"]
+#[ignore = "long tier: needs Chromium"]
 async fn a_person_is_refused_then_signs_in_reaches_the_page_asked_for_and_signs_out() {
     let provider = Provider::start().await;
     let logout = format!("{}/logout", provider.issuer);

@@ -104,7 +104,7 @@ async fn invalid_settings_stop_the_server_before_it_connects_to_anything() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn the_doctor_tries_the_provider_and_the_client_and_hides_the_secret() {
     let provider = Provider::start().await;
     let program = Program::migrated().await;

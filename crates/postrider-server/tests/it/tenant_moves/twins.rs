@@ -350,7 +350,7 @@ impl Twins {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn a_tenant_that_moves_ends_as_its_twin_that_stays() {
     let chosen = std::env::var("POSTRIDER_TEST_SEED").ok().map(|seed| seed.parse().unwrap());
     let mut kills = 0;

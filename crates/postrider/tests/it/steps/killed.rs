@@ -62,7 +62,7 @@ async fn kill_at(fixture: &Fixture, point: &str) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_paid_order_is_charged_printed_and_shipped_once() {
     let before = ["effect.*charge", "step.*charge", "step.*payment", "snoozed"];
     let after = ["group_member", "effect.*/25", "step.*total", "step.*ship", "completed.*fanout"];
@@ -71,7 +71,7 @@ async fn a_paid_order_is_charged_printed_and_shipped_once() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn an_order_that_cannot_be_shipped_is_refunded_once() {
     let broken = format!("alter table order_effect add check (effect !~ 'ship'); {PAID}");
     let after = ["step.*failure,[0-9]+,3,,", "step.*failure,[0-9]+,3,t", "step.*refund"];

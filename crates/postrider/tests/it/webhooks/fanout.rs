@@ -67,7 +67,7 @@ async fn a_type_that_is_declared_later_reaches_endpoints_and_an_internal_one_nev
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn an_event_that_more_endpoints_want_than_a_pass_takes_reaches_each_of_them_once() {
     let stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;

@@ -17,7 +17,7 @@ const MOST_RUNNING: &str = "select coalesce(max(n), 0) from (
   ) running";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn while_one_endpoint_does_not_answer_the_others_get_everything_one_at_a_time() {
     let stage = Stage::new().await;
     let gate = Gate::closed();
@@ -66,7 +66,7 @@ async fn while_one_endpoint_does_not_answer_the_others_get_everything_one_at_a_t
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "long tier: takes long"]
 async fn retries_to_failing_endpoints_never_take_every_slot_from_first_attempts() {
     let mut stage = Stage::new().await;
     let gate = Gate::closed();

@@ -148,7 +148,7 @@ async fn nothing_is_encrypted_with_a_key_that_neither_engines_nor_stored_secrets
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: takes long"]
+#[ignore = "full tier: takes seconds"]
 async fn a_rotation_replaces_a_secret_whose_master_key_is_lost() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
