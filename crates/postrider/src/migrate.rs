@@ -307,11 +307,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 46;
+const FUNCTIONS_REVISION: i32 = 47;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x0181_9c5c_844a_1707;
+const FUNCTIONS_HASH: u64 = 0xd2d2_ebfa_1627_f2dd;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `postrider tenants move` between ordinary databases. `citus` tests it between nodes.
 
 mod carrying;
+mod ending;
 mod guards;
 pub(crate) mod load;
 mod releasing;

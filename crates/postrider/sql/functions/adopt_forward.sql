@@ -5,15 +5,15 @@
 create or replace function {schema}.adopt_record(adoption_id integer, e {schema}.adoption_row)
   returns text language plpgsql as $$
 declare
-  -- The transaction id first, the sequence second: the relay's watermark relies on this order.
-  number bigint := case when pg_current_xact_id() is not null
-    then nextval('{schema_in_literal}.event_seq') end;
+  number bigint;
   -- The same hash as in `record`, so that a writer may do both with one id.
   hash bytea := sha256(
     convert_to(jsonb_build_array(e.type, e.subject, e.data, encode(e.body, 'base64'),
     e.content_type, e.key, e.tenant,
     nullif(e.headers - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'));
 begin
+  {draw_event_seq(variable => number)};
+
   -- The idempotency window starts now, whatever the age of the row.
   insert into {schema}.record_key (id, content_hash, seq, occurred_at)
     values (e.event_id, hash, number, clock_timestamp()) on conflict do nothing;

@@ -326,6 +326,11 @@ declare
   lane bigint;
   new_idempotency_key uuid;
 begin
+  -- Takes the insert's lock before the id, which is the job's place. The end of a tenant's move
+  -- places the last held jobs anew while it locks `job`, so a writer that waited there with its id
+  -- would get ahead of them.
+  lock table only {schema}.job in row exclusive mode;
+
   select s.id, s.priority, s.max_attempts, s.lane_by, s.lane_on_failure into found_kind
     from {schema}.subscription s
     where s.name = kind and s.source = 'enqueue' and s.deleted_at is null

@@ -32,9 +32,7 @@ begin
   end if;
 
   perform {schema}.refuse_moved_source(source) where tenant <> '';
-  -- The transaction id first, the sequence second, as in `record`.
-  seq := case when pg_current_xact_id() is not null
-    then nextval('{schema_in_literal}.event_seq') end;
+  {draw_event_seq(variable => seq)};
   occurred_at := clock_timestamp();
   if not {schema}.claim_record_key(overlay(left(encode(hash, 'hex'), 32) placing '8' from 13)::uuid,
       hash, seq, occurred_at, null) then

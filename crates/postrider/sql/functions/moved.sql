@@ -47,6 +47,8 @@ create or replace function {schema}.highest_referred(sequence name) returns bigi
       (select max(s.listed_up_to) from {schema}.job_step s))
     when 'event_seq' then (select max(s.event_seq) from {schema}.job_step s)
     when 'job_id_seq' then greatest((select max(u.job_id) from {schema}.unique_key u),
+      -- A tenant's move draws places from this sequence that are no job's id.
+      (select max(j.place) from {schema}.job j where j.event_seq is null),
       (select max(s.job_id) from {schema}.job_step s), (
         select max(m.job_id) from {schema}.group_member m where m.job_id > 0),
       (select max(a.job_id) from {schema}.job_attempt a), (

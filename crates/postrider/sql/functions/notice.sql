@@ -7,12 +7,14 @@ drop function if exists
 create or replace function {schema}.record_own(type text, subject text, key text, tenant text,
   data jsonb, body bytea, content_type text, headers jsonb) returns uuid language plpgsql as $$
 declare
-  -- The transaction id first, the sequence second, as in `record`.
-  seq bigint := case when pg_current_xact_id() is not null
-    then nextval('{schema_in_literal}.event_seq') end;
-  occurred_at timestamptz := clock_timestamp();
-  id uuid := {schema}.event_id(occurred_at);
+  seq bigint;
+  occurred_at timestamptz;
+  id uuid;
 begin
+  {draw_event_seq(variable => seq)};
+  occurred_at := clock_timestamp();
+  id := {schema}.event_id(occurred_at);
+
   insert into {schema}.event as e (seq, occurred_at, id, type, subject, key, tenant, data, body,
     content_type, headers)
     values (seq, occurred_at, id, record_own.type,

@@ -422,9 +422,7 @@ begin
     headers := nullif(headers, '{}');
   end if;
 
-  -- The transaction id first, the sequence second: the relay's watermark relies on this order.
-  seq := case when pg_current_xact_id() is not null
-    then nextval('{schema_in_literal}.event_seq') end;
+  {draw_event_seq(variable => seq)};
   occurred_at := clock_timestamp();
 
   if id is null then

@@ -41,9 +41,7 @@ begin
     perform {schema}.check_unfit(copied.type, copied.data, batch_position);
   end if;
 
-  -- The transaction id first, the sequence second, as in `record`.
-  seq := case when pg_current_xact_id() is not null
-    then nextval('{schema_in_literal}.event_seq') end;
+  {draw_event_seq(variable => seq)};
   occurred_at := clock_timestamp();
 
   if copied.id is null then

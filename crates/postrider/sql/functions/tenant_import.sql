@@ -135,8 +135,7 @@ begin
     where o.id = e.id and o.occurred_at = e.occurred_at;
 
   e.data := (copy ->> 'data')::jsonb;
-  e.seq := case when pg_current_xact_id() is not null
-    then nextval('{schema_in_literal}.event_seq') end;
+  {draw_event_seq(variable => e.seq)};
   insert into {schema}.event select e.*;
   perform {schema}.tenant_hold_event(e.seq, e.occurred_at, e.tenant, e.key);
 

@@ -185,7 +185,9 @@ begin
 end
 $$;
 
--- Catches up with the writers, and ends the move. They wait only for the last few rows.
+-- Catches up with the writers, and ends the move. They wait only for the last few rows, at the locks
+-- that the change of triggers takes on `owed` and `job`. Every writer takes its own lock on that
+-- table before it draws a number, so those that wait are numbered after these rows.
 create or replace function {schema}.tenant_pass_finish(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$

@@ -1,7 +1,7 @@
 //! A database that was moved, or loaded without its rows, is recognized and repaired.
 
 use postrider::admin::{self, Level, Limits, Outbox, Watch};
-use postrider::{ErrorKind, Schema, migrate};
+use postrider::{ErrorKind, Job, Kind, Lanes, OnFailure, Schema, migrate};
 
 use crate::fixture::Fixture;
 use crate::support::{Seen, eager};
@@ -65,6 +65,25 @@ async fn sequences_that_are_behind_stop_an_engine_until_migrate_has_advanced_the
     let forgotten = "select postrider.first_time('c', gen_random_uuid(), '2001-01-01')";
     let refused = fixture.client.batch_execute(forgotten).await.unwrap_err();
     assert_eq!(refused.code().unwrap().code(), "PR009");
+}
+
+#[tokio::test]
+async fn a_new_job_comes_after_those_that_a_tenants_move_has_placed() {
+    let mut fixture = Fixture::new().await;
+    let kind = Kind::named("k").unwrap().lanes(Lanes::in_order(OnFailure::Block));
+    let engine = fixture.engine().handle(kind, |_: Job<String>| std::future::ready(()));
+    engine.declare_only().await.unwrap();
+
+    // As after a tenant's move, the place is above all ids.
+    let released = r#"select postrider.enqueue('k', '"released"');
+        update postrider.job set place = nextval('postrider.job_id_seq')"#;
+    fixture.sql(released).await;
+    fixture.sql(REPLICATED).await;
+    repair(&mut fixture).await;
+
+    fixture.sql(r#"select postrider.enqueue('k', '"new"')"#).await;
+    let order = "select arguments #>> '{}' from postrider.job order by place, id desc";
+    assert_eq!(fixture.texts(order).await, ["released", "new"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -21,10 +21,15 @@ use crate::program::{PATIENCE, command, end};
 pub(crate) const ENTRIES: &str =
     "create table entries (tenant text, item text, primary key (tenant, item))";
 const RECIPIENTS: [&str; 3] = ["single", "batched", "post"];
+/// The time per transaction that limits a writer's load.
+const PAUSE: Duration = Duration::from_millis(50);
 
 /// The writer of some tenants, which it changes in one transaction.
 pub(crate) struct Writer {
     tenants: Vec<String>,
+    /// A busy writer has one key, and pauses inside its transactions. So whoever locks the tables
+    /// comes between two of its writes to that key.
+    is_busy: bool,
     /// Its database, and its connection. Locked during each transaction.
     place: tokio::sync::Mutex<(String, Option<Client>)>,
     commits: AtomicUsize,
@@ -62,12 +67,15 @@ impl Writer {
     async fn run(self: Arc<Self>, history: Arc<History>) {
         for position in (1..).take_while(|_| !history.is_over.load(SeqCst)) {
             let mut place = self.place.lock().await;
-            if self.write(&mut place, position, &history).await.is_ok() {
+            let written = self.write(&mut place, position, &history).await;
+            drop(place);
+
+            if written.is_ok() {
                 self.commits.fetch_add(1, SeqCst);
             }
-            drop(place);
-            // Limits the load.
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            if written.is_err() || !self.is_busy {
+                tokio::time::sleep(PAUSE).await;
+            }
         }
     }
 
@@ -82,7 +90,7 @@ impl Writer {
             None => Database::new(url)?.connect().await?,
         };
         let recorder = Recorder::new(&Schema::default());
-        let key = format!("key {}", position % 3);
+        let key = format!("key {}", if self.is_busy { 0 } else { position % 3 });
         let mut transaction = client.transaction().await?;
         for tenant in &self.tenants {
             let item = format!("{tenant} {position}");
@@ -98,6 +106,9 @@ impl Writer {
                 "select postrider.enqueue('post', to_jsonb($1::text), tenant => $2, key => $3)";
             transaction.execute(job, &[&item, tenant, &key]).await?;
         }
+        if self.is_busy {
+            tokio::time::sleep(PAUSE).await;
+        }
         match position % 7 {
             0 => transaction.rollback().await?,
             _ => transaction.commit().await?,
@@ -108,7 +119,7 @@ impl Writer {
 }
 
 impl Load {
-    /// Serves a fleet, and starts a writer for each pair of a URL and tenants.
+    /// Serves a fleet, and starts a writer for each pair of a URL and tenants. The first is busy.
     pub(crate) async fn start(main: &str, fleet: Fleet, writers: &[(&str, &[&str])]) -> Self {
         let history = Arc::new(History::default());
         for name in RECIPIENTS {
@@ -133,9 +144,13 @@ impl Load {
         };
         builder().declare_only().await.unwrap();
         let engine = builder().start().await.unwrap();
-        let writers = Vec::from_iter(writers.iter().map(|(url, tenants)| {
-            let tenants = tenants.iter().map(ToString::to_string).collect();
-            Arc::new(Writer { tenants, place: (url.to_string(), None).into(), commits: 0.into() })
+        let writers = Vec::from_iter(writers.iter().enumerate().map(|(index, (url, tenants))| {
+            Arc::new(Writer {
+                tenants: tenants.iter().map(ToString::to_string).collect(),
+                is_busy: index == 0,
+                place: (url.to_string(), None).into(),
+                commits: 0.into(),
+            })
         }));
         let tasks = writers.iter().map(|it| Arc::clone(it).run(Arc::clone(&history))).collect();
         Self { history, writers, tasks, engine }
