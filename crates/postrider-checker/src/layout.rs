@@ -1,10 +1,11 @@
 //! Lets one query read the jobs of schemas with and without batches, and tells whether a schema has
-//! steps.
+//! steps and moves of tenants.
 
 use crate::database::fill;
 use crate::{Database, Error};
 
 const HAS_BATCHES: &str = include_str!("../sql/has_batches.sql");
+const HAS_MOVES: &str = include_str!("../sql/has_moves.sql");
 const HAS_STEPS: &str = include_str!("../sql/has_steps.sql");
 const HAS_STEP_KINDS: &str = include_str!("../sql/has_step_kinds.sql");
 const HEARS: &str = include_str!("../sql/hears.sql");
@@ -22,6 +23,7 @@ const SHARED: &str = "subscription_id, state, origin, key, arguments, attempt, c
 #[derive(Clone, Copy)]
 pub(crate) struct Layout {
     pub(crate) has_batches: bool,
+    pub(crate) has_moves: bool,
     pub(crate) has_steps: bool,
     has_step_kinds: bool,
 }
@@ -30,6 +32,7 @@ impl Layout {
     pub(crate) async fn of(database: &Database<'_>) -> Result<Self, Error> {
         Ok(Self {
             has_batches: !database.query(HAS_BATCHES, &[]).await?.is_empty(),
+            has_moves: !database.query(HAS_MOVES, &[]).await?.is_empty(),
             has_steps: !database.query(HAS_STEPS, &[]).await?.is_empty(),
             has_step_kinds: !database.query(HAS_STEP_KINDS, &[]).await?.is_empty(),
         })

@@ -54,6 +54,12 @@ const STEP_CHECKS: [(Rule, &str, &str); 8] = checks![
     Stuck "group_finishes" "that closed groups finish",
 ];
 
+/// The further checks of a schema with moves of tenants.
+const MOVE_CHECKS: [(Rule, &str, &str); 2] = checks![
+    Order "move_keeps_event_order" "the order of events at the end of a tenant's move",
+    Order "move_keeps_job_order" "the order of waiting jobs after a tenant's move",
+];
+
 /// How much [`Database::inspect`] reads, and how long work may wait.
 #[derive(Clone, Debug)]
 pub struct Scope {
@@ -102,6 +108,7 @@ impl Database<'_> {
         let layout = Layout::of(self).await?;
         let further = BATCH_CHECKS.into_iter().filter(|_| layout.has_batches);
         let further = further.chain(STEP_CHECKS.into_iter().filter(|_| layout.has_steps));
+        let further = further.chain(MOVE_CHECKS.into_iter().filter(|_| layout.has_moves));
 
         for (rule, subject, cases) in CHECKS.into_iter().chain(further) {
             match self.check_table(layout, rule, cases, &values, &mut report).await {

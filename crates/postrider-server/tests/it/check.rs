@@ -1,6 +1,7 @@
 //! `postrider check` on sound and damaged installations.
 
 mod batches;
+mod moves;
 mod steps;
 
 use nix::sys::signal::Signal;
