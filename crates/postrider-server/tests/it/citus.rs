@@ -178,6 +178,10 @@ async fn the_guarantees_hold_through_moves_of_a_shard_under_load() {
         cluster.sql(from, "update postrider.subscription set paused_at = now()").await;
         load.continues().await;
         let line = format!("tenants move a --to node-{} --fleet-query citus{flags}", 3 - from);
+
+        // The backlog is paused only in the source, and is meant to run in the target.
+        cluster.run(&line).await.code(1).complains("paused, but would run in");
+        let line = format!("{line} --allow-differences");
         let killed = Running::spawn(cluster.command(&line));
         killed.wait_for("moving shard").await;
         killed.signal(Signal::SIGKILL);
