@@ -4,10 +4,17 @@
 //! are searched in order and the first usable one wins.
 
 use crate::{FindError, Version, bundled, search, system};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::process::Output;
+use std::time::{Duration, Instant};
 
 /// The environment variable which names the directory of PostgreSQL's programs.
 const BIN_VARIABLE: &str = "POSTRIDER_POSTGRES_BIN";
+
+/// How long a program that was just written may stay busy, and how often to try it.
+const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
+const BUSY_PAUSE: Duration = Duration::from_millis(10);
 
 /// A directory with PostgreSQL's server programs, `initdb` and `postgres`, of a version that
 /// Postrider runs on.
@@ -33,10 +40,12 @@ impl Binaries {
     /// [`Version::OLDEST`].
     pub fn at(directory: impl Into<PathBuf>) -> Result<Self, FindError> {
         let directory = directory.into();
-        match version_of(&directory) {
-            Ok(version) => Ok(Self { directory, version }),
-            Err(reason) => Err(FindError::Unusable { directory, reason }),
-        }
+        Self::checked(directory.clone()).map_err(|reason| FindError::Unusable { directory, reason })
+    }
+
+    /// Uses the binaries in `directory`, or returns the reason they are unusable.
+    pub(crate) fn checked(directory: PathBuf) -> Result<Self, String> {
+        Ok(Self { version: version_of(&directory)?, directory })
     }
 
     /// Returns the directory that contains the binaries.
@@ -98,11 +107,13 @@ pub fn find_binaries() -> Result<Binaries, FindError> {
 /// Finds PostgreSQL's server programs on this machine, like [`find_binaries`], or else downloads
 /// them into the user's cache directory, if this crate was built with the feature `download`.
 ///
-/// The download is about 20 MB, more on Windows, and happens once.
+/// The download has 23 to 51 MB, and happens once. It comes from the registry of npm or of
+/// `NPM_CONFIG_REGISTRY`, and otherwise from GitHub.
 ///
 /// # Errors
 ///
-/// Any error from [`find_binaries`], and [`FindError::Download`] if the download fails.
+/// Any error from [`find_binaries`], and [`FindError::Download`] if the download fails or its
+/// programs do not run.
 ///
 /// # Panics
 ///
@@ -166,17 +177,7 @@ fn version_of(directory: &Path) -> Result<Version, String> {
         }
     }
 
-    let output = system::command(&system::program(directory, "postgres"))
-        .arg("--version")
-        .output()
-        .map_err(|error| format!("cannot run `postgres --version`: {error}"))?;
-    if !output.status.success() {
-        let error = String::from_utf8_lossy(&output.stderr);
-        let error = system::exit_hint(output.status).unwrap_or(error.trim());
-        return Err(format!("`postgres --version` failed ({}): {error}", output.status));
-    }
-
-    let line = String::from_utf8_lossy(&output.stdout);
+    let line = run_version(directory, "postgres")?;
     let version = Version::parse(&line).ok_or_else(|| {
         format!("`postgres --version` printed {:?}, which is not a version", line.trim())
     })?;
@@ -187,25 +188,52 @@ fn version_of(directory: &Path) -> Result<Version, String> {
     Ok(version)
 }
 
+/// Returns what the program `name` prints for `--version`, or the reason it does not run.
+pub(crate) fn run_version(directory: &Path, name: &str) -> Result<String, String> {
+    let program = system::program(directory, name);
+    let output = ask_for_version(&program).map_err(|error| {
+        if error.kind() == ErrorKind::NotFound && program.is_file() {
+            return format!("`{name}` exists, but its loader is missing, as on Alpine and NixOS");
+        }
+        format!("cannot run `{name} --version`: {error}")
+    })?;
+
+    if !output.status.success() {
+        let error = String::from_utf8_lossy(&output.stderr);
+        let error = system::exit_hint(output.status).unwrap_or(error.trim());
+        return Err(format!("`{name} --version` failed ({}): {error}", output.status));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+/// Linux runs no file that is open for writing. A child that another thread forked while we wrote
+/// `program` keeps it open for a moment.
+fn ask_for_version(program: &Path) -> io::Result<Output> {
+    let deadline = Instant::now() + BUSY_TIMEOUT;
+    loop {
+        let output = system::command(program).arg("--version").output();
+        let is_busy = output.as_ref().is_err_and(|why| why.kind() == ErrorKind::ExecutableFileBusy);
+        if !is_busy || Instant::now() >= deadline {
+            return output;
+        }
+        std::thread::sleep(BUSY_PAUSE);
+    }
+}
+
 #[cfg(test)]
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use std::process::Command;
+    use std::os::unix::fs::PermissionsExt as _;
 
     /// Calls `check` with a temporary directory whose `initdb` and `postgres` print `output`.
     fn with_fake_programs(output: &str, check: impl FnOnce(&Path)) {
         let directory =
             std::env::temp_dir().join(format!("postrider-bin-{}", crate::random::hex(6)));
         std::fs::create_dir(&directory).unwrap();
-        let script = directory.join("script");
-        std::fs::write(&script, format!("#!/bin/sh\necho '{output}'\n")).unwrap();
-
-        // Another process writes the programs. A child of a parallel test could inherit our open
-        // file, and Linux runs no file that is open for writing.
-        for program in ["initdb", "postgres"] {
-            let copied = Command::new("install").arg(&script).arg(directory.join(program)).status();
-            assert!(copied.unwrap().success());
+        for program in ["initdb", "postgres"].map(|name| directory.join(name)) {
+            std::fs::write(&program, format!("#!/bin/sh\necho '{output}'\n")).unwrap();
+            std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
         }
 
         check(&directory);

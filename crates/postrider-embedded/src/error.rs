@@ -8,6 +8,8 @@ use std::time::Duration;
 const HOW_TO_INSTALL: &str = "Install the server:
   Debian, Ubuntu   apt-get install postgresql
   Fedora, RHEL     dnf install postgresql-server
+  Arch             pacman -S postgresql
+  Alpine           apk add postgresql
   macOS            brew install postgresql
   Windows          winget install PostgreSQL.PostgreSQL.17
 or set POSTRIDER_POSTGRES_BIN to the directory that contains `initdb` and `postgres`,
@@ -39,7 +41,7 @@ pub enum FindError {
         /// What is wrong with it.
         reason: String,
     },
-    /// No binaries are installed, and the download failed.
+    /// No binaries are installed, and the download failed or does not run.
     #[error(
         "there are no PostgreSQL server programs on this machine, and they cannot be downloaded: \
          {reason}\n{HOW_TO_INSTALL}"
@@ -108,11 +110,17 @@ pub enum StartError {
     )]
     NoAccount,
     /// `initdb` failed.
-    #[error("initdb could not create a database cluster in {}:\n{output}", directory.display())]
+    #[error(
+        "initdb could not create a database cluster in {}:\n{}\n\
+         Check that the disk has room. If the cause lies in the programs, use others. \
+         {HOW_TO_INSTALL}",
+        directory.display(),
+        output.trim_end()
+    )]
     Init {
         /// The directory of the server.
         directory: PathBuf,
-        /// What initdb printed.
+        /// What initdb printed, or why it did not start.
         output: String,
     },
     /// The data was written by another major version.

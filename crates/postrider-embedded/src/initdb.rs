@@ -79,8 +79,9 @@ fn run_initdb(
     }
 
     prepare(&mut command, directory);
+    let failed = |output| StartError::Init { directory: directory.path().to_path_buf(), output };
     let output = system::output(command)
-        .map_err(StartError::io(format!("run {}", binaries.initdb().display())))?;
+        .map_err(|error| failed(format!("cannot run {}: {error}", binaries.initdb().display())))?;
 
     if output.status.success() {
         return Ok(());
@@ -88,7 +89,7 @@ fn run_initdb(
     let mut text = String::from_utf8_lossy(&output.stdout).into_owned();
     text.push_str(&String::from_utf8_lossy(&output.stderr));
     text.extend([binaries.directory(), directory.path()].into_iter().filter_map(system::path_hint));
-    Err(StartError::Init { directory: directory.path().to_path_buf(), output: text })
+    Err(failed(text))
 }
 
 /// Makes `command` run as the server's account, in a directory that account can enter, and without

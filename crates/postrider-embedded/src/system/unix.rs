@@ -114,18 +114,30 @@ pub(crate) fn is_public(program: &Path) -> bool {
     program.canonicalize().is_ok_and(|program| program.ancestors().all(is_open))
 }
 
-/// Creates the links that the dynamic loader looks for, such as `libpq.so.5` to `libpq.so.5.18`.
+/// Creates the links that the dynamic loader looks for.
 pub(crate) fn link_libraries(directory: &Path) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let file = entry?.file_name();
-        if let Some((name, version)) = file.to_str().and_then(|file| file.split_once(".so."))
-            && let Some((major, _)) = version.split_once('.')
-        {
-            let link = directory.join(format!("{name}.so.{major}"));
+        for name in file.to_str().and_then(shorter_names).unwrap_or_default() {
+            let link = directory.join(name);
             if !link.exists() {
                 symlink(&file, link)?;
             }
         }
     }
     Ok(())
+}
+
+/// Returns `libpq.so.5` for `libpq.so.5.18`, and `libz.1.dylib` and `libz.dylib` for
+/// `libz.1.3.dylib`.
+fn shorter_names(library: &str) -> Option<Vec<String>> {
+    if let Some((name, version)) = library.split_once(".so.") {
+        let (major, _) = version.split_once('.')?;
+        return Some(vec![format!("{name}.so.{major}")]);
+    }
+
+    let mut parts = library.strip_suffix(".dylib")?.split('.');
+    let name = parts.next()?;
+    let major = parts.next()?;
+    Some(vec![format!("{name}.{major}.dylib"), format!("{name}.dylib")])
 }

@@ -84,6 +84,21 @@ async fn a_server_that_does_not_come_up_shows_the_end_of_its_log() {
 }
 
 #[tokio::test]
+#[cfg(unix)]
+async fn a_failure_of_initdb_comes_with_advice() {
+    let programs = crate::Scratch::new("broken-initdb");
+    std::fs::create_dir(programs.path()).unwrap();
+    let real = postrider_embedded::find_binaries().unwrap().postgres();
+    std::os::unix::fs::symlink(real, programs.path().join("postgres")).unwrap();
+    std::fs::write(programs.path().join("initdb"), "not a program").unwrap();
+
+    let binaries = postrider_embedded::Binaries::at(programs.path()).unwrap();
+    let options = ServerOptions::fast_and_unsafe().binaries(binaries);
+    let text = PrivateServer::start(options).await.unwrap_err().to_string();
+    assert!(text.contains("cannot run") && text.contains("POSTRIDER_POSTGRES_BIN"), "{text}");
+}
+
+#[tokio::test]
 async fn a_port_that_is_taken_is_named() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
