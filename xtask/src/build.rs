@@ -69,7 +69,7 @@ impl Build {
     /// When it cannot be compiled.
     pub(crate) async fn program(self) -> anyhow::Result<PathBuf> {
         // Cargo enables the features of dev-dependencies only with a test or an example among the
-        // targets. This example is the smallest.
+        // targets. This example is the smallest, and the setup runs it to download PostgreSQL.
         let targets = ["--bin=postrider", "--example=find"];
         let mut build = self.cargo([&["build"], self.packages(), &targets].concat());
         build.arg("--message-format=json-render-diagnostics");

@@ -72,8 +72,6 @@ const FOR_SITE: [&str; 2] = ["Python with venv", "Zensical"];
 /// What a run is going to do.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Purpose<'a> {
-    /// The basic tier of tests.
-    BasicTier,
     /// The full tier of tests, of these packages or of all when none is named.
     FullTier(&'a [String]),
     /// What the long tier needs besides the tools of the full tier.
@@ -101,7 +99,6 @@ pub(crate) enum Purpose<'a> {
 impl Purpose<'_> {
     fn needs(self, need: &Requirement) -> bool {
         match (self, &need.scope) {
-            (Self::BasicTier, _) => need.name == "PostgreSQL",
             (Self::LongTier, scope) => *scope == Scope::LongTier || FOR_JARS.contains(&need.name),
             (Self::Quick, _) => FOR_QUICK.contains(&need.name),
             (Self::OtherSystems, _) => matches!(need.source, Source::OtherTargets),
@@ -159,8 +156,7 @@ pub(crate) fn may_select(named: &[String], packages: &[&str]) -> bool {
     named.is_empty() || named.iter().any(|name| is_glob(name) || packages.contains(&name.as_str()))
 }
 
-/// Sets up PostgreSQL if there is none: as a system package where that is possible, and otherwise
-/// as a download.
+/// Downloads PostgreSQL if none is installed.
 ///
 /// # Errors
 ///
@@ -168,9 +164,6 @@ pub(crate) fn may_select(named: &[String], packages: &[&str]) -> bool {
 pub(crate) async fn postgresql() -> anyhow::Result<()> {
     match find_binaries() {
         Ok(_) => Ok(()),
-        Err(FindError::NotFound { .. }) if install::is_possible() => {
-            run(Purpose::BasicTier, false).await
-        }
         Err(FindError::NotFound { .. }) => download::and_start_again().await,
         Err(error) => Err(error.into()),
     }
@@ -267,12 +260,6 @@ mod tests {
         assert!(needed(Purpose::LongTier, "Debezium") && needed(Purpose::LongTier, "Maven"));
         assert!(!needed(Purpose::Ci, "Debezium"));
         assert!(needed(Purpose::LongTier, "Chromium") && !needed(Purpose::Ci, "Chromium"));
-    }
-
-    #[test]
-    fn the_basic_tier_requires_only_postgresql() {
-        let needs = REQUIREMENTS.iter().filter(|need| Purpose::BasicTier.needs(need));
-        assert_eq!(needs.map(|need| need.name).collect::<Vec<_>>(), ["PostgreSQL"]);
     }
 
     #[test]

@@ -19,11 +19,6 @@ const UBUNTU_NAMES: [(&str, &str); 2] =
 /// The install command. Recommended packages are large and not needed.
 const APT_GET: [&str; 4] = ["apt-get", "install", "--yes", "--no-install-recommends"];
 
-/// Returns whether this process can install system packages.
-pub(super) fn is_possible() -> bool {
-    has("apt-get") && nix::unistd::geteuid().is_root()
-}
-
 /// Installs the missing system packages.
 ///
 /// # Errors
@@ -36,7 +31,7 @@ pub(super) async fn packages(missing: &[&Requirement]) -> anyhow::Result<()> {
         .is_ok_and(|release| release.lines().any(|line| line == "ID=ubuntu"));
     let names = names(missing, has_apt, is_ubuntu);
 
-    if !is_possible() {
+    if !has_apt || !nix::unistd::geteuid().is_root() {
         let instructions = instructions(&names, has_apt, has("brew"), has("sudo"));
         bail!(
             "install these packages and run this again; the rest is automatic:\n\n{instructions}\n"
