@@ -1,5 +1,9 @@
 //! Development tasks, run as `cargo xtask TASK`.
 
+// A missing file stops the compiler at once. After `compile_error!`, dozens of errors would follow.
+#[cfg(not(unix))]
+include!("xtask needs Unix. On Windows, use `cargo run -- demo`, and WSL for the tests.");
+
 mod build;
 mod check;
 mod clients;
