@@ -142,10 +142,10 @@ async fn a_subscription_is_used_as_it_is_and_not_changed_in_passing() {
 /// Waits until the process is no more.
 async fn wait_until_gone(pid: &str) {
     wait_until("the process of the command is gone", PATIENCE, async || {
+        let exists = kill(Pid::from_raw(pid.parse().unwrap()), None).is_ok();
+        // A zombie has ended, too. Only a Linux container may have nobody to collect it.
         let state = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        // A zombie has ended, too; nobody may be there to collect it.
-        let gone = state.is_empty() || state.contains(") Z ");
-        gone.then_some(()).ok_or(state)
+        (!exists || state.contains(") Z ")).then_some(()).ok_or(format!("it runs: {state}"))
     })
     .await;
 }

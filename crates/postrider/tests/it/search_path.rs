@@ -125,7 +125,7 @@ async fn everything_works_on_the_own_tables_whatever_the_search_path_is() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: takes long"]
 async fn data_that_pg_restore_puts_back_under_an_empty_path_is_whole() {
-    let Some(programs) = programs() else { return };
+    let programs = programs();
     let from = TestDatabase::create().await;
     let to = TestDatabase::create().await;
     let client = installed(&from).await;
@@ -174,14 +174,11 @@ async fn data_that_pg_restore_puts_back_under_an_empty_path_is_whole() {
     assert_eq!(restored.query_one(collisions, &[]).await.unwrap().get::<_, i64>(0), 0);
 }
 
-/// Where `pg_dump` and `pg_restore` are, if they are beside the server.
-pub(crate) fn programs() -> Option<std::path::PathBuf> {
-    let directory = postrider_embedded::find_binaries().ok()?.directory().to_path_buf();
-    let both = ["pg_dump", "pg_restore"].iter().all(|name| directory.join(name).is_file());
-    if !both {
-        eprintln!("not run: pg_dump and pg_restore are not in {}", directory.display());
-    }
-    both.then_some(directory)
+/// Returns the directory of `pg_dump` and `pg_restore`, which the downloaded PostgreSQL lacks.
+pub(crate) fn programs() -> std::path::PathBuf {
+    let directory = postrider_embedded::find_binaries().unwrap().directory().to_path_buf();
+    assert!(directory.join("pg_dump").is_file(), "{} lacks pg_dump", directory.display());
+    directory
 }
 
 #[test]

@@ -15,7 +15,7 @@ use crate::support::{Seen, eager};
 /// Dumps the schema, drops it, and restores it once `between` is done. Its types have other numbers
 /// then.
 async fn restore(fixture: &Fixture, between: impl Future<Output = ()>) {
-    let Some(programs) = programs() else { panic!("pg_dump and pg_restore are needed") };
+    let programs = programs();
     let run = |program: &str, arguments: &[&str]| {
         let mut command = Command::new(programs.join(program));
         command.args(arguments).arg("--dbname").arg(fixture.db.url()).stderr(Stdio::piped());
@@ -32,6 +32,7 @@ async fn restore(fixture: &Fixture, between: impl Future<Output = ()>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs pg_dump"]
 async fn an_engine_goes_on_after_its_schema_was_dropped_and_restored() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();

@@ -44,7 +44,7 @@ async fn copy(
     to: &TestDatabase,
     restoring: &'static [&'static str],
 ) {
-    let programs = programs().unwrap();
+    let programs = programs();
     let from = from.url();
     let to = to.url();
     tokio::task::spawn_blocking(move || {
@@ -70,9 +70,6 @@ async fn copy(
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: takes long"]
 async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_server() {
-    if programs().is_none() {
-        return;
-    }
     let server = TestServer::own().await;
     let from = TestDatabase::create().await;
     let to = TestDatabase::create_on(&server.url()).await;
@@ -96,10 +93,8 @@ async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_ser
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs pg_dump"]
 async fn a_data_only_restore_records_events_unless_triggers_are_disabled() {
-    if programs().is_none() {
-        return;
-    }
     let from = TestDatabase::create().await;
     let to = TestDatabase::create().await;
     let client = watched(&from).await;

@@ -40,10 +40,11 @@ async fn texts(fixture: &Fixture, expression: &str) -> Vec<String> {
 #[tokio::test]
 async fn each_row_is_recorded_once_whatever_its_key() {
     for table in [
-        "create extension citext schema public;
-         create table public.t (id public.citext primary key);
-         insert into public.t select chr(65 + n % 26 + n / 26 % 2 * 32) || chr(39) || n
-         from generate_series(1, 1200) n",
+        concat!(
+            include_str!("watch_snapshot_own_type.sql"),
+            "create table public.t (quoted text, id public.number, primary key (quoted, id));
+             insert into public.t select chr(39) || n % 2, n from generate_series(1, 1200) n"
+        ),
         r#"create type public.size as enum ('s', 'm', 'l');
            create domain public.own as public.size;
            create table public.t ("a%s" public.own, at timestamptz, id char(9), v int,

@@ -4,6 +4,7 @@ use super::{Shell, blocks, page};
 use crate::program::Program;
 
 #[tokio::test]
+#[ignore = "full tier: needs psql"]
 async fn a_csv_file_is_imported_in_order_or_not_at_all() {
     let program = Program::empty().await;
     let shell = Shell::on(&program.db.url());

@@ -117,6 +117,7 @@ async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs psql"]
 async fn the_retention_defaults_are_as_documented_and_can_be_changed() {
     let program = Program::migrated().await;
     let text = page("docs/operating/retention.md");
@@ -133,6 +134,7 @@ async fn the_retention_defaults_are_as_documented_and_can_be_changed() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs psql"]
 async fn a_late_subscriber_gets_past_events_once_and_in_order() {
     let served = Served::start().await;
     let program = &served.program;
