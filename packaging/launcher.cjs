@@ -2,9 +2,13 @@
 // The command of the npm package. It runs the program from the package for this platform.
 
 const { spawn } = require("node:child_process");
+const { existsSync } = require("node:fs");
 const { constants } = require("node:os");
 
 const isWindows = process.platform === "win32";
+
+// The loaders of glibc, for x86-64 and ARM.
+const LOADERS = ["/lib64/ld-linux-x86-64.so.2", "/lib/ld-linux-aarch64.so.1"];
 
 /**
  * @param {string} message
@@ -69,7 +73,10 @@ function supervise(program, words) {
   // Unix: in its own session, the program gets Ctrl-C only from here. Twice would force its exit.
   // Windows: Node's job object ends a child that is not detached together with the launcher.
   const child = spawn(program, words, { stdio: "inherit", detached: !isWindows });
-  child.on("error", (error) => fail(error.message, "Install the package again."));
+  child.on("error", ({ message }) => {
+    const noLoader = "The file exists, but it needs glibc, which Alpine lacks. Use a Debian image.";
+    fail(message, message.includes("ENOENT") ? noLoader : "Install the package again.");
+  });
   if (!child.pid) return;
 
   if (isWindows) {
@@ -92,8 +99,11 @@ function supervise(program, words) {
 const program = findProgram();
 const words = process.argv.slice(2);
 
+// A failed `execve` aborts Node, which then could give no advice.
+const hasLoader = process.platform !== "linux" || LOADERS.some((path) => existsSync(path));
+
 // Since Node 22.15, the program can replace the launcher, which leaves nothing to pass on.
-if (!isWindows && "execve" in process && typeof process.execve === "function") {
+if (!isWindows && hasLoader && "execve" in process && typeof process.execve === "function") {
   process.execve(program, [program, ...words], process.env);
 } else {
   supervise(program, words);

@@ -41,6 +41,13 @@ def launcher(box: Sandbox) -> None:
         check_signals(box, command, is_killed=False)
         check_signals(box, command, is_killed=True)
 
+    if not host().is_windows:
+        program = carrier / "bin" / host().executable
+        program.unlink()
+        program.touch(0o755)
+        program.write_text("#!/absent/ld-linux.so.2\n")
+        check_refusal([str(node), f"--require={old_node}", script], "needs glibc")
+
 
 def finish(*command: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(

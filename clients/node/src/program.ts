@@ -1,7 +1,8 @@
 // Finds the `postrider` program, and starts it for a database.
 
 import { type ChildProcessByStdio, execFile, spawn } from "node:child_process";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, delimiter, join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { EngineError } from "./errors.js";
 import { type Fleet, variablesOf } from "./fleet.js";
@@ -74,8 +75,30 @@ export function startProgram(database: Target, words: readonly string[]): Child 
 }
 
 export function notStarted(cause: Error): EngineError {
-  const hint = "Install the package postrider-server, or set POSTRIDER_PROGRAM.";
-  return new EngineError(`cannot start the program: ${cause.message}`, { hint, cause });
+  const message = `cannot start the program: ${cause.message}`;
+  return new EngineError(message, { hint: hintForStart(cause), cause });
+}
+
+function hintForStart(cause: Error): string {
+  if (!exists(findProgram())) {
+    return "Install the package postrider-server, or set POSTRIDER_PROGRAM.";
+  }
+
+  if (cause.message.includes("ENOENT")) {
+    return (
+      "The file exists, but its loader does not. It needs glibc, which Alpine lacks: " +
+      "use a Debian image, or build the program here and set POSTRIDER_PROGRAM."
+    );
+  }
+  return "The file exists. Check that it is executable, and built for this system.";
+}
+
+/** Looks for a path, or for a bare name in the PATH. */
+function exists(program: string): boolean {
+  if (basename(program) !== program) return existsSync(program);
+
+  const folders = process.env.PATH?.split(delimiter) ?? [];
+  return folders.some((folder) => existsSync(join(folder, program)));
 }
 
 export function exited(code: number | null, signal: string | null): EngineError {

@@ -8,6 +8,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { PROGRAM_FILE } from "../src/platform.js";
+import { runProgram } from "../src/program.js";
 
 const MODULE = JSON.stringify(new URL("../src/program.js", import.meta.url));
 const SCRIPT = `import(${MODULE}).then(({ findProgram }) => process.stdout.write(findProgram()))`;
@@ -31,5 +32,29 @@ test("the platform's package wins, also where only postrider-server sees it", as
     const program = install(`${holder}/bin/${PROGRAM_FILE}`);
     const { stdout } = await promisify(execFile)(process.execPath, ["--eval", SCRIPT], options);
     assert.equal(stdout, program);
+  }
+});
+
+const ON_UNIX = { skip: process.platform === "win32" };
+
+test("a program that does not start gets the advice for its cause", ON_UNIX, async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "postrider-loader-"));
+  const before = process.env;
+  t.after(() => {
+    process.env = before;
+    rmSync(folder, { recursive: true });
+  });
+
+  writeFileSync(join(folder, "foreign"), "#!/absent/ld-linux.so.2\n", { mode: 0o700 });
+  writeFileSync(join(folder, "plain"), "", { mode: 0o600 });
+
+  for (const [program, advice] of [
+    [join(folder, "foreign"), /needs glibc/],
+    ["foreign", /needs glibc/],
+    ["plain", /Check that it is executable/],
+    ["absent", /Install the package/],
+  ] as const) {
+    process.env = { PATH: folder, POSTRIDER_PROGRAM: program };
+    await assert.rejects(runProgram({ url: undefined, schema: "postrider" }, []), advice);
   }
 });

@@ -1,6 +1,7 @@
 """Finding the program, and noticing a handler that cannot be called."""
 
 import functools
+import sys
 import sysconfig
 from pathlib import Path
 from typing import Any
@@ -8,7 +9,7 @@ from typing import Any
 import pytest
 from postrider_client import App, EngineError, Worker
 from postrider_client._platform import PROGRAM_FILE
-from postrider_client._program import find_program
+from postrider_client._program import Program, find_program
 
 
 def test_the_program_is_in_the_environment_or_on_the_path_or_among_the_users_scripts(
@@ -31,6 +32,21 @@ def test_the_program_is_in_the_environment_or_on_the_path_or_among_the_users_scr
         program.parent.mkdir()
         program.touch(0o700)
         assert find_program() == str(program)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no loader files")
+def test_a_program_without_its_loader_is_not_called_missing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    file = tmp_path / PROGRAM_FILE
+    file.touch(0o700)
+    file.write_text("#!/absent/ld-linux.so.2\n")
+    monkeypatch.setenv("POSTRIDER_PROGRAM", str(file))
+
+    program = Program("postrider", None)
+    for start in (program.start, program.run):
+        with pytest.raises(EngineError, match="needs glibc"):
+            start("--version")
 
 
 def send(job: object, address: str) -> str:

@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sysconfig
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -31,6 +32,21 @@ def find_program() -> str:
 
     hint = "Install the package postrider-server, or set POSTRIDER_PROGRAM."
     raise EngineError("cannot find the program `postrider`", hint=hint)
+
+
+@contextlib.contextmanager
+def starting_program() -> Iterator[str]:
+    """Yields the program's path, and explains the error of a start that does not find the file."""
+    program = find_program()
+    try:
+        yield program
+    except FileNotFoundError as error:
+        message = f"cannot start {program}: the file exists, but its loader does not"
+        hint = (
+            "It needs glibc, which Alpine lacks: "
+            "use a Debian image, or build the program here and set POSTRIDER_PROGRAM."
+        )
+        raise EngineError(message, hint=hint) from error
 
 
 def failure(code: int) -> EngineError:
@@ -71,19 +87,24 @@ class Program:
         return f'{start[:-1]},"fleet":true}}' if self.fleet else start
 
     def start(self, *arguments: str) -> "subprocess.Popen[bytes]":
-        # The engine must get no Ctrl-C before the worker has decided.
-        return subprocess.Popen(
-            [find_program(), *arguments],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            env=self.variables(),
-            **APART_FROM_TERMINAL,
-        )
+        variables = self.variables()
+        with starting_program() as program:
+            # The engine must get no Ctrl-C before the worker has decided.
+            return subprocess.Popen(
+                [program, *arguments],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                env=variables,
+                **APART_FROM_TERMINAL,
+            )
 
     def run(self, *arguments: str) -> None:
         """Runs a command to its end, and raises what it says if it fails."""
-        command = [find_program(), *arguments]
-        ended = subprocess.run(command, env=self.variables(), capture_output=True, check=False)
+        variables = self.variables()
+        with starting_program() as program:
+            command = [program, *arguments]
+            ended = subprocess.run(command, env=variables, capture_output=True, check=False)
+
         if ended.returncode:
             raise EngineError(ended.stderr.decode(errors="replace").strip().removeprefix("error: "))
 

@@ -1,5 +1,6 @@
 package io.github.postrider;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +25,9 @@ public final class Program {
 
 	/** JDBC ignores these, so they would lead the engine to another database. */
 	private static final Set<String> LIBPQ_TARGET = Set.of("PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGSERVICE");
+
+	/** How the versions of Java report ENOENT from the start of a process. */
+	private static final Pattern NO_SUCH_FILE = Pattern.compile("error(=|: )2\\b");
 
 	private final @Nullable Path path;
 
@@ -117,11 +123,33 @@ public final class Program {
 			return builder.start();
 		}
 		catch (IOException error) {
-			throw new PostriderException(Kind.ENGINE,
-					error.getMessage() + "\nhint: Add the artifact postrider-server-all, or postrider-server for "
-							+ Platform.CLASSIFIER + ", put `postrider` on the PATH, or set POSTRIDER_PROGRAM.",
-					error);
+			String hint = hintForStart(builder.command().get(0), error);
+			throw new PostriderException(Kind.ENGINE, error.getMessage() + "\nhint: " + hint, error);
 		}
+	}
+
+	private static String hintForStart(String program, IOException error) {
+		if (!exists(program)) {
+			return "Add the artifact postrider-server-all, or postrider-server for " + Platform.CLASSIFIER
+					+ ", put `postrider` on the PATH, or set POSTRIDER_PROGRAM.";
+		}
+
+		if (NO_SUCH_FILE.matcher(String.valueOf(error.getMessage())).find()) {
+			return "The file exists, but its loader does not. It needs glibc, which Alpine lacks: "
+					+ "use a Debian image, or build the program here and set POSTRIDER_PROGRAM.";
+		}
+		return "The file exists. Check that it is executable and built for " + Platform.CLASSIFIER
+				+ ", and that its file system allows programs.";
+	}
+
+	/** Looks for a path, or for a bare name in the {@code PATH}. */
+	private static boolean exists(String program) {
+		if (new File(program).getParent() != null) {
+			return new File(program).isFile();
+		}
+
+		String[] folders = System.getenv().getOrDefault("PATH", "").split(File.pathSeparator);
+		return Stream.of(folders).anyMatch((folder) -> new File(folder, program).isFile());
 	}
 
 	/** Runs a command to its end. Returns its output, or throws what it has said. */

@@ -58,6 +58,19 @@ class ProgramTest {
 	}
 
 	@Test
+	void aProgramThatDoesNotStartGetsTheAdviceForItsCause() throws Exception {
+		Path file = Files.writeString(extract(), "#!/absent/ld-linux.so.2\n");
+		Program program = Program.create().path(file);
+		assertThatThrownBy(program::run).hasMessageContaining("needs glibc");
+
+		Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+		assertThatThrownBy(program::run).hasMessageContaining("Check that it is executable");
+
+		Files.delete(file);
+		assertThatThrownBy(program::run).hasMessageContaining("Add the artifact");
+	}
+
+	@Test
 	void extractingAgainReplacesTheOneCopy() throws Exception {
 		Path first = Files.writeString(extract(), "damaged");
 		assertThat(extract()).isEqualTo(first).hasContent(SCRIPT).isExecutable();
