@@ -2,8 +2,10 @@
 
 import argparse
 import base64
+import email.utils
 import json
 import os
+import re
 import secrets
 import subprocess
 import sys
@@ -12,18 +14,29 @@ import time
 import urllib.error
 import urllib.request
 import zipfile
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from archives import File, Files, text, zip_archive
 from platforms import PLATFORMS
-from project import DIST, PACKAGE, VERSION, TaskError, require, run
+from project import DIST, PACKAGE, ROOT, VERSION, TaskError, require, run
 
 # How long Maven Central may take to answer, and to validate an upload, in seconds.
 TIMEOUT = 600
 
+REGISTRIES = ("crates", "pypi", "npm", "maven")
+
+# How long to wait at the crate registry's rate limit, in seconds. It takes a new crate every ten
+# minutes, and its index needs a moment to show those that it took.
+PAUSE_MIN = 60
+PAUSE_DEFAULT = 600
+PAUSE_MAX = 1800
+# How often in a row the registry may take no crate.
+REFUSALS_MAX = 3
+
 
 def plan() -> None:
-    """Compares a pushed tag with the version, and prints the workflow's matrix."""
+    """Compares a pushed tag with the version, and prints the workflow's matrices."""
     if os.environ.get("GITHUB_EVENT_NAME") == "push":
         tag = setting("GITHUB_REF_NAME")
         require(tag == f"v{VERSION}", f"the tag is {tag}, but Cargo.toml has version {VERSION}")
@@ -41,6 +54,17 @@ def plan() -> None:
         row = {field: getattr(platform, field) for field in ("name", "stem", "rust", "runner")}
         rows.append(row | {"packages": ",".join(patterns)})
     print(f"platforms={json.dumps(rows)}")
+    print(f"registries={json.dumps(registries(os.environ.get('REGISTRIES', ''), VERSION))}")
+
+
+def registries(chosen: str, version: str) -> list[str]:
+    """Leaves Maven Central out of a pre-release, because a release fills its monthly allowance."""
+    names = chosen.replace(",", " ").split()
+    for name in names:
+        require(name in REGISTRIES, f"REGISTRIES has {name!r}: choose from {', '.join(REGISTRIES)}")
+    return [
+        name for name in REGISTRIES if name in names and (name != "maven" or "-" not in version)
+    ]
 
 
 def setting(name: str) -> str:
@@ -54,19 +78,84 @@ def require_files(names: list[str]) -> None:
     require(not missing, f"{DIST} lacks {', '.join(missing)}")
 
 
+def crates() -> None:
+    names = [path.name.removesuffix(f"-{VERSION}.crate") for path in DIST.glob("*.crate")]
+    require(names, f"{DIST} has no crates")
+    publish_crates(sorted(names), ROOT, os.environ, time.sleep)
+
+
+def publish_crates(
+    names: list[str], workspace: Path, env: Mapping[str, str], sleep: Callable[[float], None]
+) -> None:
+    """Publishes the crates that the registry lacks. Cargo itself gives up at the rate limit."""
+    before: list[str] = []
+    refusals = 0
+    while missing := [name for name in names if not has_crate(name, env)]:
+        refusals = refusals + 1 if missing == before else 0
+        require(refusals < REFUSALS_MAX, f"the registry still refuses {', '.join(missing)}")
+        before = missing
+
+        # The workflow's tests have verified the crates.
+        command = ["cargo", "publish", "--locked", "--no-verify"]
+        command += [f"--package={name}" for name in missing]
+        done = subprocess.run(
+            command, cwd=workspace, env=env, stderr=subprocess.PIPE, text=True, check=False
+        )
+        print(done.stderr, end="")
+        if done.returncode == 0:
+            return
+
+        require("status 429" in done.stderr, "Cargo failed; a rerun skips the published crates")
+        pause = pause_after(done.stderr)
+        print(f"waiting {pause:.0f} s for the registry's rate limit")
+        sleep(pause)
+
+
+def has_crate(name: str, env: Mapping[str, str]) -> bool:
+    # Inside the workspace, Cargo would describe our own copy.
+    with tempfile.TemporaryDirectory() as elsewhere:
+        command = ["cargo", "info", f"{name}@{VERSION}"]
+        done = subprocess.run(command, cwd=elsewhere, env=env, capture_output=True, check=False)
+    return done.returncode == 0
+
+
+def pause_after(refusal: str) -> float:
+    """Returns the seconds until the time that the registry names."""
+    named = re.search(r"try again after (.+? GMT)", refusal)
+    if not named:
+        return PAUSE_DEFAULT
+
+    pause = email.utils.parsedate_to_datetime(named[1]).timestamp() - time.time()
+    require(pause <= PAUSE_MAX, f"the registry takes no crate before {named[1]}: rerun then")
+    return max(pause + 1, PAUSE_MIN)
+
+
 def npm() -> None:
-    """Publishes the launcher after the packages that it needs. A rerun skips what is published."""
+    """Publishes the launcher after the packages that it needs."""
     files = {f"{PACKAGE}-{each.npm}": f"{PACKAGE}-{VERSION}-{each.npm}.tgz" for each in PLATFORMS}
     files |= {name: f"{name}-{VERSION}.tgz" for name in (PACKAGE, "postrider-client")}
     require_files(list(files.values()))
 
-    channel = "next" if "-" in VERSION else "latest"
     for name, file in files.items():
-        view = ["npm", "view", f"{name}@{VERSION}", "version"]
-        if subprocess.run(view, capture_output=True, check=False).stdout.strip():
-            print(f"{name} is already published")
-        else:
-            print(run("npm", "publish", DIST / file, f"--tag={channel}"), end="")
+        publish_to_npm(name, DIST / file, os.environ)
+
+
+def publish_to_npm(name: str, file: Path, env: Mapping[str, str]) -> None:
+    """Publishes as a trusted publisher. A token can only stage, but it can create a package."""
+    view = ["npm", "view", f"{name}@{VERSION}", "version"]
+    if subprocess.run(view, env=env, capture_output=True, check=False).stdout.strip():
+        print(f"{name} is already published")
+        return
+
+    channel = "--tag=next" if "-" in VERSION else "--tag=latest"
+    if not env.get("NPM_TOKEN"):
+        print(run("npm", "publish", file, channel, env=env), end="")
+        return
+
+    staged = json.loads(run("npm", "stage", "list", "--json", env=env))
+    if not any((each["packageName"], each["version"]) == (name, VERSION) for each in staged):
+        print(run("npm", "stage", "publish", file, channel, env=env), end="")
+    print(f"::warning::{name} is staged, and waits for a maintainer's `npm stage approve`")
 
 
 def maven() -> None:
@@ -136,7 +225,7 @@ def ask_portal(path: str, body: bytes = b"", kind: str = "application/json") -> 
         raise TaskError(f"{url} answered {error.code}: {error.read(1000)!r}") from error
 
 
-STEPS = {"plan": plan, "npm": npm, "maven": maven}
+STEPS = {"plan": plan, "crates": crates, "npm": npm, "maven": maven}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)

@@ -18,6 +18,7 @@ import test_choice
 import test_contents
 import test_handlers
 import test_launcher
+import test_publishing
 import test_sinks
 import test_sources
 from platforms import host
@@ -58,9 +59,20 @@ SOURCES: Tests = {
     "crates": test_sources.crates,
     "verify": test_sources.verify,
 }
-GROUPS = {"binaries": BINARIES, "handlers": HANDLERS, "sinks": SINKS, "sources": SOURCES}
-TESTS = BINARIES | HANDLERS | SINKS | SOURCES
-LINUX_ONLY = {"contents", "deb", "qemu", *SINKS, *SOURCES}
+PUBLISHING: Tests = {
+    "registries": test_publishing.choice,
+    "crates-upload": test_publishing.crates,
+    "npm-upload": test_publishing.npm,
+}
+GROUPS = {
+    "binaries": BINARIES,
+    "handlers": HANDLERS,
+    "sinks": SINKS,
+    "sources": SOURCES,
+    "publishing": PUBLISHING,
+}
+TESTS = BINARIES | HANDLERS | SINKS | SOURCES | PUBLISHING
+LINUX_ONLY = {"contents", "deb", "qemu", *SINKS, *SOURCES, *PUBLISHING}
 
 
 def outcome_of(name: str) -> str:

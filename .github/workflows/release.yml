@@ -1,5 +1,5 @@
 # Pushing a tag `vVERSION` builds, tests, signs and publishes a release. A manual run stops after
-# the tests. A registry is skipped unless its token is set: see packaging/README.md.
+# the tests. The variable REGISTRIES names the registries: see packaging/README.md.
 name: Release
 
 on:
@@ -18,6 +18,8 @@ defaults:
 
 env:
   RUSTUP_TOOLCHAIN: "1.95"
+  # Trusted publishing needs 11.5.1, and staging 11.15.
+  NPM_VERSION: "11.19.1"
   PYTHONUTF8: "1"
   PYTHONUNBUFFERED: "1"
 
@@ -28,12 +30,18 @@ jobs:
     timeout-minutes: 5
     outputs:
       platforms: ${{ steps.plan.outputs.platforms }}
+      registries: ${{ steps.plan.outputs.registries }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - id: plan
+        env:
+          REGISTRIES: ${{ vars.REGISTRIES }}
         run: python3 packaging/release.py plan >>"$GITHUB_OUTPUT"
+
+  readme:
+    uses: ./.github/workflows/readme.yml
 
   build:
     name: build ${{ matrix.name }}
@@ -142,6 +150,7 @@ jobs:
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends openssl postgresql
+          npm install --global "npm@$NPM_VERSION"
           cargo xtask test-install
       # The archive brings no PostgreSQL. The Windows runner has one.
       - if: runner.os == 'macOS'
@@ -154,7 +163,7 @@ jobs:
   sign:
     name: sign ${{ matrix.name }}
     if: github.event_name == 'push'
-    needs: [plan, test]
+    needs: [plan, readme, test]
     strategy:
       fail-fast: false
       matrix:
@@ -197,20 +206,24 @@ jobs:
           gh release create "$GITHUB_REF_NAME" ./* --verify-tag --prerelease="$IS_PRERELEASE" \
             --notes "See [the changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
 
-  # One job per registry, so that a failed upload can be rerun alone.
+  # One job per registry, so that a failed upload can be rerun alone. All but Maven Central trust
+  # this job's identity. They need a token only to create a package.
   publish:
-    needs: release
+    if: needs.plan.outputs.registries != '[]'
+    needs: [plan, release]
     strategy:
       fail-fast: false
       matrix:
-        registry: [crates, pypi, npm, maven]
+        registry: ${{ fromJSON(needs.plan.outputs.registries) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    # After five new crates, the registry takes one every ten minutes.
+    timeout-minutes: ${{ matrix.registry == 'crates' && 300 || 30 }}
+    environment: release
+    permissions:
+      contents: read
+      id-token: write
     env:
       HAS_CRATES_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN != '' }}
-      HAS_PYPI_TOKEN: ${{ secrets.PYPI_TOKEN != '' }}
-      HAS_MAVEN_TOKEN: ${{ secrets.MAVEN_CENTRAL_TOKEN != '' }}
-      HAS_NPM_TOKEN: ${{ secrets.NPM_TOKEN != '' }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -219,36 +232,40 @@ jobs:
         with:
           name: dist
           path: target/dist
+      - id: crates
+        if: matrix.registry == 'crates' && env.HAS_CRATES_TOKEN == 'false'
+        uses: rust-lang/crates-io-auth-action@v1
       - name: Publish the crates
-        if: matrix.registry == 'crates' && env.HAS_CRATES_TOKEN == 'true'
+        if: matrix.registry == 'crates'
         env:
-          CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
-        # The test job verified the crates. A rerun skips those that are already published.
+          CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN || steps.crates.outputs.token }}
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-          version=${GITHUB_REF_NAME#v}
-          packages=()
-          for file in target/dist/*.crate; do
-            name=$(basename "$file" "-$version.crate")
-            (cd "$RUNNER_TEMP" && cargo info "$name@$version") || packages+=("--package=$name")
-          done
-          [ "${#packages[@]}" = 0 ] || cargo publish --locked --no-verify "${packages[@]}"
+          python3 packaging/release.py crates
       - name: Publish the wheels
-        if: matrix.registry == 'pypi' && env.HAS_PYPI_TOKEN == 'true'
+        if: matrix.registry == 'pypi'
         env:
-          TWINE_USERNAME: __token__
           TWINE_PASSWORD: ${{ secrets.PYPI_TOKEN }}
-        run: pipx run twine==7.0.0 upload --skip-existing target/dist/*.whl
+        # Twine uses trusted publishing only if the variable is absent.
+        run: |
+          [ -n "$TWINE_PASSWORD" ] || unset TWINE_PASSWORD
+          pipx run twine==7.0.0 upload --non-interactive --skip-existing target/dist/*.whl
+      - if: matrix.registry == 'npm'
+        uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          package-manager-cache: false
       - name: Publish the npm packages
-        if: matrix.registry == 'npm' && env.HAS_NPM_TOKEN == 'true'
+        if: matrix.registry == 'npm'
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
+          npm install --global "npm@$NPM_VERSION"
           registry=$(npm config get registry)
-          echo "${registry#https:}:_authToken=\${NPM_TOKEN}" >>~/.npmrc
+          [ -z "$NPM_TOKEN" ] || echo "${registry#https:}:_authToken=\${NPM_TOKEN}" >>~/.npmrc
           python3 packaging/release.py npm
       - name: Publish the Java artifacts
-        if: matrix.registry == 'maven' && env.HAS_MAVEN_TOKEN == 'true'
+        if: matrix.registry == 'maven'
         env:
           MAVEN_CENTRAL_URL: ${{ vars.MAVEN_CENTRAL_URL }}
           MAVEN_CENTRAL_TOKEN: ${{ secrets.MAVEN_CENTRAL_TOKEN }}
