@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `source` | The files of the commit |
 //! | `postrider` | The program, unpacked from `$POSTRIDER_RELEASES` or else built |
+//! | `java` | `clients/java` with its jars, compiled tests and class paths, if the release has it |
 //!
 //! A part gets its name only when it is complete, and a lock keeps two runs apart. The tests only
 //! read, so they neither race nor spend their time limit on a build.
@@ -44,6 +45,10 @@ pub(crate) async fn prepare() -> anyhow::Result<()> {
             None => release.build_program(to).await,
         };
         release.part("postrider", program).await?;
+
+        if release.java_source().is_dir() {
+            release.part("java", async |to| release.build_java(to).await).await?;
+        }
     }
 
     Ok(())
@@ -144,6 +149,21 @@ impl Release {
 
         fs::copy(target.join("debug/postrider"), to)?;
         Ok(fs::remove_dir_all(checkout)?)
+    }
+
+    fn java_source(&self) -> PathBuf {
+        self.cache.join(self.name()).join("source/clients/java")
+    }
+
+    /// Builds a copy of the Java modules, and installs none of them. Each module's `classpath.txt`
+    /// lists only the jars of others, so that a test can add Postrider's in any version.
+    async fn build_java(&self, to: &Path) -> anyhow::Result<()> {
+        output(command("cp", &["-R"]).arg(self.java_source()).arg(to)).await?;
+
+        let mut maven = command("mvn", &["--batch-mode", "--quiet", "-DskipTests", "package"]);
+        maven.args(["dependency:build-classpath", "-Dmdep.outputFile=target/classpath.txt"]);
+        maven.arg("-DexcludeGroupIds=io.github.postrider").current_dir(to);
+        run_command(maven).await
     }
 }
 

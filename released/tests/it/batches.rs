@@ -1,4 +1,4 @@
-//! The previous release handles each job of today's batches once, and in order.
+//! A compatible release handles each job of today's batches once, and in order.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -7,7 +7,7 @@ use postrider_testkit::{TestDatabase, wait_until};
 use tokio_postgres::Client;
 
 use crate::programs::{Program, Running, TIMEOUT};
-use crate::release::PREVIOUS;
+use crate::release::{Release, compatible};
 
 const SUBSCRIPTIONS: [&str; 2] = ["plain", "ordered"];
 /// Several for each ordered lane.
@@ -23,10 +23,10 @@ struct Batched {
 }
 
 impl Batched {
-    async fn create() -> Option<Self> {
+    async fn create(release: Release) -> Option<Self> {
         let db = TestDatabase::create().await;
         let current = Program::current(&db.url());
-        let released = Program::released(PREVIOUS, &db.url())?;
+        let released = Program::released(release, &db.url())?;
         for line in [
             "migrate",
             "types declare a",
@@ -101,57 +101,61 @@ fn assert_handled(name: &str, mut handled: Vec<i64>, expected: impl Iterator<Ite
 }
 
 #[tokio::test]
-async fn the_previous_release_alone_handles_the_batches_that_a_killed_process_left() {
-    let Some(batched) = Batched::create().await else { return };
-    let workers = SUBSCRIPTIONS.map(|name| run_for_each(&batched.current, name, "sleep 120"));
-    batched.wait_for_batches("running").await;
-    for worker in workers {
-        worker.kill().await;
-    }
-    // Saves the wait for the leases to expire.
-    let expire = "update postrider.session set ended_at = now(), end_reason = 'lost'
+async fn a_compatible_release_alone_handles_the_batches_that_a_killed_process_left() {
+    for release in compatible() {
+        let Some(batched) = Batched::create(release).await else { return };
+        let workers = SUBSCRIPTIONS.map(|name| run_for_each(&batched.current, name, "sleep 120"));
+        batched.wait_for_batches("running").await;
+        for worker in workers {
+            worker.kill().await;
+        }
+        // Saves the wait for the leases to expire.
+        let expire = "update postrider.session set ended_at = now(), end_reason = 'lost'
         where ended_at is null";
-    batched.client.batch_execute(expire).await.unwrap();
-    // The released binary fans these out, and must put them behind the backlog.
-    let all = 0..BACKLOG.end + KEYS;
-    batched.record(BACKLOG.end..all.end).await;
-    for name in SUBSCRIPTIONS {
-        assert_handled(name, batched.drain(name, all.clone().count()).await, all.clone());
+        batched.client.batch_execute(expire).await.unwrap();
+        // The released binary fans these out, and must put them behind the backlog.
+        let all = 0..BACKLOG.end + KEYS;
+        batched.record(BACKLOG.end..all.end).await;
+        for name in SUBSCRIPTIONS {
+            assert_handled(name, batched.drain(name, all.clone().count()).await, all.clone());
+        }
+        batched.finish().await;
     }
-    batched.finish().await;
 }
 
 #[tokio::test]
 async fn both_binaries_share_the_jobs_of_batches() {
-    let Some(batched) = Batched::create().await else { return };
-    let folder = std::env::temp_dir().join(batched.db.name());
-    std::fs::create_dir(&folder).unwrap();
-    let mut workers = Vec::new();
-    for name in SUBSCRIPTIONS {
-        // One file has the events of both in their order. No command ends before it exists.
-        let file = folder.join(name);
-        let command = format!(
-            r#"echo started >&2; until [ -e {file:?} ]; do sleep 0.2; done
+    for release in compatible() {
+        let Some(batched) = Batched::create(release).await else { return };
+        let folder = std::env::temp_dir().join(batched.db.name());
+        std::fs::create_dir(&folder).unwrap();
+        let mut workers = Vec::new();
+        for name in SUBSCRIPTIONS {
+            // One file has the events of both in their order. No command ends before it exists.
+            let file = folder.join(name);
+            let command = format!(
+                r#"echo started >&2; until [ -e {file:?} ]; do sleep 0.2; done
                echo "$(cat)" >> {file:?}"#
-        );
-        for program in [&batched.released, &batched.current] {
-            let worker = run_for_each(program, name, &command);
-            worker.wait_for("started").await;
-            workers.push(worker);
+            );
+            for program in [&batched.released, &batched.current] {
+                let worker = run_for_each(program, name, &command);
+                worker.wait_for("started").await;
+                workers.push(worker);
+            }
+            std::fs::write(file, "").unwrap();
         }
-        std::fs::write(file, "").unwrap();
+        let all = 0..BACKLOG.end + KEYS;
+        batched.record(BACKLOG.end..all.end).await;
+        batched.finish().await;
+        for worker in workers {
+            worker.stop().await;
+        }
+        for name in SUBSCRIPTIONS {
+            let lines = std::fs::read_to_string(folder.join(name)).unwrap();
+            let events = lines.lines().map(|line| line.parse::<serde_json::Value>().unwrap());
+            let numbers = events.map(|event| event["data"].as_i64().unwrap());
+            assert_handled(name, numbers.collect(), all.clone());
+        }
+        std::fs::remove_dir_all(folder).unwrap();
     }
-    let all = 0..BACKLOG.end + KEYS;
-    batched.record(BACKLOG.end..all.end).await;
-    batched.finish().await;
-    for worker in workers {
-        worker.stop().await;
-    }
-    for name in SUBSCRIPTIONS {
-        let lines = std::fs::read_to_string(folder.join(name)).unwrap();
-        let events = lines.lines().map(|line| line.parse::<serde_json::Value>().unwrap());
-        let numbers = events.map(|event| event["data"].as_i64().unwrap());
-        assert_handled(name, numbers.collect(), all.clone());
-    }
-    std::fs::remove_dir_all(folder).unwrap();
 }

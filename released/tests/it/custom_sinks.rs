@@ -10,7 +10,7 @@ use tokio_postgres::Client;
 
 use crate::programs::{Program, Running, TIMEOUT, run_to_end};
 use crate::recorded::Recorded;
-use crate::release::PREVIOUS;
+use crate::release::compatible;
 
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/custom-sink");
 const SUBSCRIPTION: &str = "select s::text from postrider.subscription s where name = 'archive'";
@@ -91,7 +91,7 @@ async fn only_the_program_with_a_custom_sink_delivers_its_jobs() {
     current.ok(&["subscriptions", "list", "--json"]).await.prints("\"file\"");
 
     let mut programs = vec![current.clone()];
-    programs.extend(Program::released(PREVIOUS, &db.url()));
+    programs.extend(compatible().filter_map(|release| Program::released(release, &db.url())));
     for (number, program) in (1..).zip(&programs) {
         work_without_the_sink(program, number).await;
         assert_eq!(text(&client, UNTOUCHED_JOBS).await, number.to_string());

@@ -65,7 +65,7 @@ pub(crate) async fn assert_works_in_fleet(release: Release, name: &str, mut comm
 
 #[tokio::test]
 async fn a_script_for_the_fleet_file_of_a_release_still_works() {
-    for release in since(FIRST) {
+    for release in since(FIRST).filter(|release| release.file("fleet.sh").exists()) {
         let mut script = Command::new("sh");
         script.arg(release.file("fleet.sh"));
         assert_works_in_fleet(release, "fleet", script).await;

@@ -2,10 +2,10 @@
 //! settings.
 
 use crate::contract::Contract;
-use crate::release::{RELEASES, Restored};
+use crate::release::{RELEASES, Restored, release};
 
 /// The documented functions.
-const FUNCTIONS: [&str; 24] = [
+const FUNCTIONS: [&str; 27] = [
     "record",
     "record_many",
     "enqueue",
@@ -30,6 +30,9 @@ const FUNCTIONS: [&str; 24] = [
     "advance_time",
     "clear_work",
     "require_test_database",
+    "record_copies",
+    "save_step_text",
+    "cancel_group",
 ];
 
 /// Lists one fact about these functions per row. Overloads are distinguished by their required
@@ -77,4 +80,24 @@ async fn sql_functions_keep_their_signatures() {
         let now = Restored::migrated(release).await;
         sql_contract(&then).await.assert_kept_by(&sql_contract(&now).await, "record(text, text)");
     }
+}
+
+#[tokio::test]
+async fn grants_and_objects_that_depend_on_enqueue_outlast_its_new_parameter() {
+    let restored = Restored::untouched(release(56)).await;
+    // A predefined role, because a new one would outlive the test's database.
+    let before = "
+        grant usage on schema postrider to pg_monitor;
+        grant execute on function postrider.enqueue to pg_monitor;
+        create function build() returns text return (postrider.enqueue('report.build')).result;
+        prepare build as select result from postrider.enqueue('report.build');
+        execute build";
+    restored.client.batch_execute(before).await.unwrap();
+    restored.program().ok(&["migrate"]).await;
+
+    assert_eq!(restored.texts("select build()").await, ["inserted"]);
+    restored.client.batch_execute("execute build").await.unwrap();
+    let may_call = "select has_function_privilege(
+        'pg_monitor', 'postrider.enqueue'::regproc, 'execute')::text";
+    assert_eq!(restored.texts(may_call).await, ["true"]);
 }

@@ -5,17 +5,16 @@
 
 mod api;
 mod batches;
-mod children;
+mod beside_0_1_1;
 mod contract;
 mod custom_sinks;
 mod data;
-mod endpoint_styles;
 mod fleet;
 mod functions;
 mod help;
 mod http;
 mod items;
-mod job_context;
+mod java;
 mod libraries;
 mod moves;
 mod notation;
@@ -33,5 +32,7 @@ mod restored_portal;
 mod resumed;
 mod retention;
 mod rollback;
+mod scratch;
 mod users;
 mod waits;
+mod workflows;

@@ -1,9 +1,9 @@
-//! The previous release moves a tenant on today's schema, and cannot undo a move.
+//! A compatible release moves a tenant on today's schema, and cannot undo a move.
 
 use std::path::Path;
 
 use crate::programs::{Program, run_to_end};
-use crate::release::PREVIOUS;
+use crate::release::compatible;
 use crate::users::instance;
 
 const WORK: &str = "
@@ -16,29 +16,31 @@ const ARRIVED: &str = "select format('%s owed, %s due, %s', (select count(*) fro
     postrider.group_status('g', 'acme'))";
 
 #[tokio::test]
-async fn the_previous_release_moves_a_tenant_and_cannot_revive_its_jobs() {
-    let (main, new) = tokio::join!(instance(), instance());
-    let Some(released) = Program::released(PREVIOUS, &main.url()) else { return };
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{}.txt", main.name()));
-    std::fs::write(&file, format!("new {}", new.url())).unwrap();
-    let run = async |line: &str| {
-        let mut command = released.command(&Vec::from_iter(line.split(' ')));
-        command.env("POSTRIDER_FLEET", &file);
-        run_to_end(command).await.code(0)
-    };
-    for line in ["types declare a.b --in main", "jobs declare k --in main", "migrate"] {
-        run(line).await;
+async fn a_compatible_release_moves_a_tenant_and_cannot_revive_its_jobs() {
+    for release in compatible() {
+        let (main, new) = tokio::join!(instance(), instance());
+        let Some(released) = Program::released(release, &main.url()) else { return };
+        let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{}.txt", main.name()));
+        std::fs::write(&file, format!("new {}", new.url())).unwrap();
+        let run = async |line: &str| {
+            let mut command = released.command(&Vec::from_iter(line.split(' ')));
+            command.env("POSTRIDER_FLEET", &file);
+            run_to_end(command).await.code(0)
+        };
+        for line in ["types declare a.b --in main", "jobs declare k --in main", "migrate"] {
+            run(line).await;
+        }
+        let source = main.client().await;
+        source.batch_execute(WORK).await.unwrap();
+
+        run("tenants move acme --to new --run true").await;
+        let arrived = new.client().await.query_one(ARRIVED, &[]).await.unwrap();
+        assert_eq!(arrived.get::<_, &str>(0), "1 owed, 1 due, (open,2,1,0,0,1)");
+
+        assert_eq!(released.run(&["jobs", "retry", "2"]).await.code, 1);
+        let left = "select count(*)
+            from (select from postrider.job union all select from postrider.event) r";
+        assert_eq!(source.query_one(left, &[]).await.unwrap().get::<_, i64>(0), 0);
+        std::fs::remove_file(file).unwrap();
     }
-    let source = main.client().await;
-    source.batch_execute(WORK).await.unwrap();
-
-    run("tenants move acme --to new --run true").await;
-    let arrived = new.client().await.query_one(ARRIVED, &[]).await.unwrap();
-    assert_eq!(arrived.get::<_, &str>(0), "1 owed, 1 due, (open,2,1,0,0,1)");
-
-    assert_eq!(released.run(&["jobs", "retry", "2"]).await.code, 1);
-    let left =
-        "select count(*) from (select from postrider.job union all select from postrider.event) r";
-    assert_eq!(source.query_one(left, &[]).await.unwrap().get::<_, i64>(0), 0);
-    std::fs::remove_file(file).unwrap();
 }

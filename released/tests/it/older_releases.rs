@@ -1,10 +1,10 @@
-//! The releases before the previous one do not run on the current schema, but still record and
+//! The releases before `OLDEST_COMPATIBLE` do not run on the current schema, but still record and
 //! enqueue. `packages` and `users` check that for Python, Node and SQL.
 
 use tokio_postgres::types::{ToSql, Type};
 
 use crate::programs::Program;
-use crate::release::{PREVIOUS, RELEASES, Release, Restored};
+use crate::release::{OLDEST_COMPATIBLE, RELEASES, Release, Restored};
 
 /// Everything that a migration notes.
 const VERSIONS: &str = "select f::text from postrider.function_set f
@@ -19,7 +19,7 @@ const FREEZE: &str = "
     update postrider.session set expires_at = now()";
 
 fn older_releases() -> impl Iterator<Item = Release> {
-    RELEASES.into_iter().filter(|release| release.schema < PREVIOUS.schema)
+    RELEASES.into_iter().filter(|release| !release.is_compatible())
 }
 
 async fn live_sessions(restored: &Restored) -> Vec<String> {
@@ -77,11 +77,12 @@ async fn migrate_names_a_running_older_engine_and_succeeds_once_that_has_stopped
         let name = live_sessions(&restored).await.remove(0);
         let versions = restored.texts(VERSIONS).await;
 
-        let refusal = format!("while an engine of version 0.1.0 runs: {name}");
+        let refusal = format!("while an engine of version {} runs: {name}", release.version);
+        let advice = format!("replace it with version {}", OLDEST_COMPATIBLE.version);
         for command in [&["migrate"][..], &["serve", "--migrate"]] {
             let outcome = current.run(command).await.code(1);
             assert!(outcome.err.contains(&refusal), "{outcome:?}");
-            assert!(outcome.err.contains("replace it with version 0.1.1"), "{outcome:?}");
+            assert!(outcome.err.contains(&advice), "{outcome:?}");
         }
         current.run(&["migrate", "--plan"]).await.code(1).prints(&refusal);
         assert_eq!(restored.texts(VERSIONS).await, versions);
@@ -96,17 +97,19 @@ async fn an_older_release_is_upgraded_in_two_rolling_steps() {
     for release in older_releases() {
         let restored = Restored::untouched(release).await;
         let Some(older) = restored.released_program() else { return };
-        let Some(previous) = Program::released(PREVIOUS, &restored.db.url()) else { return };
+        let Some(between) = Program::released(OLDEST_COMPATIBLE, &restored.db.url()) else {
+            return;
+        };
         let current = restored.program();
 
         let older_serve = older.serve().await;
-        previous.ok(&["migrate"]).await;
-        let previous_serve = previous.serve().await;
+        between.ok(&["migrate"]).await;
+        let between_serve = between.serve().await;
         current.run(&["migrate"]).await.code(1);
         older_serve.stop().await;
 
         current.ok(&["migrate"]).await;
-        previous_serve.stop().await;
+        between_serve.stop().await;
     }
 }
 
@@ -121,7 +124,7 @@ async fn an_older_engine_that_was_frozen_during_the_migration_gets_no_session_ag
         restored.program().ok(&["migrate"]).await;
         restored.client.batch_execute("drop function public.expire cascade").await.unwrap();
 
-        serve.wait_for("needs Postrider 0.1.1 or later").await;
+        serve.wait_for(&format!("needs Postrider {} or later", OLDEST_COMPATIBLE.version)).await;
         assert!(live_sessions(&restored).await.is_empty());
         serve.kill().await;
     }

@@ -63,6 +63,17 @@ const READ_COMMANDS_56: [&[&str]; 6] = [
     &["endpoints", "show", "5"],
 ];
 
+/// Read-only commands that came with schema 69.
+const READ_COMMANDS_69: [&[&str]; 7] = [
+    &["groups", "list", "--children"],
+    &["groups", "show", "dropped"],
+    &["sources", "show", "hub"],
+    &["endpoints", "show", "6"],
+    &["jobs", "list", "--state", "waiting", "--since", "30d"],
+    &["jobs", "errors", "--until", "1s"],
+    &["migrate", "--plan"],
+];
+
 /// Returns the read-only commands of a release. Some ids differ from one dump to the next.
 fn read_commands(release: Release) -> Vec<&'static [&'static str]> {
     let mut commands = READ_COMMANDS.to_vec();
@@ -72,15 +83,29 @@ fn read_commands(release: Release) -> Vec<&'static [&'static str]> {
     if release.schema >= 56 {
         commands.extend(READ_COMMANDS_56);
     }
+    if release.schema >= 69 {
+        commands.extend(READ_COMMANDS_69);
+    }
 
     let by_id: &[&[&str]] = match release.schema {
         26 => &[&["jobs", "show", "41"]],
         43 => &[&["jobs", "show", "41"], &["deliveries", "show", "25"]],
-        _ => &[
+        56 => &[
             &["jobs", "show", "21"],
             &["jobs", "show", "60"],
             &["jobs", "show", "62"],
             &["deliveries", "show", "32"],
+        ],
+        _ => &[
+            &["jobs", "show", "79"],
+            &["jobs", "show", "81"],
+            &["jobs", "show", "325"],
+            &["jobs", "show", "328"],
+            &["jobs", "show", "330"],
+            &["jobs", "show", "331"],
+            &["jobs", "show", "332"],
+            &["jobs", "retry", "332", "--from-step", "offer", "--dry-run"],
+            &["deliveries", "show", "23"],
         ],
     };
     commands.extend(by_id);
@@ -151,6 +176,18 @@ const CALLS_56: [(&[&str], i32); 10] = [
     (&["types", "list", "--in", "no-such"], 2),
     (&["migrate", "--fleet", "no-such-file"], 2),
     (&["testing", "advance", "1h"], 0),
+];
+
+/// Calls that came with schema 69, run after the others.
+const CALLS_69: [(&[&str], i32); 8] = [
+    (&["groups", "cancel", "no-such"], 1),
+    (&["groups", "cancel", "done"], 1),
+    (&["groups", "cancel", "open"], 0),
+    (&["jobs", "enqueue", "report.build", "--header", "no colon"], 2),
+    (&["jobs", "list", "--since", "whenever"], 2),
+    (&["endpoints", "import", "no-such-file"], 2),
+    (&["sources", "update", "hub", "--body-bytes-max", "26214401"], 2),
+    (&["serve", "--once", "--deadline", "0s"], 2),
 ];
 
 /// Adds a document's fields and their types to the contract.
@@ -231,7 +268,8 @@ async fn valid_and_invalid_commands_keep_their_exit_codes() {
             let mut wrong = Vec::new();
             let since_43 = CALLS_43.into_iter().filter(|_| release.schema >= 43);
             let since_56 = CALLS_56.into_iter().filter(|_| release.schema >= 56);
-            for (words, code) in CALLS.into_iter().chain(since_43).chain(since_56) {
+            let since_69 = CALLS_69.into_iter().filter(|_| release.schema >= 69);
+            for (words, code) in CALLS.into_iter().chain(since_43).chain(since_56).chain(since_69) {
                 let Some(program) = &program else { break };
                 let outcome = program.run(words).await;
                 if outcome.code != code {
@@ -254,10 +292,12 @@ async fn valid_and_invalid_commands_keep_their_exit_codes() {
 async fn a_configuration_file_of_a_release_is_read_with_every_setting() {
     for release in RELEASES {
         let restored = Restored::migrated(release).await;
-        // The doctor asks the identity provider, so a local server stands in for it.
+        // The doctor asks the identity provider, so a local server stands in for it and the proxy.
         let provider = Receiver::start().await;
         let text = std::fs::read_to_string(release.file("postrider.toml")).unwrap();
-        let text = text.replace("https://accounts.example.com", provider.url.trim_end_matches('/'));
+        let stand_in = provider.url.trim_end_matches('/');
+        let text = text.replace("https://accounts.example.com", stand_in);
+        let text = text.replace("http://proxy.example.com", stand_in);
         let file = std::env::temp_dir().join(format!("{}.toml", restored.db.name()));
         std::fs::write(&file, &text).unwrap();
         let mut doctor = restored.program().command(&["doctor", "--json"]);

@@ -11,21 +11,21 @@ use crate::contract::Contract;
 use crate::fleet::assert_works_in_fleet;
 use crate::http::Server;
 use crate::programs::{Program, run_to_end};
-use crate::release::{ROOT, Release, since};
-use crate::users::{assert_same_output, instance};
+use crate::release::{ROOT, Release, release, since};
+use crate::scratch::Scratch;
+use crate::users::{assert_same_output, assert_works_alone, instance};
 
 /// The release that brought the packages, with workers over HTTP.
 const WORKERS: i32 = 43;
 /// The release that brought apps, steps, test helpers and the worker protocol.
 const APPS: i32 = 56;
+/// The release that brought children, conditions, headers and single runs.
+const WORKFLOWS: i32 = 69;
 
-const PYTHON: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/ci-tools/bin/python3");
+pub(crate) const PYTHON: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../target/ci-tools/bin/python3");
 
-fn release(schema: i32) -> Release {
-    since(schema).next().unwrap()
-}
-
-fn todays_packages() -> PathBuf {
+pub(crate) fn todays_packages() -> PathBuf {
     Path::new(ROOT).join("clients")
 }
 
@@ -47,13 +47,12 @@ fn python(clients: &Path, script: &Path) -> Command {
 }
 
 /// A Node project that has one version of the package. It is removed when dropped.
-struct Project(PathBuf);
+struct Project(Scratch);
 
 impl Project {
     /// Builds the package in `clients` as `npm pack` does, and installs it.
     async fn with(clients: &Path, name: &str) -> Self {
-        let name = format!("node-{name}-{}", std::process::id());
-        let project = Self(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
+        let project = Self(Scratch::create(&format!("node-{name}")));
         let modules = project.0.join("node_modules");
         let source = clients.join("node");
         let package = modules.join("postrider-client");
@@ -72,7 +71,7 @@ impl Project {
 
     fn node(&self, script: &str) -> Command {
         let mut node = Command::new("node");
-        node.arg(script).current_dir(&self.0);
+        node.arg(script).current_dir(&*self.0);
         node
     }
 
@@ -84,12 +83,6 @@ impl Project {
         tsc.args(["--types", "node", "program.mts"]);
         run_to_end(tsc).await.code(0);
         self.node("program.mjs")
-    }
-}
-
-impl Drop for Project {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 
@@ -202,4 +195,30 @@ async fn a_worker_that_speaks_the_protocol_of_a_release_still_works() {
     let mut worker = Command::new(PYTHON);
     worker.arg(release.file("pipe.py"));
     assert_works_in_fleet(release, "pipe.py", worker).await;
+}
+
+#[tokio::test]
+async fn a_python_workflow_of_a_release_works_with_its_package_and_with_later_ones() {
+    let release = release(WORKFLOWS);
+    for clients in packages_since(release) {
+        assert_works_alone(release, "app.py", python(&clients, &release.file("app.py"))).await;
+    }
+}
+
+#[tokio::test]
+async fn a_node_workflow_of_a_release_works_with_its_package_and_with_later_ones() {
+    let release = release(WORKFLOWS);
+    for clients in packages_since(release) {
+        let project = Project::with(&clients, "workflow").await;
+        let app = project.compile(&release.file("app.mts")).await;
+        assert_works_alone(release, "app.mts", app).await;
+    }
+}
+
+#[tokio::test]
+async fn a_workflow_that_speaks_the_protocol_of_a_release_still_works() {
+    let release = release(WORKFLOWS);
+    let mut worker = Command::new(PYTHON);
+    worker.arg(release.file("pipe.py"));
+    assert_works_alone(release, "pipe.py", worker).await;
 }

@@ -22,6 +22,8 @@ pub(crate) const MASTER_KEY: &str = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE
 pub(crate) struct Release {
     /// The version of its schema, which is the name of its folder.
     pub(crate) schema: i32,
+    /// The version that its program reports.
+    pub(crate) version: &'static str,
     /// When the dump was taken.
     dumped_at: OffsetDateTime,
     /// The subjects of the orders that were fanned out after the plan was applied, in order.
@@ -33,9 +35,10 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 3] = [
+pub(crate) const RELEASES: [Release; 4] = [
     Release {
         schema: 26,
+        version: "0.1.0",
         dumped_at: datetime!(2026-12-21 13:40:31 UTC),
         late: &[],
         owed: &["owed:1", "owed:2"],
@@ -43,6 +46,7 @@ pub(crate) const RELEASES: [Release; 3] = [
     },
     Release {
         schema: 43,
+        version: "0.1.0",
         dumped_at: datetime!(2026-12-26 19:49:43 UTC),
         late: &[],
         // The last is a row of the adopted outbox, whose subject is its type.
@@ -51,18 +55,44 @@ pub(crate) const RELEASES: [Release; 3] = [
     },
     Release {
         schema: 56,
+        version: "0.1.1",
         dumped_at: datetime!(2026-12-30 13:31:07 UTC),
+        late: &["owed:1", "owed:2", "order.placed"],
+        owed: &["owed:3", "owed:4"],
+        erased: &["order:3"],
+    },
+    Release {
+        schema: 69,
+        version: "0.2.0",
+        dumped_at: datetime!(2027-01-01 13:05:14 UTC),
         late: &["owed:1", "owed:2", "order.placed"],
         owed: &["owed:3", "owed:4"],
         erased: &["order:3"],
     },
 ];
 
-/// The only release that runs on the current schema.
-pub(crate) const PREVIOUS: Release = RELEASES[RELEASES.len() - 1];
+/// The oldest release that runs on the current schema. It and all later ones are tested beside the
+/// current binary, and all earlier ones must refuse the schema.
+///
+/// Only the previous release has to run. Raise this with the migration that locks out an older one.
+pub(crate) const OLDEST_COMPATIBLE: Release = release(56);
 
 /// The root of the repository.
 pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+
+/// Returns the release with this schema.
+pub(crate) const fn release(schema: i32) -> Release {
+    let mut index = 0;
+    while RELEASES[index].schema != schema {
+        index += 1;
+    }
+    RELEASES[index]
+}
+
+/// Returns the releases that run on the current schema.
+pub(crate) fn compatible() -> impl Iterator<Item = Release> {
+    since(OLDEST_COMPATIBLE.schema)
+}
 
 /// Returns the release with this schema and all later ones, for testing what it introduced.
 pub(crate) fn since(schema: i32) -> impl Iterator<Item = Release> {
@@ -70,6 +100,11 @@ pub(crate) fn since(schema: i32) -> impl Iterator<Item = Release> {
 }
 
 impl Release {
+    /// Returns whether the release runs on the current schema.
+    pub(crate) const fn is_compatible(self) -> bool {
+        self.schema >= OLDEST_COMPATIBLE.schema
+    }
+
     /// Returns the path of a file in the release's folder.
     pub(crate) fn file(self, name: &str) -> PathBuf {
         Path::new(env!("CARGO_MANIFEST_DIR")).join(self.schema.to_string()).join(name)
@@ -152,10 +187,27 @@ impl Restored {
 
     /// Runs today's maintenance once.
     pub(crate) async fn maintain(&self) {
-        let engine = Engine::builder(Database::new(&self.db.url()).unwrap()).start();
+        let engine = Engine::builder(self.database()).start();
         let engine = engine.await.unwrap();
         engine.maintain().await.unwrap();
         engine.shutdown().await;
+    }
+
+    /// Returns the id of the job with this kind and these arguments, which differs between dumps.
+    pub(crate) async fn job_id(&self, kind: &str, arguments: &str) -> String {
+        let jobs = "select id, subscription_id, arguments from postrider.job
+            union all select id, subscription_id, arguments from postrider.job_history";
+        let id = format!(
+            "select job.id::text from ({jobs}) job
+             join postrider.subscription kind on kind.id = job.subscription_id
+             where kind.name = '{kind}' and job.arguments = '{arguments}'"
+        );
+        self.texts(&id).await.remove(0)
+    }
+
+    /// Returns the database, as the library takes it.
+    pub(crate) fn database(&self) -> Database {
+        Database::new(&self.db.url()).unwrap()
     }
 
     /// Runs a query and returns the first column as strings.

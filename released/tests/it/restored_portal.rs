@@ -6,10 +6,12 @@ use tokio::net::TcpStream;
 
 use crate::http::Server;
 use crate::programs::Program;
-use crate::release::{PREVIOUS, RELEASES, Release, Restored};
+use crate::release::{RELEASES, Release, Restored};
 
 /// The last release whose portal showed and wrote an endpoint's `description`.
 const SHARED_UNTIL: i32 = 26;
+/// The last schema on which those releases run.
+const BESIDE_UNTIL: i32 = 56;
 /// The release whose portal wrote the `label` instead.
 const LABELLED: i32 = 43;
 /// Nothing is sent there, since no event of the tenant is recorded.
@@ -30,7 +32,7 @@ impl Portal {
         Self { program, server, path }
     }
 
-    /// Stops the server, because `migrate` refuses while an older release than the previous runs.
+    /// Stops the server, because `migrate` refuses while an incompatible release runs.
     async fn close(self) -> Program {
         self.server.running.stop().await;
         self.program
@@ -116,7 +118,7 @@ async fn what_a_tenant_submitted_to_a_release_shows_after_the_upgrade_and_can_be
         now.shows(&id, &text).await;
         // Neither the operator's note nor an edit by the release removes it.
         now.operator_sets(&id, "--description", "PRIVATE").await;
-        if release.schema == PREVIOUS.schema {
+        if release.is_compatible() {
             released.ok(&["endpoints", "update", &id, "--at-once", "2"]).await;
         }
         now.shows(&id, &text).await;
@@ -125,8 +127,9 @@ async fn what_a_tenant_submitted_to_a_release_shows_after_the_upgrade_and_can_be
 
 #[tokio::test]
 async fn the_migration_copies_only_descriptions_that_are_certainly_the_tenants() {
-    // Straight to the current schema, or by way of a later release.
-    for (first, second) in sharing().flat_map(|first| RELEASES.map(|second| (first, second))) {
+    // Straight to the current schema, or by way of a later release that runs beside the first.
+    let beside = || RELEASES.into_iter().filter(|release| release.schema <= BESIDE_UNTIL);
+    for (first, second) in sharing().flat_map(|first| beside().map(move |second| (first, second))) {
         let restored = Restored::untouched(first).await;
         let Some(released) = restored.released_program() else { return };
         let old = Portal::open(released).await;

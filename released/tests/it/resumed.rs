@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use postrider::testing::Testing;
 use postrider::{
-    Batch, Database, Engine, EngineBuilder, HandlerError, Job, Kind, Schema, Subscription, Wait,
+    Batch, Engine, EngineBuilder, HandlerError, Job, Kind, Schema, Subscription, Wait,
 };
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -21,10 +21,6 @@ const FIRST: i32 = 56;
 
 /// How long the jobs in the dump sleep and wait.
 const PATIENCE: Duration = Duration::from_hours(300 * 24);
-
-fn database(restored: &Restored) -> Database {
-    Database::new(&restored.db.url()).unwrap()
-}
 
 /// The handler that began the jobs of `order.fulfil`, except that it refuses to charge again.
 async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
@@ -44,13 +40,16 @@ async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
 
 #[tokio::test]
 async fn jobs_keep_their_steps_and_go_on_after_their_wait_and_their_sleep() {
-    let states = "select concat_ws(' ', state, waits_in, progress, error)
-        from generate_series(60, 62) id, postrider.job_status(id) order by id";
     let completed = r#"completed {"charged": true}"#;
     for release in since(FIRST) {
         let restored = Restored::migrated(release).await;
+        let first = restored.job_id("order.fulfil", "1").await;
+        let states = &format!(
+            "select concat_ws(' ', state, waits_in, progress, error)
+             from generate_series({first}, {first} + 2) id, postrider.job_status(id) order by id"
+        );
         let run_due = async || {
-            let engine = Engine::builder(database(&restored));
+            let engine = Engine::builder(restored.database());
             engine.handle(Kind::named("order.fulfil").unwrap(), fulfil).run_due().await.unwrap();
         };
         let waiting = r#"pending packed {"charged": true}"#;
@@ -64,7 +63,7 @@ async fn jobs_keep_their_steps_and_go_on_after_their_wait_and_their_sleep() {
         run_due().await;
         assert_eq!(restored.texts(states).await, [completed, sleeping, completed]);
 
-        let testing = Testing::new(&database(&restored), &Schema::default());
+        let testing = Testing::new(&restored.database(), &Schema::default());
         testing.advance_time(PATIENCE).await.unwrap();
         run_due().await;
         assert_eq!(restored.texts(states).await, [completed; 3]);
@@ -76,7 +75,7 @@ async fn a_closed_group_finishes_with_its_last_job_and_a_finished_one_stays_so()
     for release in since(FIRST) {
         let restored = Restored::migrated(release).await;
         let build = async |_: Job<Value>| Ok::<(), HandlerError>(());
-        let engine = Engine::builder(database(&restored));
+        let engine = Engine::builder(restored.database());
         engine.handle(Kind::named("report.build").unwrap(), build).run_due().await.unwrap();
 
         let events = "select concat_ws(' ', subject, data -> 'completed', data -> 'total')
@@ -102,8 +101,8 @@ async fn the_deliveries_of_a_batched_subscription_are_each_handled_once() {
         let restored = Restored::untouched(release).await;
         let Some(released) = restored.released_program() else { return };
 
-        // In the dump each delivery has its own row, because a relay had died shortly before. So
-        // the release adds batches, once the last dead relay is no reason for caution.
+        // In the dump of schema 56 each delivery has its own row, because a relay had died shortly
+        // before. So the release adds batches, once the last dead relay is no reason for caution.
         let more = "update postrider.session set ended_at = now(), end_reason = 'stopped';
             select postrider.record('click.made', 'click:' || n) from generate_series(121, 180) n";
         restored.client.batch_execute(more).await.unwrap();
@@ -115,7 +114,7 @@ async fn the_deliveries_of_a_batched_subscription_are_each_handled_once() {
 
         restored.program().ok(&["migrate"]).await;
         let subjects = Arc::default();
-        noting(Engine::builder(database(&restored)), &subjects).run_due().await.unwrap();
+        noting(Engine::builder(restored.database()), &subjects).run_due().await.unwrap();
         let mut handled = subjects.lock().unwrap().clone();
         let mut expected: Vec<_> = (1..=180).map(|number| format!("click:{number}")).collect();
         handled.sort();

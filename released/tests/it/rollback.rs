@@ -1,4 +1,4 @@
-//! A deploy can be rolled back: the previous release works on the current schema, and alongside
+//! A deploy can be rolled back: each compatible release works on the current schema, and alongside
 //! the current binary, whichever starts first.
 
 use std::collections::BTreeSet;
@@ -7,7 +7,7 @@ use postrider_testkit::wait_until;
 
 use crate::programs::{Program, Running, TIMEOUT};
 use crate::receiver::Receiver;
-use crate::release::{PREVIOUS, Restored};
+use crate::release::{OLDEST_COMPATIBLE, Restored, compatible};
 use crate::users::instance;
 
 /// How many events each program records.
@@ -80,53 +80,54 @@ async fn share_the_work(first: Node, second: Node, receiver: &Receiver, owed: us
 }
 
 #[tokio::test]
-async fn the_previous_release_starts_on_the_current_schema_and_shares_the_work() {
-    let restored = Restored::migrated(PREVIOUS).await;
-    let Some(released) = restored.released_program() else { return };
-    let receiver = Receiver::start().await;
-    released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
-    let current = Node::start(restored.program(), "current").await;
-    let released = Node::start(released, "released").await;
-    share_the_work(current, released, &receiver, PREVIOUS.owed.len()).await;
-}
-
-#[tokio::test]
-async fn the_previous_release_keeps_running_while_the_current_one_migrates_and_starts() {
-    let restored = Restored::untouched(PREVIOUS).await;
-    let Some(released) = restored.released_program() else { return };
-    let receiver = Receiver::start().await;
-    released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
-    let released = Node::start(released, "released").await;
-    restored.program().ok(&["migrate"]).await;
-    let current = Node::start(restored.program(), "current").await;
-    share_the_work(released, current, &receiver, PREVIOUS.owed.len()).await;
-}
-
-#[tokio::test]
-async fn the_previous_release_finds_nothing_to_migrate_and_no_fault_in_the_current_schema() {
+async fn the_schema_admits_the_releases_that_are_tested_as_compatible() {
     let db = instance().await;
-    let Some(released) = Program::released(PREVIOUS, &db.url()) else { return };
-
-    released.ok(&["migrate"]).await.prints("up to date");
-    let serve = released.serve().await;
-    released.ok(&["doctor"]).await;
-    serve.stop().await;
-
-    Program::current(&db.url()).ok(&["migrate", "--status"]).await;
+    let oldest = "select schema_version from postrider.function_set";
+    let oldest: i32 = db.client().await.query_one(oldest, &[]).await.unwrap().get(0);
+    assert_eq!(
+        oldest, OLDEST_COMPATIBLE.schema,
+        "set `OLDEST_COMPATIBLE` to what the schema admits"
+    );
 }
 
 #[tokio::test]
-async fn the_previous_release_keeps_a_large_body_limit_unless_it_sets_another() {
-    let restored = Restored::migrated(PREVIOUS).await;
-    let Some(previous) = restored.released_program() else { return };
-    let current = restored.program();
-    current.ok(&["sources", "create", "hub", "--preset", "github", "--secret", "one"]).await;
+async fn a_compatible_release_starts_on_the_current_schema_and_shares_the_work() {
+    for release in compatible() {
+        let restored = Restored::migrated(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let receiver = Receiver::start().await;
+        released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
+        let current = Node::start(restored.program(), "current").await;
+        let released = Node::start(released, "released").await;
+        share_the_work(current, released, &receiver, release.owed.len()).await;
+    }
+}
 
-    for (flag, value, limit) in
-        [("--secret", "two", 25 << 20), ("--body-bytes-max", "4194304", 4 << 20)]
-    {
-        previous.ok(&["sources", "update", "hub", flag, value]).await;
-        let shown = current.ok(&["sources", "show", "hub", "--json"]).await.json();
-        assert_eq!(shown["body_bytes_max"], limit, "after {flag}");
+#[tokio::test]
+async fn a_compatible_release_keeps_running_while_the_current_one_migrates_and_starts() {
+    for release in compatible() {
+        let restored = Restored::untouched(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let receiver = Receiver::start().await;
+        released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
+        let released = Node::start(released, "released").await;
+        restored.program().ok(&["migrate"]).await;
+        let current = Node::start(restored.program(), "current").await;
+        share_the_work(released, current, &receiver, release.owed.len()).await;
+    }
+}
+
+#[tokio::test]
+async fn a_compatible_release_finds_nothing_to_migrate_and_no_fault_in_the_current_schema() {
+    for release in compatible() {
+        let db = instance().await;
+        let Some(released) = Program::released(release, &db.url()) else { return };
+
+        released.ok(&["migrate"]).await.prints("up to date");
+        let serve = released.serve().await;
+        released.ok(&["doctor"]).await;
+        serve.stop().await;
+
+        Program::current(&db.url()).ok(&["migrate", "--status"]).await;
     }
 }

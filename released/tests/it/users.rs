@@ -1,7 +1,7 @@
 //! User programs written for a release: scripts, an HTTP client, SQL and a Rust service.
 //!
 //! They run unchanged against the current binary and library and must print the same output. The
-//! script and the client of the previous release also run against its binary on the current schema.
+//! script and the client of a compatible release also run against its binary on the current schema.
 
 use postrider::{Database, Schema, migrate};
 use postrider_testkit::TestDatabase;
@@ -10,7 +10,7 @@ use tokio::process::Command;
 use crate::http::Server;
 use crate::programs::{Program, run_to_end};
 use crate::receiver::Receiver;
-use crate::release::{PREVIOUS, RELEASES, Release, postgres_binary};
+use crate::release::{RELEASES, Release, postgres_binary};
 
 /// Creates an empty instance, migrated by the current library.
 pub(crate) async fn instance() -> TestDatabase {
@@ -29,6 +29,13 @@ pub(crate) async fn assert_same_output(release: Release, name: &str, command: Co
     assert_eq!(outcome.out, expected, "{outcome:?}");
 }
 
+/// Runs a user program with today's binary on a new instance, and asserts its output.
+pub(crate) async fn assert_works_alone(release: Release, name: &str, mut command: Command) {
+    let db = instance().await;
+    Program::current(&db.url()).set_environment(&mut command);
+    assert_same_output(release, name, command).await;
+}
+
 /// Calls `run` with the current binary, and with the released one if that runs on the current
 /// schema. Each gets a separate instance.
 async fn with_both(release: Release, run: impl AsyncFn(Program)) {
@@ -37,7 +44,7 @@ async fn with_both(release: Release, run: impl AsyncFn(Program)) {
         run(Program::current(&db.url())).await;
     };
     let released = async {
-        if release.schema == PREVIOUS.schema {
+        if release.is_compatible() {
             let db = instance().await;
             let Some(program) = Program::released(release, &db.url()) else { return };
             run(program).await;

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 pub(crate) const KAFKA: &str = "crates/postrider-sinks/tests/kafka";
 /// The project with Debezium's jars.
 pub(super) const DEBEZIUM: &str = "crates/postrider-sinks/tests/debezium";
+/// The project with the tools that test the Java packages against a release.
+pub(super) const JAVA_TOOLS: &str = "released/java-tools";
 
 /// Holds a directory of jars for each project.
 const JARS: &str = "target/ci-tools/jars";

@@ -4,7 +4,7 @@
 //! it.
 
 use super::detect::{debian_has, program, runs};
-use super::jars::{DEBEZIUM, KAFKA, has_jars};
+use super::jars::{DEBEZIUM, JAVA_TOOLS, KAFKA, has_jars};
 use super::projects::{self, NODE_CLIENT, PYTHON_CLIENT};
 use super::targets::cross_toolchain;
 use postrider_embedded::find_binaries;
@@ -202,14 +202,14 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "JDK",
         purpose: "runs Kafka, and builds the Java library; needs version 17",
-        scope: Packages(&[SERVER, SINKS]),
+        scope: Packages(&[RELEASED, SERVER, SINKS]),
         is_installed: || runs("javac", &["--release", "17", "--version"]),
         source: System { apt: "default-jdk-headless", brew: "openjdk" },
     },
     Requirement {
         name: "Maven",
         purpose: "fetches jars, and builds the Java library",
-        scope: Packages(&[SERVER, SINKS]),
+        scope: Packages(&[RELEASED, SERVER, SINKS]),
         is_installed: || program("mvn"),
         source: System { apt: "maven", brew: "maven" },
     },
@@ -219,6 +219,13 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         scope: Packages(&[SERVER, SINKS]),
         is_installed: || has_jars(KAFKA),
         source: Maven(KAFKA),
+    },
+    Requirement {
+        name: "japicmp and JUnit's launcher",
+        purpose: "test the Java packages against a release",
+        scope: Packages(&[RELEASED]),
+        is_installed: || has_jars(JAVA_TOOLS),
+        source: Maven(JAVA_TOOLS),
     },
     Requirement {
         name: "Debezium",

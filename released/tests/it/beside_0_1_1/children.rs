@@ -1,4 +1,4 @@
-//! The previous release beside children, and beside the stored failures of steps.
+//! Version 0.1.1 beside children, and beside the stored failures of steps.
 
 use std::process::Stdio;
 
@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio_postgres::Client;
 
+use super::RELEASE;
 use crate::programs::{Program, TIMEOUT};
-use crate::release::PREVIOUS;
 
 /// Job 1 waits for its children 3 and 4. Job 2 has a step that has used up its attempts.
 const WORK: &str = r#"set search_path = postrider;
@@ -63,9 +63,9 @@ async fn texts(client: &Client, query: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn the_previous_release_runs_children_keeps_their_results_and_refuses_a_stored_failure() {
+async fn it_runs_children_keeps_their_results_and_refuses_a_stored_failure() {
     let db = TestDatabase::create().await;
-    let Some(released) = Program::released(PREVIOUS, &db.url()) else { return };
+    let Some(released) = Program::released(RELEASE, &db.url()) else { return };
     Program::current(&db.url()).ok(&["migrate"]).await;
     for kind in ["parent", "child"] {
         released.ok(&["jobs", "declare", kind]).await;

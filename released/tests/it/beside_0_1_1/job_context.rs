@@ -1,10 +1,11 @@
 //! Headers and idempotency keys of jobs, which schema 56 does not know.
 
-use crate::release::{PREVIOUS, Restored};
+use super::RELEASE;
+use crate::release::Restored;
 
 #[tokio::test]
-async fn the_previous_release_discards_and_retries_a_job_without_losing_its_context() {
-    let restored = Restored::migrated(PREVIOUS).await;
+async fn it_discards_and_retries_a_job_without_losing_its_context() {
+    let restored = Restored::migrated(RELEASE).await;
     let Some(released) = restored.released_program() else { return };
     let current = restored.program();
     current.ok(&["jobs", "declare", "k"]).await;
@@ -31,28 +32,8 @@ async fn the_previous_release_discards_and_retries_a_job_without_losing_its_cont
 }
 
 #[tokio::test]
-async fn grants_and_objects_that_depend_on_enqueue_outlast_its_new_parameter() {
-    let restored = Restored::untouched(PREVIOUS).await;
-    // A predefined role, because a new one would outlive the test's database.
-    let before = "
-        grant usage on schema postrider to pg_monitor;
-        grant execute on function postrider.enqueue to pg_monitor;
-        create function build() returns text return (postrider.enqueue('report.build')).result;
-        prepare build as select result from postrider.enqueue('report.build');
-        execute build";
-    restored.client.batch_execute(before).await.unwrap();
-    restored.program().ok(&["migrate"]).await;
-
-    assert_eq!(restored.texts("select build()").await, ["inserted"]);
-    restored.client.batch_execute("execute build").await.unwrap();
-    let may_call = "select has_function_privilege(
-        'pg_monitor', 'postrider.enqueue'::regproc, 'execute')::text";
-    assert_eq!(restored.texts(may_call).await, ["true"]);
-}
-
-#[tokio::test]
-async fn migrating_repairs_an_enqueue_that_the_previous_release_installed_again() {
-    let restored = Restored::migrated(PREVIOUS).await;
+async fn migrating_repairs_an_enqueue_that_it_installed_again() {
+    let restored = Restored::migrated(RELEASE).await;
     let Some(released) = restored.released_program() else { return };
     restored.client.batch_execute("update postrider.function_set set revision = 0").await.unwrap();
     released.ok(&["migrate"]).await;

@@ -1,12 +1,12 @@
-//! The previous release beside endpoints that send in another sender's style.
+//! Version 0.1.1 beside endpoints that send in another sender's style.
 
 use postrider_testkit::{TestDatabase, wait_until};
 
+use super::RELEASE;
 use crate::programs::{Program, TIMEOUT};
 use crate::receiver::Receiver;
-use crate::release::PREVIOUS;
 
-/// As if the previous release had tried for days. One more ordinary failure would pause the
+/// As if version 0.1.1 had tried for days. One more ordinary failure would pause the
 /// endpoints for five minutes.
 const DAYS_LATER: &str = "update postrider.endpoint
     set failing_since = now() - interval '2 days', last_failure_at = now(), failures = 4
@@ -17,9 +17,9 @@ const EXCUSED: &str = "select count(*) from postrider.endpoint
       and failing_since > now() - interval '1 day'";
 
 #[tokio::test]
-async fn the_previous_release_leaves_the_deliveries_of_a_style_to_a_newer_engine() {
+async fn it_leaves_the_deliveries_of_a_style_to_a_newer_engine() {
     let db = TestDatabase::create().await;
-    let Some(released) = Program::released(PREVIOUS, &db.url()) else { return };
+    let Some(released) = Program::released(RELEASE, &db.url()) else { return };
     let current = Program::current(&db.url());
     current.ok(&["migrate"]).await;
     current.ok(&["types", "declare", "order.placed", "--external"]).await;
