@@ -6,6 +6,7 @@
 mod api;
 mod batches;
 mod beside_0_1_1;
+mod client_tests;
 mod contract;
 mod custom_sinks;
 mod data;

@@ -1,0 +1,129 @@
+//! The released tests that fail today.
+
+use super::Language::{self, Node, Python};
+
+/// A released test that must fail.
+pub(super) struct Exception {
+    /// The release's schema, and the package.
+    pub(super) suite: (i32, Language),
+    /// The name that a failed run prints.
+    pub(super) test: &'static str,
+    /// A part of the failure's text, so that the entry hides no other failure.
+    pub(super) fails_with: &'static str,
+    pub(super) reason: &'static str,
+}
+
+/// Tests that demand a wrong result. Each reason names that result.
+const CORRECTIONS: &[Exception] = &[
+    Exception {
+        suite: (43, Python),
+        test: "test_recorder::test_each_refusal_has_its_own_error",
+        fails_with: "test_recorder.py:47:",
+        reason: "it demands that a set is refused as a payload, although JSON can hold it",
+    },
+    Exception {
+        suite: (43, Python),
+        test: "test_worker::test_a_handler_chooses_the_outcome",
+        fails_with: r"At index 2 diff: 'ValueError: bad ?\n  File",
+        reason: "it demands a stored error without the stack that shows where it came from",
+    },
+    Exception {
+        suite: (43, Node),
+        test: "a handler chooses the outcome",
+        fails_with: "at TestContext.<anonymous>",
+        reason: "it demands a stored error without the stack that shows where it came from",
+    },
+    Exception {
+        suite: (43, Python),
+        test: "test_worker::test_an_outage_ends_only_attempts_whose_lease_expires",
+        fails_with: "test_worker.py:160:",
+        reason: "it demands that an outage interrupts a job without order or limit, and so \
+                 throws away work that could still be acknowledged",
+    },
+    Exception {
+        suite: (43, Node),
+        test: "an outage ends only attempts whose lease expires",
+        fails_with: "false !== true",
+        reason: "it demands that an outage interrupts a job without order or limit, and so \
+                 throws away work that could still be acknowledged",
+    },
+    Exception {
+        suite: (56, Python),
+        test: "test_app::test_a_worker_whose_loop_stays_blocked_is_killed",
+        fails_with: "assert 1 == -9",
+        reason: "it demands that a stuck worker hangs until its engine kills it, instead of \
+                 exiting with an error",
+    },
+    Exception {
+        suite: (56, Python),
+        test: "test_steps::test_a_result_that_cannot_be_stored_discards_its_job",
+        fails_with: "'completed' != 'discarded'",
+        reason: "it demands that NUL or half a surrogate pair in a step's result discards the job",
+    },
+    Exception {
+        suite: (56, Node),
+        test: "steps > discard their job if a result cannot be stored",
+        fails_with: "actual: 'completed'",
+        reason: "it demands that NUL or half a surrogate pair in a step's result discards the job",
+    },
+    Exception {
+        suite: (56, Node),
+        test: "steps > refuse mistakes, and the engine goes on",
+        fails_with: "`i` begins while `d` is open",
+        reason: "it demands that a negative sleep is refused, which fails a handler that sleeps \
+                 until a date once that has passed",
+    },
+];
+
+/// Tests that rely on something that was never promised. Each reason says what.
+const DETAILS: &[Exception] = &[
+    Exception {
+        suite: (43, Python),
+        test: "test_worker::test_a_lease_is_extended_until_the_job_is_cancelled_or_times_out",
+        fails_with: "test_worker.py:111:",
+        reason: "it looks for the name `pull long` in the internal table `session`",
+    },
+    Exception {
+        suite: (43, Node),
+        test: "a lease is extended until the job is cancelled or times out",
+        fails_with: "+ []",
+        reason: "it looks for the name `pull long` in the internal table `session`",
+    },
+    Exception {
+        suite: (56, Node),
+        test: "steps > suspend their job quietly, whatever the handler does then",
+        fails_with: "gets the error Suspended",
+        reason: "it demands an empty log, which now warns of each `catch` that gets a suspension",
+    },
+];
+
+/// Tests that demand a right result, which programs of that release no longer get. These are faults
+/// of the product: each reason says what breaks, and the entry goes when that is mended.
+const KNOWN_BREAKS: &[Exception] = &[
+    Exception {
+        suite: (56, Python),
+        test: "test_app::test_definitions_declare_type_and_parse",
+        fails_with: "test_app.py:76:",
+        reason: "a stored error of the package begins with `InvalidError:`, so a search for \
+                 `postrider_client._errors.InvalidError:` finds nothing",
+    },
+    Exception {
+        suite: (56, Python),
+        test: "test_batches::test_a_payload_that_does_not_fit_is_left_out",
+        fails_with: "('discarded', 2, 'InvalidError: data.n: is missing') != ",
+        reason: "a stored error of the package begins with `InvalidError:`, so a search for \
+                 `postrider_client._errors.InvalidError:` finds nothing",
+    },
+    Exception {
+        suite: (56, Node),
+        test: "steps > that outlast their handler hold up its answer",
+        fails_with: "0 !== 1",
+        reason: "a failed step that nothing awaited fails the attempt, where the job completed \
+                 with a warning. Before it gets there, the test demands a wrong result: that a \
+                 sleep ends the run while a step beside it is still running",
+    },
+];
+
+pub(super) fn all() -> impl Iterator<Item = &'static Exception> {
+    [CORRECTIONS, DETAILS, KNOWN_BREAKS].into_iter().flatten()
+}
