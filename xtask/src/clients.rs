@@ -5,11 +5,12 @@ use crate::setup::{NODE_CLIENT, PYTHON};
 
 /// The Python package's tests, and the programs that use it or compare it with a release. They are
 /// in groups because mypy refuses two modules with the same name.
-const PYTHON_PROGRAMS: [&str; 6] = [
+const PYTHON_PROGRAMS: [&str; 7] = [
     "clients/python/tests examples/python/consumer.py examples/python/worker.py \
      examples/python/order_process.py examples/python/workflow_patterns.py",
     "released/interface.py released/43/client.py released/43/worker.py",
     "released/56/app.py released/56/client.py released/56/pipe.py released/56/test_app.py",
+    "released/69/app.py released/69/client.py released/69/pipe.py",
     "crates/postrider/tests/it/conformance/worker.py",
     "crates/postrider-torture/workers examples/django-shop",
     CONFORMANCE,

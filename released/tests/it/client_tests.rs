@@ -93,27 +93,57 @@ async fn assert_passes(schema: i32, language: Language) {
     assert!(problems.is_empty(), "{}", problems.join("\n\n"));
 }
 
-/// Defines a test for each suite, and `SUITES`, which lists them.
-macro_rules! suites {
-    ($($name:ident: $schema:literal $language:ident,)*) => {
-        const SUITES: &[(i32, Language)] = &[$(($schema, Language::$language)),*];
-        $(
-            #[tokio::test]
-            async fn $name() {
-                assert_passes($schema, Language::$language).await;
-            }
-        )*
-    };
+/// The suites that have a test below.
+const SUITES: [(i32, Language); 7] = [
+    (43, Language::Python),
+    (43, Language::Node),
+    (56, Language::Python),
+    (56, Language::Node),
+    (69, Language::Python),
+    (69, Language::Node),
+    (69, Language::Java),
+];
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn the_python_suite_of_schema_43_passes() {
+    assert_passes(43, Language::Python).await;
 }
 
-suites! {
-    the_python_suite_of_schema_43_passes: 43 Python,
-    the_node_suite_of_schema_43_passes: 43 Node,
-    the_python_suite_of_schema_56_passes: 56 Python,
-    the_node_suite_of_schema_56_passes: 56 Node,
-    the_python_suite_of_schema_69_passes: 69 Python,
-    the_node_suite_of_schema_69_passes: 69 Node,
-    the_java_suite_of_schema_69_passes: 69 Java,
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn the_node_suite_of_schema_43_passes() {
+    assert_passes(43, Language::Node).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn the_python_suite_of_schema_56_passes() {
+    assert_passes(56, Language::Python).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn the_node_suite_of_schema_56_passes() {
+    assert_passes(56, Language::Node).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn the_python_suite_of_schema_69_passes() {
+    assert_passes(69, Language::Python).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn the_node_suite_of_schema_69_passes() {
+    assert_passes(69, Language::Node).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn the_java_suite_of_schema_69_passes() {
+    assert_passes(69, Language::Java).await;
 }
 
 #[test]

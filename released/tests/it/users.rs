@@ -14,7 +14,7 @@ use crate::release::{RELEASES, Release, postgres_binary};
 
 /// Creates an empty instance, migrated by the current library.
 pub(crate) async fn instance() -> TestDatabase {
-    let key = format!("postrider {}", migrate::print(&Schema::default()));
+    let key = postrider_testkit::key_of_this_build();
     TestDatabase::create_from_template(&key, async |url: String| {
         let mut client = Database::new(&url).unwrap().connect().await.unwrap();
         migrate::apply(&mut client, &Schema::default()).await.unwrap();

@@ -24,7 +24,7 @@ const PARTS: [(Part, &str, &str); 7] = [
         "torture",
         "package(postrider-torture) | test(/^((torture|torture_long|citus)::|fleet::torture)/)",
     ),
-    (Part::Releases, "releases", "package(postrider-released)"),
+    (Part::Releases, "releases", "package(postrider-released) - test(/^client_tests::/)"),
     (
         Part::Brokers,
         "brokers",
@@ -34,7 +34,8 @@ const PARTS: [(Part, &str, &str); 7] = [
         Part::Clients,
         "clients",
         "test(/^manual::(clients|conformance|java_library|languages|readme|tutorial)::/) \
-         | test(/^conformance::.*::(python|python_async|node)$/) | test(/^consumers::/)",
+         | test(/^conformance::.*::(python|python_async|node)$/) \
+         | test(/^(consumers|client_tests)::/)",
     ),
     (
         Part::Panel,
