@@ -315,11 +315,11 @@ const FUNCTIONS_HASH: u64 = 0xd2d2_ebfa_1627_f2dd;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
-const LAST_RELEASED: i32 = 56;
+const LAST_RELEASED: i32 = 69;
 
 /// The [`crate::schema::fnv1a`] hash of the migrations up to [`LAST_RELEASED`].
 #[cfg(test)]
-const RELEASED_HASH: u64 = 0x36bb_b11f_3c47_bf4e;
+const RELEASED_HASH: u64 = 0x36e0_d373_58fa_ab3a;
 
 /// How many days of partitions are created in advance.
 pub(crate) const PARTITION_DAYS_AHEAD: i32 = 7;
