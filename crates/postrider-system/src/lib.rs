@@ -19,7 +19,7 @@ pub use system::files::{
     TEMPORARY_VARIABLE, check_private, check_working_directory, create_private_directory,
     create_private_file, lock_readable,
 };
-pub use system::process::{Parent, exit_signal, kill, run_main, shield_from_ctrl_c};
+pub use system::process::{Parent, exit_signal, is_running, kill, run_main, shield_from_ctrl_c};
 pub use system::shell::{ProcessTree, check_script, shell};
 pub use system::signals::{ReloadSignal, StopSignals};
 pub use system::user::{data_home, is_root, set_variables_command, user_name};

@@ -43,6 +43,17 @@ async fn dropping_a_tree_kills_the_children_of_its_shell() {
 }
 
 #[tokio::test]
+async fn a_process_runs_until_it_has_exited() {
+    let (mut child, tree, _output) = start_nested().await;
+    let id = child.id().unwrap();
+    assert!(is_running(id));
+
+    drop(tree);
+    child.wait().await.unwrap();
+    assert_eq!([id, 0, u32::MAX].map(is_running), [false; 3]);
+}
+
+#[tokio::test]
 async fn a_released_tree_runs_on_and_gets_its_whole_input() {
     let (mut child, tree, mut output) = start_nested().await;
     tree.release();

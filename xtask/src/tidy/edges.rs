@@ -17,6 +17,7 @@ const ALLOWED: [(&str, &[&str]); 20] = [
             "postrider-core",
             "postrider-http-client",
             "postrider-sql",
+            "postrider-system",
             "postrider-webhook",
         ],
     ),

@@ -3,6 +3,7 @@
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::process::{Command, ExitCode, ExitStatus};
 
+use nix::errno::Errno;
 use nix::sys::signal::{self, Signal};
 use nix::unistd::{Pid, getppid};
 
@@ -36,6 +37,22 @@ pub fn shield_from_ctrl_c(command: &mut Command) {
 /// Ends a process at once, unless it has just ended.
 pub fn kill(id: u32) {
     let _ = signal::kill(Pid::from_raw(id.cast_signed()), Signal::SIGKILL);
+}
+
+/// Whether a process runs. Without `/proc`, one that has exited counts until its parent reaps it.
+#[must_use]
+pub fn is_running(id: u32) -> bool {
+    // Zero and negative ids would name groups of processes.
+    let Ok(id @ 1..) = i32::try_from(id) else { return false };
+
+    if let Ok(stat) = std::fs::read_to_string(format!("/proc/{id}/stat")) {
+        // The state follows the parenthesized program name, which may itself contain parentheses.
+        let state = stat.rsplit(')').next().unwrap_or_default().trim_start();
+        return !state.starts_with(['Z', 'X']);
+    }
+
+    // No signal is sent. A refusal shows that the process is another user's.
+    matches!(signal::kill(Pid::from_raw(id), None), Ok(()) | Err(Errno::EPERM))
 }
 
 /// Returns the signal that ended a process.

@@ -65,6 +65,12 @@ pub fn kill(id: u32) {
     }
 }
 
+/// Whether a process runs. One that this user may not watch does not count.
+#[must_use]
+pub fn is_running(id: u32) -> bool {
+    open(id).is_ok_and(|process| !has_exited(&process))
+}
+
 /// Returns `None`: every process ends with an exit code.
 #[must_use]
 pub fn exit_signal(_: ExitStatus) -> Option<i32> {
@@ -85,9 +91,7 @@ impl Parent {
     /// Whether the parent has exited.
     #[must_use]
     pub fn has_exited(&self) -> bool {
-        let Some(parent) = &self.0 else { return false };
-        // SAFETY: The handle is open.
-        unsafe { WaitForSingleObject(parent.as_raw_handle(), 0) == WAIT_OBJECT_0 }
+        self.0.as_deref().is_some_and(has_exited)
     }
 
     /// Ends the parent at once.
@@ -137,6 +141,11 @@ fn started_at(process: &OwnedHandle) -> io::Result<u64> {
     // SAFETY: The handle is open, and each time has a place.
     checked(unsafe { GetProcessTimes(process.as_raw_handle(), started, ended, kernel, user) })?;
     Ok(u64::from(started.dwHighDateTime) << 32 | u64::from(started.dwLowDateTime))
+}
+
+fn has_exited(process: &OwnedHandle) -> bool {
+    // SAFETY: The handle is open.
+    unsafe { WaitForSingleObject(process.as_raw_handle(), 0) == WAIT_OBJECT_0 }
 }
 
 fn terminate(process: &OwnedHandle) {

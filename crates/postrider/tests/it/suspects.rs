@@ -119,6 +119,10 @@ async fn a_relay_on_this_host_whose_process_is_gone_is_suspect_before_it_misses_
 async fn a_relay_on_this_host_whose_process_was_killed_but_not_waited_for_is_suspect() {
     let mut child = std::process::Command::new("sleep").arg("1000").spawn().unwrap();
     child.kill().unwrap();
+    if !std::path::Path::new("/proc/self/stat").exists() {
+        // Only `/proc` tells a zombie from a running process.
+        child.wait().unwrap();
+    }
     let name = format!("here:{}", child.id());
     let is_suspect = is_suspect(&name, "now() + interval '1 hour', null, null").await;
     child.wait().unwrap();

@@ -43,15 +43,7 @@ fn is_running(name: &str) -> bool {
     let Some(id) = name.split_once(':').and_then(|(_, id)| id.parse::<u32>().ok()) else {
         return false;
     };
-    id != std::process::id() && !is_gone(id)
-}
-
-/// Whether the process has exited, even if it remains as a zombie.
-fn is_gone(id: u32) -> bool {
-    let Ok(stat) = std::fs::read_to_string(format!("/proc/{id}/stat")) else { return true };
-    // The state follows the parenthesized program name, which may itself contain parentheses.
-    let state = stat.rsplit(')').next().unwrap_or_default().trim_start();
-    state.starts_with(['Z', 'X'])
+    id != std::process::id() && postrider_system::is_running(id)
 }
 
 #[cfg(test)]
@@ -66,7 +58,7 @@ mod tests {
     fn a_process_that_is_gone_may_have_died_and_one_that_runs_has_not() {
         // Above the largest process id on Linux.
         assert!(may_have_died(&neighbour("here:4194305")));
-        assert_eq!(may_have_died(&neighbour("here:1")), !cfg!(target_os = "linux"));
+        assert_eq!(may_have_died(&neighbour("here:1")), cfg!(windows));
     }
 
     #[test]
