@@ -3,13 +3,13 @@
 //! Bytes are never dropped from the middle of a connection. Data held back during a stall arrives
 //! after [`Proxy::restore`], as it would with TCP retransmission.
 
-use crate::url;
+use crate::{url, wait_until};
 use postrider_harness::{Conditions, Direction, Message, Tap, Upstream};
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 /// A TCP proxy that fails on demand, to test how a program handles network faults.
 ///
@@ -34,6 +34,8 @@ pub struct Proxy {
     proxy: postrider_harness::Proxy,
     /// The response size in bytes above which the link stalls.
     response_max: Arc<AtomicUsize>,
+    /// How many connections wait for a slot of [`Proxy::as_session_pooler`].
+    holding: Arc<AtomicUsize>,
 }
 
 impl Proxy {
@@ -49,7 +51,38 @@ impl Proxy {
         let tap = move |link: &_| Some(stall_in_long_response(link, Arc::clone(&limit)));
 
         let proxy = postrider_harness::Proxy::start(Upstream::Tcp(target.into()), tap);
-        Self { proxy: proxy.expect("127.0.0.1 has a free port"), response_max }
+        Self {
+            proxy: proxy.expect("127.0.0.1 has a free port"),
+            response_max,
+            holding: Arc::default(),
+        }
+    }
+
+    /// Starts a proxy that acts as a pooler in session mode: it accepts every login, but holds a
+    /// connection's first statement until one of its `slots` is free.
+    ///
+    /// # Panics
+    ///
+    /// When `url` is not a URL, or there is no free port on 127.0.0.1.
+    pub async fn as_session_pooler(url: &str, slots: usize) -> Self {
+        let slots = Arc::new(Semaphore::new(slots));
+        let holding = Arc::<AtomicUsize>::default();
+        let count = Arc::clone(&holding);
+        let tap = move |_: &_| Some(hold_first_statement(Arc::clone(&slots), Arc::clone(&count)));
+
+        let server = Upstream::Tcp(url::address_of(url));
+        let proxy = postrider_harness::Proxy::start(server, tap);
+        let proxy = proxy.expect("127.0.0.1 has a free port");
+        Self { proxy, response_max: Arc::default(), holding }
+    }
+
+    /// Waits until at least `connections` wait for a slot. Some may have been closed meanwhile.
+    pub async fn wait_holding(&self, connections: usize) {
+        wait_until("the pooler holds connections", Duration::from_secs(120), async || {
+            let holding = self.holding.load(Ordering::Relaxed);
+            (holding >= connections).then_some(()).ok_or(format!("it holds {holding}"))
+        })
+        .await;
     }
 
     /// Starts a proxy to the server in a PostgreSQL URL.
@@ -133,6 +166,27 @@ impl Proxy {
             link.silences = 0;
         });
     }
+}
+
+/// Holds the first statement until it gets a slot, which the connection keeps until it closes.
+fn hold_first_statement(slots: Arc<Semaphore>, holding: Arc<AtomicUsize>) -> Tap {
+    let slot = Arc::new(OnceLock::new());
+    Box::new(move |direction, bytes| {
+        let is_statement = direction == Direction::Request && matches!(bytes[0], b'Q' | b'P');
+        if !is_statement || slot.get().is_some() {
+            return Some(Message { length: bytes.len(), hold: None });
+        }
+
+        let slots = Arc::clone(&slots);
+        let holding = Arc::clone(&holding);
+        let slot = Arc::clone(&slot);
+        let until_free = async move {
+            holding.fetch_add(1, Ordering::Relaxed);
+            let _ = slot.set(slots.acquire_owned().await);
+            holding.fetch_sub(1, Ordering::Relaxed);
+        };
+        Some(Message { length: bytes.len(), hold: Some((0, Box::pin(until_free))) })
+    })
 }
 
 /// Silences the link once a response is longer than `limit`.

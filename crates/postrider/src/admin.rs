@@ -196,7 +196,7 @@ impl Admin {
     pub async fn connect(database: &Database, schema: &Schema) -> Result<Self, Error> {
         let client = database.connect_when_free().await?;
         migrate::require_current(&client, schema).await?;
-        let store = Store::new(database, schema)?.unnamed_statements().patient();
+        let store = Store::new(database, schema).unnamed_statements().patient();
         Ok(Self { store, pulls: Arc::default(), sinks: Arc::default() })
     }
 

@@ -1,19 +1,16 @@
-//! Connections to PostgreSQL: a pool for short statements, and long-lived dedicated connections.
+//! Connections to PostgreSQL, for the store's pool and for long-lived use.
 //!
 //! Our connections use short TCP keepalives and the settings that our statements rely on. The crate
 //! `postrider-connect` reads the URL and opens them.
 
 mod fleet;
 mod mark;
-mod pool;
 mod pooling;
 mod settings;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use deadpool::managed::QueueMode;
-use deadpool_postgres::Runtime;
 pub(crate) use postrider_connect::TOO_MANY_CONNECTIONS;
 use postrider_connect::{Connection, Server};
 pub use postrider_connect::{DatabaseLogin, PasswordSource};
@@ -23,19 +20,18 @@ use tokio_postgres::{CancelToken, Client, GenericClient, SimpleQueryMessage};
 
 pub use self::fleet::{Fleet, FleetDatabase, FleetList};
 pub(crate) use self::mark::Mark;
-pub(crate) use self::pool::{Object, Pool, PoolError};
 pub(crate) use self::pooling::Pooling;
 pub(crate) use self::settings::{Settings, for_work, send};
 use crate::error::Report;
 use crate::{Error, ErrorKind};
 
-/// How long to wait for a pooled connection before reporting the pool as exhausted.
-pub(crate) const POOL_WAIT: Duration = Duration::from_secs(30);
 /// How long to wait for a free connection slot on the server.
 const FULL_WAIT: Duration = Duration::from_secs(30);
 /// The delays between attempts to get a connection slot.
 const FULL_AGAIN_MIN: Duration = Duration::from_millis(50);
 const FULL_AGAIN_MAX: Duration = Duration::from_secs(1);
+/// How long a new connection may stay silent before a full pooler is taken for the cause.
+pub(crate) const HELD_AFTER: Duration = Duration::from_secs(1);
 /// The default timeout for the response to a statement.
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
 /// The timeout for a cancel request, which is sent in the background.
@@ -177,10 +173,14 @@ impl Database {
         self
     }
 
-    /// Starts a wait for a connection slot on the server, which is freed when another client
-    /// disconnects or one of our connections returns to the pool.
-    pub(crate) fn queue(&self) -> Queue {
-        Queue { until: Instant::now() + self.full_wait, wait: FULL_AGAIN_MIN }
+    /// Returns how long to wait for a free connection slot on the server.
+    pub(crate) fn full_wait_set(&self) -> Duration {
+        self.full_wait
+    }
+
+    /// Whether `other` logs in to the same place as the same user.
+    pub(crate) fn is_same_login(&self, other: &Self) -> bool {
+        self.server == other.server
     }
 
     /// Returns the session settings, querying them on first use.
@@ -246,21 +246,6 @@ impl Database {
         self.pool_size
     }
 
-    /// Creates the pool. No connection is opened yet.
-    pub(crate) fn pool(&self) -> Result<Pool, Error> {
-        Pool::builder(pool::Manager(self.clone()))
-            .max_size(self.pool_size)
-            // Reuse the most recent connection, whose backend has cached plans and warm caches.
-            // With FIFO, a loop that needs one connection at a time would cycle through them all.
-            .queue_mode(QueueMode::Lifo)
-            .runtime(Runtime::Tokio1)
-            .wait_timeout(Some(POOL_WAIT))
-            .build()
-            .map_err(|error| {
-                Error::new(ErrorKind::Bug, "the connection pool cannot be built").with_source(error)
-            })
-    }
-
     /// Opens a dedicated connection and drives it in the background until the client is dropped.
     ///
     /// # Errors
@@ -286,16 +271,27 @@ impl Database {
 
     /// Connects, retrying while the server is at its connection limit.
     pub(crate) async fn connect_when_free(&self) -> Result<Client, Error> {
-        let mut queue = self.queue();
+        self.when_free(|| self.connect()).await
+    }
+
+    /// Repeats `connect` while the server is at its connection limit.
+    async fn when_free<T, F>(&self, connect: impl Fn() -> F) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, Error>>,
+    {
+        let until = Instant::now() + self.full_wait;
+        let mut pauses = FullPauses::default();
         loop {
-            let error = match self.connect().await {
+            let error = match connect().await {
                 Err(error) if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) => error,
                 connected => return connected,
             };
-            tracing::warn!(%error, "waiting for a connection");
-            if !queue.again().await {
+            if Instant::now() >= until {
                 return Err(error);
             }
+
+            tracing::warn!(%error, "waiting for a connection");
+            tokio::time::sleep(pauses.next()).await;
         }
     }
 
@@ -350,22 +346,14 @@ impl From<postrider_connect::Error> for Error {
     }
 }
 
-/// The wait for a free connection slot on the server.
-pub(crate) struct Queue {
-    until: Instant,
-    wait: Duration,
-}
+/// The growing pauses between attempts to get a connection from a full server.
+#[derive(Default)]
+pub(crate) struct FullPauses(Duration);
 
-impl Queue {
-    /// Sleeps before the next attempt. Returns `false` once the time is up.
-    pub(crate) async fn again(&mut self) -> bool {
-        if Instant::now() >= self.until {
-            return false;
-        }
-        tracing::debug!("the server has no free connection; waiting for one");
-        tokio::time::sleep(self.wait).await;
-        self.wait = (self.wait * 2).min(FULL_AGAIN_MAX);
-        true
+impl FullPauses {
+    pub(crate) fn next(&mut self) -> Duration {
+        self.0 = (self.0 * 2).clamp(FULL_AGAIN_MIN, FULL_AGAIN_MAX);
+        self.0
     }
 }
 

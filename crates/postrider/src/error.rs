@@ -4,6 +4,7 @@
 
 use std::error::Error as StdError;
 use std::fmt;
+use std::sync::Arc;
 
 use postrider_core::{Invalid, SinkKind};
 
@@ -101,13 +102,14 @@ impl ErrorKind {
 /// An error returned by Postrider.
 pub struct Error(Box<Inner>);
 
+#[derive(Clone)]
 struct Inner {
     kind: ErrorKind,
     message: String,
     hint: Option<String>,
     field: Option<String>,
     sqlstate: Option<String>,
-    source: Option<Box<dyn StdError + Send + Sync>>,
+    source: Option<Arc<dyn StdError + Send + Sync>>,
 }
 
 impl Error {
@@ -153,6 +155,12 @@ impl Error {
         self.hint().into_iter().fold(named, Self::with_hint)
     }
 
+    /// Copies the error, for one of several callers that it concerns.
+    #[cfg(feature = "engine")]
+    pub(crate) fn duplicate(&self) -> Self {
+        Self(self.0.clone())
+    }
+
     /// Adds the name of the rejected input field.
     pub(crate) fn with_field(mut self, field: impl Into<String>) -> Self {
         self.0.field = Some(field.into());
@@ -164,7 +172,7 @@ impl Error {
         mut self,
         source: impl Into<Box<dyn StdError + Send + Sync>>,
     ) -> Self {
-        self.0.source = Some(source.into());
+        self.0.source = Some(Arc::from(source.into()));
         self
     }
 
@@ -180,7 +188,7 @@ impl Error {
         error.0.hint = report.hint.filter(|hint| !hint.is_empty());
         error.0.field = report.column.filter(|column| !column.is_empty());
         error.0.sqlstate = report.sqlstate;
-        error.0.source = report.source;
+        error.0.source = report.source.map(Arc::from);
         error
     }
 

@@ -68,8 +68,7 @@ mod owed;
 mod periodic;
 mod pipeline;
 mod poll;
-mod pool_demand;
-mod pool_limit;
+mod pool;
 mod privileges;
 mod pull;
 mod queue;
@@ -99,13 +98,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
-use deadpool_postgres::TimeoutType;
-use futures_util::future::{BoxFuture, OptionFuture};
+use futures_util::future::BoxFuture;
 use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::{GenericClient as _, Row};
 
 pub(crate) use alert_causes::{AlertSurvey, CONCERNS_MAX, Examined};
-use connection::ConnectionPool;
 pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]
 pub(crate) use delivery::Redelivery;
@@ -137,7 +134,8 @@ pub(crate) use master_key::NeededKey;
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
 pub(crate) use poll::{Outlook, OutlookRequest, PollRequest, Polled};
-use pool_limit::PoolLimit;
+use pool::{Pool, Purpose};
+pub(crate) use pool::{Reservation, Room};
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
 pub(crate) use pull::{PullOpening, Pullable, RetryState, WorkerLease};
@@ -146,9 +144,9 @@ pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
 pub(crate) use tally::CountedAttempt;
 
-use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
+use crate::connect::Mark;
 use crate::sql::{Query, QueryTexts};
-use crate::{Database, Error, ErrorKind, FleetDatabase, Invalid, MasterKeys, Schema};
+use crate::{Database, Error, FleetDatabase, Invalid, MasterKeys, Schema};
 
 /// The offset of Postrider's clock from the database's; zero except in tests.
 #[derive(Debug, Clone, Default)]
@@ -195,7 +193,8 @@ pub(crate) enum StatementMode {
 /// The pool with its statements and settings. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Store {
-    source: Arc<ConnectionPool>,
+    pool: Arc<Pool>,
+    purpose: Purpose,
     pub(crate) schema: Schema,
     pub(crate) texts: Arc<QueryTexts>,
     pub(crate) clock: Clock,
@@ -214,9 +213,10 @@ const BEGIN_TO_READ: &str = concat!(include_str!("../sql/session/begin.sql"), ",
 const COMMIT: &str = "commit";
 
 impl Store {
-    pub(crate) fn new(database: &Database, schema: &Schema) -> Result<Self, Error> {
-        Ok(Self {
-            source: Arc::new(ConnectionPool::new(database)?),
+    pub(crate) fn new(database: &Database, schema: &Schema) -> Self {
+        Self {
+            pool: Pool::new(database.clone(), false),
+            purpose: Purpose::Work,
             schema: schema.clone(),
             texts: QueryTexts::shared(schema),
             clock: Clock::default(),
@@ -226,105 +226,56 @@ impl Store {
             keys: None,
             tally: Arc::default(),
             step_saves: Arc::default(),
-        })
+        }
     }
 
-    /// Configures the store for a pooler in transaction mode.
-    pub(crate) fn unnamed_statements(mut self) -> Self {
-        self.mode = StatementMode::Unnamed;
-        self
+    /// Configures a new store for a pooler in transaction mode.
+    pub(crate) fn unnamed_statements(self) -> Self {
+        self.behind_pooler(StatementMode::Unnamed)
     }
 
-    /// Configures the store for a pooler in statement mode.
-    pub(crate) fn bare_statements(mut self) -> Self {
-        self.mode = StatementMode::Bare;
-        self
+    /// Configures a new store for a pooler in statement mode.
+    pub(crate) fn bare_statements(self) -> Self {
+        self.behind_pooler(StatementMode::Bare)
+    }
+
+    fn behind_pooler(self, mode: StatementMode) -> Self {
+        Self { pool: Pool::new(self.pool.database.clone(), true), mode, ..self }
     }
 
     /// The tag that identifies this process's connections and sessions.
     pub(crate) fn mark(&self) -> Mark {
-        self.source.database.mark()
+        self.pool.database.mark()
     }
 
     /// Returns a store for slow work, with ten times the response timeout.
     pub(crate) fn patient(&self) -> Self {
-        Self { limit: self.limit * 10, ..self.clone() }
+        self.with_answer_limit(self.limit * 10)
     }
 
-    /// Returns a store with a separate pool of `connections` and the response timeout `limit`.
-    pub(crate) fn apart(&self, connections: usize, limit: Duration) -> Result<Self, Error> {
-        let database = self.source.database.clone().pool_size(connections);
-        Ok(Self { source: Arc::new(ConnectionPool::new(&database)?), limit, ..self.clone() })
+    /// Returns a store with the response timeout `limit`.
+    pub(crate) fn with_answer_limit(&self, limit: Duration) -> Self {
+        Self { limit, ..self.clone() }
+    }
+
+    /// Returns a store with a separate pool of `connections`.
+    pub(crate) fn apart(&self, connections: usize) -> Self {
+        self.sibling(&self.pool.database.clone().pool_size(connections))
+    }
+
+    /// Returns a store for another database, with the same permissions and keys.
+    pub(crate) fn sibling(&self, database: &Database) -> Self {
+        Self { pool: Pool::new(database.clone(), self.pool.is_shared), ..self.clone() }
     }
 
     /// Returns this database's entry in the list of its fleet.
     pub(crate) fn listed(&self) -> Option<FleetDatabase> {
-        FleetDatabase::of(&self.source.database)
-    }
-
-    /// Limits the pool of a fleet's database. Returns the new limit, which is higher if more
-    /// connections are in use.
-    pub(crate) fn resize(&self, connections: usize) -> usize {
-        let ConnectionPool { pool, limit, .. } = &*self.source;
-        let size = limit.as_ref().map_or(pool.status().max_size, |limit| limit.set(connections));
-        let mut surplus = size..pool.status().size;
-        pool.retain(|_, _| surplus.next().is_none());
-        size
+        FleetDatabase::of(&self.pool.database)
     }
 
     /// Checks out a connection with the settings that the statements rely on.
     pub(crate) fn connection(&self) -> BoxFuture<'_, Result<PooledConnection, Error>> {
-        Box::pin(self.check_out())
-    }
-
-    async fn check_out(&self) -> Result<PooledConnection, Error> {
-        let source = &self.source;
-        let mut queue = self.source.database.queue();
-        let permit = OptionFuture::from(source.limit.as_ref().map(PoolLimit::acquire)).await;
-        let permit = permit.transpose().map_err(|error| self.checkout_error(error))?;
-
-        source.demand.wait_for_turn().await;
-        let object = loop {
-            let result = source.pool.get().await;
-            if !matches!(&result, Err(error) if is_full(error)) || !queue.again().await {
-                break result.map_err(|error| self.checkout_error(error))?;
-            }
-        };
-        source.demand.note_checkout();
-
-        let is_new = Object::metrics(&object).recycle_count == 0;
-        let is_shared = self.mode != StatementMode::Prepared;
-        let connection = PooledConnection::new(
-            Arc::clone(source),
-            object,
-            permit,
-            self.limit,
-            self.guard.clone(),
-            is_shared,
-        );
-
-        if is_new || source.database.settings_known().is_none() {
-            Box::pin(connection.set_up()).await?;
-        }
-        Ok(connection)
-    }
-
-    /// Closes all idle connections, to free them on the server.
-    pub(crate) fn close_idle(&self) {
-        self.source.pool.retain(|_, _| false);
-    }
-
-    /// Explains why the pool could not provide a connection.
-    fn checkout_error(&self, error: PoolError) -> Error {
-        match error {
-            PoolError::Backend(error) => error,
-            PoolError::Timeout(TimeoutType::Wait) => {
-                let size = self.source.pool.status().max_size;
-                Error::new(ErrorKind::Busy, format!("all {size} pooled connections are in use"))
-                    .with_hint("raise the pool size, or run fewer handlers at once")
-            }
-            other => Error::new(ErrorKind::Bug, "the connection pool failed").with_source(other),
-        }
+        Box::pin(PooledConnection::check_out(self))
     }
 
     /// Runs a statement in its own transaction on a pooled connection.
@@ -410,7 +361,7 @@ impl Store {
 
     /// The command that begins a transaction with the settings that our statements rely on.
     fn opening(&self) -> &str {
-        let shared = self.source.database.settings_known();
+        let shared = self.pool.database.settings_known();
         match (shared.filter(|_| self.mode == StatementMode::Unnamed), self.guard.may_write()) {
             (Some(settings), true) => settings.opening(),
             (Some(settings), false) => settings.opening_to_read(),
@@ -446,12 +397,6 @@ impl Store {
     pub(crate) async fn command<C: Connection>(&self, client: &C, text: &str) -> Result<(), Error> {
         client.answer(client.plain().batch_execute(text)).await
     }
-}
-
-/// Whether the server has run out of connections.
-fn is_full(error: &PoolError) -> bool {
-    let PoolError::Backend(error) = error else { return false };
-    error.sqlstate() == Some(TOO_MANY_CONNECTIONS)
 }
 
 /// Whether a prepared statement was invalidated. The call changed nothing and its connection was

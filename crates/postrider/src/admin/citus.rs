@@ -19,8 +19,8 @@ pub async fn install_on_citus(
     table: Option<&str>,
     mut progress: impl FnMut(&str) + Send,
 ) -> Result<Vec<String>, Error> {
-    let store_of = |of: &Database| Store::new(of, schema).map(|s| s.unnamed_statements().patient());
-    let main = store_of(coordinator)?;
+    let store_of = |of: &Database| Store::new(of, schema).unnamed_statements().patient();
+    let main = store_of(coordinator);
     if !main.is_coordinator().await? {
         let message = format!("{} is not a Citus coordinator", coordinator.place());
         return Err(Error::new(ErrorKind::Configuration, message)
@@ -34,7 +34,7 @@ pub async fn install_on_citus(
     let mut problems = list.problems;
     for node in &list.databases {
         let installing = async {
-            let store = store_of(node.database())?;
+            let store = store_of(node.database());
             install(node.database(), &store, &mut progress).await?;
             store.route_calls(&grants).await?;
             store.join_fleet(&main).await

@@ -176,7 +176,7 @@ async fn run_checks(
     let client = database.connect().await?;
     let pooling = database.pooling(&client).await?;
 
-    let store = Store::new(&database, schema)?;
+    let store = Store::new(&database, schema);
     let store = match pooling {
         Pooling::Statement => store.bare_statements(),
         _ => store.unnamed_statements(),

@@ -61,7 +61,7 @@ pub async fn database_role(
     make: bool,
 ) -> Result<Vec<String>, Error> {
     let client = database.connect_when_free().await?;
-    let store = Store::new(database, schema)?.unnamed_statements();
+    let store = Store::new(database, schema).unnamed_statements();
 
     if kind != DatabaseRole::Owner {
         migrate::require_current(&client, schema).await?;

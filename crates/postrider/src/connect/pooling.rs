@@ -34,11 +34,15 @@ impl Database {
     /// Detects the pooling mode. `other` is a connection that is already open.
     pub(crate) async fn pooling(&self, other: &Client) -> Result<Pooling, Error> {
         let (sender, notifications) = mpsc::unbounded_channel();
-        let connect = self.connect_with(move |_| {
-            // The receiver is gone once the result is known.
-            let _ = sender.send(());
-        });
-        let (client, driver) = connect.await?;
+        let connect = || {
+            let sender = sender.clone();
+            self.connect_with(move |_| {
+                // The receiver is gone once the result is known.
+                let _ = sender.send(());
+            })
+        };
+        let (client, driver) = self.when_free(connect).await?;
+        drop(sender);
         let mut listener = Listener { client, driver: tokio::spawn(driver), notifications };
 
         let pooling = self.detect(&mut listener, other).await;

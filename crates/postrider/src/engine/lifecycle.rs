@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 use tracing::{Instrument as _, Span};
 
 use super::claim::Handover;
-use super::lease::{Connectivity, Heartbeat, LEASE, rescue};
+use super::lease::{Connectivity, LEASE, rescue};
 use super::loops::Loop;
 use super::observer::Observer;
 use super::poll::Poll;
@@ -134,12 +134,13 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     let handover = Arc::new(Handover::default());
     let connectivity = Arc::new(Connectivity::new(parts.lease));
     let store = || parts.store.clone();
+    let in_background = || parts.store.in_background();
     let drain_limit = parts.config.drain_limit;
 
     let sessions = Sessions {
         config: parts.config,
         store: store(),
-        renewals: Heartbeat::store(&parts.store, parts.lease)?,
+        _reservation: parts.store.reserve_for_renewals(),
         connectivity: Arc::clone(&connectivity),
         signals: Arc::clone(&signals),
         handover: Arc::clone(&handover),
@@ -151,7 +152,8 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     let mut worker = Stage::new(span.clone());
     let mut background = Stage::new(span);
 
-    let poll = Poll::new(store(), signals.clone(), handover.clone(), sinks, sessions.config.poll);
+    let interval = sessions.config.poll;
+    let poll = Poll::new(in_background(), signals.clone(), handover.clone(), sinks, interval);
     background.spawn(Loop::Poll, |stop| poll.run(stop));
     background.spawn(Loop::Rescue, |stop| {
         rescue::run(store(), connectivity.clone(), signals.clone(), stop)
@@ -159,11 +161,13 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     background.spawn(Loop::Waits, |stop| waits::run(store(), signals.clone(), stop));
 
     if parts.maintains {
-        background
-            .spawn(Loop::Housekeeping, |stop| housekeeping::run(store(), signals.clone(), stop));
-        background
-            .spawn(Loop::Backpressure, |stop| backpressure::run(store(), signals.clone(), stop));
-        background.spawn(Loop::Alerts, |stop| alerts::run(store(), signals.clone(), stop));
+        background.spawn(Loop::Housekeeping, |stop| {
+            housekeeping::run(in_background(), signals.clone(), stop)
+        });
+        background.spawn(Loop::Backpressure, |stop| {
+            backpressure::run(in_background(), signals.clone(), stop)
+        });
+        background.spawn(Loop::Alerts, |stop| alerts::run(in_background(), signals.clone(), stop));
     }
 
     #[cfg(feature = "webhook")]
@@ -378,7 +382,7 @@ mod tests {
     /// Returns an engine without tasks.
     fn handle() -> Handle {
         let database = Database::new("postgres://nobody@127.0.0.1:1/none").expect("a URL");
-        let store = Store::new(&database, &Schema::default()).expect("nothing is connected yet");
+        let store = Store::new(&database, &Schema::default());
         let signals = Arc::default();
         let waiters = Arc::new(Semaphore::new(1));
         Handle {

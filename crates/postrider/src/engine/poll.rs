@@ -4,15 +4,17 @@
 //! notifications. Either waits for one poll interval at most.
 //!
 //! The poll is only a saving. While it fails or is late, every loop is woken at its turn and looks
-//! for itself. The same holds while the poll rests: it has no scan bounds, so an old snapshot slows
-//! it down, whereas the loops' own scans stay fast.
+//! for itself. The same holds while the poll rests: it has no scan bounds, so an old snapshot makes
+//! it read ever more, whereas the loops' own scans stay short. The poll goes by what it has read,
+//! and not by its time. A server that is slow or distant is no faster for the loops, and would only
+//! get more statements.
 
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::claim::Handover;
 use super::lease::rescue::RescueRange;
@@ -27,16 +29,18 @@ const POLL_FIRST: Duration = Duration::from_millis(200);
 /// The interval for periodic jobs, waits, replays and backlog limits, at any poll interval.
 const UPKEEP_EVERY: Duration = Duration::from_secs(1);
 const RESCUE_EVERY: Duration = Duration::from_secs(2);
-/// How long the loops wait for the answer before they look for themselves.
-const LATE: Duration = Duration::from_secs(1);
+/// How long the loops wait for the answer before they look for themselves. The poll is then
+/// probably blocked by a lock, or its socket is half open.
+const LATE: Duration = Duration::from_secs(5);
 
-/// A poll that takes this much longer than the fastest one is slow.
-const SLOW: Duration = Duration::from_millis(25);
-/// The number of slow polls in a row after which the poll rests. Fewer may have waited for a
-/// connection or a plan.
-const SLOW_MAX: u32 = 5;
-/// A rest, as a multiple of the last poll's duration.
-const REST_FACTOR: u32 = 200;
+/// A poll that reads more index entries than this is costly; they take about 25 ms. The live
+/// entries are fewer, even with the greatest number of subscriptions.
+const ENTRIES_MAX: u32 = 100_000;
+/// The number of costly polls in a row after which the poll rests. Without an old snapshot, the
+/// entries of deleted rows are read only once.
+const COSTLY_MAX: u32 = 3;
+/// The rest for each entry that the last poll read: about 200 times as long as reading it.
+const REST_PER_ENTRY: Duration = Duration::from_micros(50);
 const REST_MAX: Duration = Duration::from_secs(300);
 
 /// The loop that polls.
@@ -80,8 +84,8 @@ impl Poll {
         let polling = async {
             sleep(self.turns.tick.min(POLL_FIRST)).await;
             loop {
-                self.tick().await;
-                sleep(jittered(self.turns.tick)).await;
+                let unasked = self.tick().await;
+                self.pause_and_wake(&unasked).await;
             }
         };
 
@@ -91,30 +95,43 @@ impl Poll {
         }
     }
 
-    async fn tick(&mut self) {
+    /// Polls, unless the poll rests. Returns the loops that must look for themselves.
+    async fn tick(&mut self) -> Vec<Loop> {
         let loops = self.turns.advance();
         if self.rest.is_resting() {
-            return wake_unasked(&self.signals, &loops);
+            return loops;
         }
 
         let began = Instant::now();
         match self.ask(&loops).await {
             // This may be the old primary after a failover, which gets no new work. The first write
             // that it refuses makes the pool reconnect.
-            Ok(polled) if polled.is_read_only => wake_unasked(&self.signals, &loops),
+            Ok(polled) if polled.is_read_only => loops,
             Ok(polled) => {
-                self.rest.record(began.elapsed());
+                self.rest.record(polled.entries_read);
                 self.act_on(polled, &loops);
+                Vec::new()
             }
             Err(error) => {
                 // The loops meet the cause too, and report it.
                 tracing::debug!(%error, "the poll failed");
-                if began.elapsed() >= LATE {
-                    self.rest.record(began.elapsed());
-                }
-                wake_unasked(&self.signals, &loops);
+                self.rest.record_failure(began.elapsed());
+                loops
             }
         }
+    }
+
+    /// Waits for the next tick. Meanwhile wakes the `unasked` loops one by one, so that they can
+    /// share a connection.
+    async fn pause_and_wake(&self, unasked: &[Loop]) {
+        let pause = jittered(self.turns.tick);
+        let began = Instant::now();
+
+        for (index, one) in unasked.iter().enumerate() {
+            sleep_until(began + pause.mul_f64(index as f64 / unasked.len() as f64)).await;
+            wake_unasked(&self.signals, &[*one]);
+        }
+        sleep_until(began + pause).await;
     }
 
     /// Runs the statement, and keeps the loops going while its answer is late.
@@ -207,30 +224,34 @@ impl Turns {
     }
 }
 
-/// Decides when a slow poll rests.
+/// Decides when a costly poll rests.
 struct Rest {
-    /// The duration of the fastest poll, which is mostly the way to the server and back.
-    fastest: Duration,
-    slow_in_a_row: u32,
+    costly_in_a_row: u32,
     until: Instant,
 }
 
 impl Rest {
     fn new() -> Self {
-        // The cap lets the poll rest even if the old snapshot was there before the engine.
-        Self { fastest: SLOW * 2, slow_in_a_row: 0, until: Instant::now() }
+        Self { costly_in_a_row: 0, until: Instant::now() }
     }
 
     fn is_resting(&self) -> bool {
         Instant::now() < self.until
     }
 
-    fn record(&mut self, took: Duration) {
-        self.fastest = self.fastest.min(took);
-        self.slow_in_a_row = if took > self.fastest + SLOW { self.slow_in_a_row + 1 } else { 0 };
+    fn record(&mut self, entries_read: u32) {
+        let is_costly = entries_read > ENTRIES_MAX;
+        self.costly_in_a_row = if is_costly { self.costly_in_a_row + 1 } else { 0 };
 
-        if self.slow_in_a_row >= SLOW_MAX {
-            self.until = Instant::now() + took.saturating_mul(REST_FACTOR).min(REST_MAX);
+        if self.costly_in_a_row >= COSTLY_MAX {
+            self.until = Instant::now() + (REST_PER_ENTRY * entries_read).min(REST_MAX);
+        }
+    }
+
+    /// A poll that ran into its timeout may have been reading all along, so it rests as long.
+    fn record_failure(&mut self, took: Duration) {
+        if took >= LATE {
+            self.until = Instant::now() + took.min(REST_MAX);
         }
     }
 }
@@ -238,6 +259,8 @@ impl Rest {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Kind;
+    use crate::store::stopped_clock::StoppedClock;
 
     #[test]
     fn no_loop_waits_longer_than_its_interval_whatever_the_poll_interval_is() {
@@ -259,20 +282,47 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_poll_rests_while_it_stays_slow() {
+    async fn the_poll_rests_while_it_keeps_reading_much() {
         let mut rest = Rest::new();
-        for took_ms in [900, 1, 50, 50, 50, 50, 1, 50, 50, 50, 50, 50] {
+        for thousands in [9_000, 0, 200, 200, 40, 200, 200, 200] {
             assert!(!rest.is_resting());
-            rest.record(Duration::from_millis(took_ms));
+            rest.record(thousands * 1_000);
         }
 
-        for next_ms in [50, 1] {
+        for next in [200_000, 10] {
             tokio::time::advance(Duration::from_secs(9)).await;
             assert!(rest.is_resting());
             tokio::time::advance(Duration::from_secs(1)).await;
             assert!(!rest.is_resting());
-            rest.record(Duration::from_millis(next_ms));
+            rest.record(next);
         }
         assert!(!rest.is_resting());
+    }
+
+    #[tokio::test]
+    async fn an_old_snapshot_shows_in_the_entries_that_each_poll_reads() {
+        let test = StoppedClock::new().await;
+        let entries_read = async || {
+            let request = PollRequest {
+                subscriptions: &[1],
+                sinks: &[],
+                watermark: Some(0),
+                ended_within: None,
+            };
+            test.store.poll(request).await.unwrap().entries_read
+        };
+
+        let holder = test.database.connect().await.unwrap();
+        // tidy: sql — the data of a test.
+        holder.batch_execute("begin isolation level repeatable read; select").await.unwrap();
+        let kind = Kind::<()>::named("k").unwrap().into_subscription();
+        test.store.declare(&[], &[kind], None).await.unwrap();
+        assert!(entries_read().await < 10);
+
+        // tidy: sql — the data of a test.
+        test.sql("select enqueue('k') from generate_series(1, 300); delete from job").await;
+        for _ in 0..COSTLY_MAX {
+            assert!((300..310).contains(&entries_read().await));
+        }
     }
 }

@@ -30,7 +30,7 @@ use super::worker::Worker;
 use crate::Error;
 use crate::admin::reserved;
 use crate::model::session::NewSession;
-use crate::store::Store;
+use crate::store::{Reservation, Store};
 
 /// The wait between attempts to open a new session.
 const SESSION_AGAIN: Duration = Duration::from_secs(1);
@@ -114,8 +114,8 @@ impl Config {
 pub(super) struct Sessions {
     pub(super) config: Config,
     pub(super) store: Store,
-    /// The heartbeat's dedicated store.
-    pub(super) renewals: Store,
+    /// The heartbeat's connection, which the pool opens before those for work.
+    pub(super) _reservation: Reservation,
     pub(super) connectivity: Arc<Connectivity>,
     pub(super) signals: Arc<Signals>,
     pub(super) handover: Arc<Handover>,
@@ -249,7 +249,7 @@ impl Sessions {
         let settler = tokio::spawn(settler.run(results).in_current_span());
 
         let heartbeat = Heartbeat {
-            store: self.renewals.clone(),
+            store: Heartbeat::store(&self.store, self.connectivity.lease()),
             session: session.id,
             opened_at: session.opened_at,
             connectivity: Arc::clone(&self.connectivity),

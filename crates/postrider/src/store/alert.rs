@@ -47,7 +47,7 @@ impl Store {
     /// process handles such jobs. Returns the number of jobs.
     #[cfg(feature = "webhook")]
     pub(crate) async fn enqueue_alerts(&self, kind: &str) -> Result<usize, Error> {
-        let address = self.source.database.place();
+        let address = self.pool.database.place();
         let schema = self.schema.name();
         let query = sql::AlertEnqueue {
             kind: &kind,

@@ -5,9 +5,10 @@
 //! retryable error, and asks the server to cancel the statement.
 //!
 //! A connection is discarded if it broke, or if its user was dropped with a response outstanding.
-//! Three conditions discard the whole pool, including connections that are checked out:
+//! A timeout also discards the idle connections, because their sockets are probably dead too. Those
+//! in use have timeouts of their own, and the reserved one is soon tested by a renewal. Two
+//! conditions discard the whole pool:
 //!
-//! * a timeout, because the other sockets are probably dead too;
 //! * a write rejected by a read-only server, such as the old primary after a failover;
 //! * an invalidated prepared statement, as after a schema restore. The server would reject it
 //!   forever, so the store repeats the call once on a new connection.
@@ -16,19 +17,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use deadpool_postgres::Transaction;
+use deadpool_postgres::{ClientWrapper, Transaction};
 use futures_util::join;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio_postgres::types::Type;
 use tokio_postgres::{CancelToken, Client, GenericClient, Statement};
 
-use super::COMMIT;
 use super::guard::Guard;
-use super::pool_demand::PoolDemand;
-use super::pool_limit::PoolLimit;
-use crate::connect::{self, Object, Pool, Settings};
+use super::pool::{Open, Pool, Purpose, silent};
+use super::{COMMIT, Store};
+use crate::connect::{self, Settings};
 use crate::record::call_on;
-use crate::{Database, Error, ErrorKind, FleetDatabase, TransactionError};
+use crate::{Error, TransactionError};
 
 /// The SQLSTATE of a write on a read-only server.
 const READ_ONLY: &str = "25006";
@@ -36,75 +35,44 @@ const READ_ONLY: &str = "25006";
 /// The panic message for a missing `object`.
 const PRESENT_UNTIL_DROP: &str = "the connection is present until drop";
 
-/// The pool and the database that it connects to.
-pub(super) struct ConnectionPool {
-    pub(super) database: Database,
-    pub(super) pool: Pool,
-    pub(super) demand: Arc<PoolDemand>,
-    /// `None` outside a fleet.
-    pub(super) limit: Option<PoolLimit>,
-    /// The pool's generation, incremented whenever all connections are discarded.
-    generation: AtomicUsize,
-}
-
 /// A connection of the pool.
 pub(crate) struct PooledConnection {
     /// `None` only during `drop`.
-    object: Option<Object>,
+    object: Option<Open>,
     checkout: Checkout,
-    _permit: Option<OwnedSemaphorePermit>,
 }
 
 /// The state of a connection while it is checked out.
 struct Checkout {
-    source: Arc<ConnectionPool>,
+    pool: Arc<Pool>,
+    purpose: Purpose,
     /// The number of requests awaiting a response.
     open: AtomicUsize,
     /// Whether the connection must not be used again.
     is_broken: AtomicBool,
-    /// The value of [`ConnectionPool::generation`] at checkout.
-    generation: usize,
     limit: Duration,
     guard: Guard,
-    /// Whether other clients use the backend between transactions, as behind a pooler.
-    is_shared: bool,
 }
 
 impl PooledConnection {
-    pub(super) fn new(
-        source: Arc<ConnectionPool>,
-        object: Object,
-        permit: Option<OwnedSemaphorePermit>,
-        limit: Duration,
-        guard: Guard,
-        is_shared: bool,
-    ) -> Self {
-        let open = AtomicUsize::new(0);
-        let is_broken = AtomicBool::new(false);
-        let generation = source.generation.load(Ordering::Relaxed);
-        let checkout = Checkout { source, open, is_broken, generation, limit, guard, is_shared };
-        Self { object: Some(object), checkout, _permit: permit }
-    }
-
-    /// Configures a new connection, and discards it on failure.
-    pub(super) async fn set_up(&self) -> Result<(), Error> {
-        let client: &Client = self.object();
-        let database = &self.checkout.source.database;
-
-        let result = self.answer(async {
-            if !self.checkout.is_shared {
-                return database.set_up(client).await;
-            }
-            database.settings(client).await?.refresh(client).await
-        });
-        result.await.inspect_err(|_| self.checkout.is_broken.store(true, Ordering::Relaxed))
+    pub(super) async fn check_out(store: &Store) -> Result<Self, Error> {
+        let object = store.pool.take(store.purpose).await?;
+        let checkout = Checkout {
+            pool: Arc::clone(&store.pool),
+            purpose: store.purpose,
+            open: AtomicUsize::new(0),
+            is_broken: AtomicBool::new(false),
+            limit: store.limit,
+            guard: store.guard.clone(),
+        };
+        Ok(Self { object: Some(object), checkout })
     }
 
     /// Begins a `READ COMMITTED` transaction regardless of the database's default, because a
     /// statement that follows a lock wait must see the holder's changes.
     pub(crate) async fn begin(&mut self) -> Result<PooledTransaction<'_>, Error> {
-        let Self { object, checkout, .. } = self;
-        let object = object.as_mut().expect(PRESENT_UNTIL_DROP);
+        let Self { object, checkout } = self;
+        let object = &mut object.as_mut().expect(PRESENT_UNTIL_DROP).client;
         let token = object.cancel_token();
 
         let shared = checkout.shared();
@@ -124,12 +92,12 @@ impl PooledConnection {
         &mut self,
         longest: Duration,
     ) -> Result<tokio_postgres::Transaction<'_>, Error> {
-        let Self { object, checkout, .. } = self;
+        let Self { object, checkout } = self;
         checkout.open.fetch_add(1, Ordering::Relaxed);
 
-        let client: &mut Client = object.as_mut().expect(PRESENT_UNTIL_DROP);
+        let client: &mut Client = &mut object.as_mut().expect(PRESENT_UNTIL_DROP).client;
         let mut builder = client.build_transaction();
-        if let Some(settings) = checkout.source.database.settings_known() {
+        if let Some(settings) = checkout.pool.database.settings_known() {
             builder = builder.isolation_level(settings.isolation());
         }
         let shared = checkout.shared();
@@ -140,7 +108,7 @@ impl PooledConnection {
         let transaction = builder.start().await?;
         if let Some(settings) = shared {
             connect::send(transaction.batch_execute(settings.each()));
-            let mark = checkout.source.database.mark().for_transaction();
+            let mark = checkout.pool.database.mark().for_transaction();
             connect::send(transaction.batch_execute(&mark));
         }
         connect::send(transaction.batch_execute(&connect::for_work(longest)));
@@ -152,25 +120,16 @@ impl PooledConnection {
         self.checkout.open.fetch_sub(1, Ordering::Relaxed);
     }
 
-    fn object(&self) -> &Object {
-        self.object.as_ref().expect(PRESENT_UNTIL_DROP)
+    fn object(&self) -> &ClientWrapper {
+        &self.object.as_ref().expect(PRESENT_UNTIL_DROP).client
     }
 }
 
 impl Drop for PooledConnection {
     fn drop(&mut self) {
-        let is_open = *self.checkout.open.get_mut() > 0;
-        let is_outdated =
-            self.checkout.generation != self.checkout.source.generation.load(Ordering::Relaxed);
-
-        if (is_open || is_outdated || *self.checkout.is_broken.get_mut())
-            && let Some(object) = self.object.take()
-        {
-            drop(Object::take(object));
-        }
-
-        drop(self.object.take());
-        self.checkout.source.demand.note_return();
+        let Checkout { pool, purpose, open, is_broken, .. } = &mut self.checkout;
+        let is_reusable = *open.get_mut() == 0 && !*is_broken.get_mut();
+        pool.give_back(*purpose, self.object.take().filter(|_| is_reusable));
     }
 }
 
@@ -197,7 +156,7 @@ impl Checkout {
 
     /// The settings to apply per transaction, if the backend is shared.
     fn shared(&self) -> Option<&Settings> {
-        self.source.database.settings_known().filter(|_| self.is_shared)
+        self.pool.database.settings_known().filter(|_| self.pool.is_shared)
     }
 
     /// Discards a broken connection. Discards all connections if the server is read-only, so that
@@ -212,7 +171,7 @@ impl Checkout {
             self.is_broken.store(true, Ordering::Relaxed);
         }
         if error.is_stale_statement() {
-            self.source.give_up();
+            self.pool.discard_all();
         }
         self.check_writable(error.sqlstate());
     }
@@ -224,39 +183,18 @@ impl Checkout {
             if let Some(settings) = self.shared() {
                 settings.mark_stale();
             }
-            self.source.give_up();
+            self.pool.discard_all();
         }
     }
 
-    /// Handles a timeout: discards all connections and tries to cancel the running statement.
+    /// Handles a timeout: discards this connection and the idle ones, and tries to cancel the
+    /// running statement.
     fn give_up(&self, token: CancelToken) {
         self.is_broken.store(true, Ordering::Relaxed);
-        self.source.give_up();
-        let source = Arc::clone(&self.source);
-        tokio::spawn(async move { source.database.cancel(token).await });
+        self.pool.close_idle();
+        let database = self.pool.database.clone();
+        tokio::spawn(async move { database.cancel(token).await });
     }
-}
-
-impl ConnectionPool {
-    pub(super) fn new(database: &Database) -> Result<Self, Error> {
-        let pool = database.pool()?;
-        let database = database.clone();
-        let limit = FleetDatabase::of(&database).map(|_| PoolLimit::new(database.pool_size_max()));
-        let demand = PoolDemand::new(pool.clone());
-        Ok(Self { database, pool, demand, limit, generation: AtomicUsize::new(0) })
-    }
-
-    /// Discards idle connections now, and the others when they are returned.
-    fn give_up(&self) {
-        self.generation.fetch_add(1, Ordering::Relaxed);
-        self.pool.retain(|_, _| false);
-    }
-}
-
-fn silent(limit: Duration) -> Error {
-    let message = format!("the database did not respond within {} ms", limit.as_millis());
-    Error::new(ErrorKind::Unreachable, message)
-        .with_hint("check whether the server is overloaded, stopped or unreachable")
 }
 
 /// A transaction on a connection of the pool. Dropped without a commit, it is rolled back.

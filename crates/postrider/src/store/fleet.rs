@@ -75,7 +75,7 @@ impl Store {
             let service = row.try_get("service")?;
             Ok(Peer { id, service, list: row.try_get("list")?, failing: row.try_get("failing")? })
         };
-        self.query(query).await?.iter().map(peer).collect()
+        self.for_renewals().query(query).await?.iter().map(peer).collect()
     }
 
     pub(crate) async fn fleet_overview(&self) -> Result<FleetOverview, Error> {
@@ -142,7 +142,7 @@ impl Store {
             late_us: &late,
             count_max: &COUNT_MAX,
         };
-        let rows = self.query(query).await?;
+        let rows = self.for_renewals().query(query).await?;
 
         let Some(row) = rows.first() else { return Ok(None) };
         Ok(Some(Visit {

@@ -31,6 +31,8 @@ pub(crate) struct Polled {
     pub(crate) settings: String,
     pub(crate) has_leader: bool,
     pub(crate) is_read_only: bool,
+    /// How many index entries the poll read, with those of deleted rows.
+    pub(crate) entries_read: u32,
 }
 
 /// Whose work a single run waits for.
@@ -70,6 +72,8 @@ impl Store {
         };
 
         let row = self.only_row(query).await?;
+        let entries_read =
+            row.try_get::<_, i64>("entries_after")? - row.try_get::<_, i64>("entries_before")?;
         Ok(Polled {
             conditions: row.try_get("conditions")?,
             newest_seq: row.try_get("newest_seq")?,
@@ -77,6 +81,7 @@ impl Store {
             settings: row.try_get("settings")?,
             has_leader: row.try_get("has_leader")?,
             is_read_only: row.try_get("is_read_only")?,
+            entries_read: u32::try_from(entries_read.max(0)).unwrap_or(u32::MAX),
         })
     }
 }

@@ -166,7 +166,7 @@ impl Store {
     /// Extends a worker's sessions to `lease` from now. Returns whether its own is alive.
     pub(crate) async fn renew_worker(&self, id: Uuid, lease: Duration) -> Result<bool, Error> {
         let query = sql::WorkerRenew { worker: &id, lease_us: &micros(lease) };
-        Ok(!self.query(query).await?.is_empty())
+        Ok(!self.for_renewals().query(query).await?.is_empty())
     }
 
     /// The leases of a worker. A lease counts as old once it has reached the age `old`.
@@ -248,7 +248,7 @@ impl Store {
             lease_us: &micros(lease),
             grace_us: &micros(TIMEOUT_GRACE),
         };
-        Ok(!self.query(query).await?.is_empty())
+        Ok(!self.for_renewals().query(query).await?.is_empty())
     }
 
     /// Releases the leases and sessions of settled pulls.

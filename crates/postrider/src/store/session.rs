@@ -5,15 +5,16 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use tokio_postgres::Row;
+use tokio_postgres::{Client, Row};
 use uuid::Uuid;
 
+use super::pool::silent;
 use super::{Store, micros};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::session::{
     ConnectedPeriod, NewSession, Renewal, RunningJob, SessionWork, Workload,
 };
-use crate::sql;
+use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
 
 /// The limit of each list of names in a [`Workload`].
@@ -80,11 +81,25 @@ impl Store {
         id: Uuid,
         lease: Duration,
     ) -> Result<Option<Renewed>, Error> {
-        let rows = self.query(sql::SessionRenew { session: &id, lease_us: &micros(lease) }).await?;
-        let renewed = |row: &Row| {
-            Ok(Renewed { cancelled: row.try_get("cancelled")?, renewal: renewal(row)? })
-        };
-        rows.first().map(renewed).transpose()
+        let query = sql::SessionRenew { session: &id, lease_us: &micros(lease) };
+        self.for_renewals().query(query).await?.first().map(renewed).transpose()
+    }
+
+    /// Like [`Store::renew_session`], on a connection from outside the pool.
+    pub(crate) async fn renew_session_on(
+        &self,
+        client: &Client,
+        id: Uuid,
+        lease: Duration,
+    ) -> Result<Option<Renewed>, Error> {
+        let lease = micros(lease);
+        let query = Query::from(sql::SessionRenew { session: &id, lease_us: &lease });
+        let clock_shift = self.clock.shift();
+        let params = query.typed(&clock_shift);
+
+        let renewing = client.query_typed(self.texts.of(query.statement), &params);
+        let rows = tokio::time::timeout(self.limit, renewing).await;
+        rows.map_err(|_| silent(self.limit))??.first().map(renewed).transpose()
     }
 
     /// Whether a session has not ended.
@@ -158,6 +173,10 @@ impl Store {
         let names: Vec<String> = row.try_get("neighbour_names")?;
         Ok((row.try_get("suspect")?, ids.into_iter().zip(names).collect()))
     }
+}
+
+fn renewed(row: &Row) -> Result<Renewed, Error> {
+    Ok(Renewed { cancelled: row.try_get("cancelled")?, renewal: renewal(row)? })
 }
 
 fn renewal(row: &Row) -> Result<Renewal, Error> {

@@ -32,7 +32,7 @@ impl StoppedClock {
         let test_database = TestDatabase::create_from_template(&key, install).await.temporary();
 
         let database = Database::new(&test_database.url()).unwrap();
-        let store = Store::new(&database, &schema).unwrap();
+        let store = Store::new(&database, &schema);
         let client = test_database.client().await;
         client.batch_execute("set search_path = postrider").await.unwrap();
 

@@ -133,7 +133,7 @@ impl Store {
             longest_us: &column(|sums| sums.longest_us),
         };
 
-        let was_closed = self.source.pool.status().size == 0;
+        let was_closed = self.pool.size() == 0;
         if let Err(error) = self.query(query).await {
             tracing::debug!(%error, "the counts of the last attempts could not be stored");
         }
@@ -155,11 +155,11 @@ mod tests {
     #[tokio::test]
     async fn a_write_leaves_a_closed_pool_closed_and_an_open_one_open() {
         let db = TestDatabase::create().await;
-        let store = Store::new(&Database::new(&db.url()).unwrap(), &Schema::default()).unwrap();
+        let store = Store::new(&Database::new(&db.url()).unwrap(), &Schema::default());
         for open in [0, 1] {
             store.count_untimed(vec![1], AttemptOutcome::Completed);
             store.write_tally().await;
-            assert_eq!(store.source.pool.status().size, open);
+            assert_eq!(store.pool.size(), open);
             drop(store.connection().await.unwrap());
         }
     }

@@ -1,7 +1,5 @@
 //! Tables `tenant_move` and `tenant_move_row`; see `sql/functions/tenant_*.sql`.
 
-use std::sync::Arc;
-
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio_postgres::{Client, Row};
@@ -10,11 +8,11 @@ use zeroize::Zeroizing;
 use super::endpoint::{one, sealing_context};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::stored_type;
-use super::{ConnectionPool, PooledTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::master_keys::{MASTER_KEY_HINT, Sealed};
 use crate::sql;
 use crate::sql::calls::{self, Call};
-use crate::{Database, Error, ErrorKind, MasterKeys};
+use crate::{Error, ErrorKind, MasterKeys};
 
 /// A session in the main database that keeps other commands from the same move. It also moves the
 /// shard, so that after a kill the lock lasts for as long as Citus continues.
@@ -27,7 +25,7 @@ impl MoveLock {
         let params = call.typed();
 
         let taking = self.0.query_typed(call.template(), &params);
-        let rows = main.source.database.in_time(async { Ok(taking.await?) }).await?;
+        let rows = main.pool.database.in_time(async { Ok(taking.await?) }).await?;
         Ok(one(&rows)?.try_get(0)?)
     }
 
@@ -43,13 +41,8 @@ impl MoveLock {
 }
 
 impl Store {
-    /// Returns a store for another database, with the same permissions and keys.
-    pub(crate) fn sibling(&self, database: &Database) -> Result<Self, Error> {
-        Ok(Self { source: Arc::new(ConnectionPool::new(database)?), ..self.clone() })
-    }
-
     pub(crate) async fn move_lock(&self) -> Result<MoveLock, Error> {
-        let client = self.source.database.connect().await?;
+        let client = self.pool.database.connect().await?;
         client.batch_execute("set statement_timeout = 0; set idle_session_timeout = 0").await?;
         Ok(MoveLock(client))
     }

@@ -1,15 +1,18 @@
-//! Shared or scarce connections: poolers are detected despite other clients, and engines wait when
-//! the server has no free connection.
+//! Shared or scarce connections: poolers are detected despite other clients, engines wait when the
+//! server has no free connection, and the lease gets one before the work does.
 
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use postrider::admin::{self, Level, Limits};
-use postrider::{Database, Engine, EngineBuilder, Schema, for_tests};
-use postrider_testkit::Pooler;
+use postrider::{Database, Engine, EngineBuilder, Handle, Schema, for_tests};
+use postrider_testkit::{Pooler, Proxy, wait_until};
 
-use crate::fixture::{Fixture, event_type};
+use crate::fixture::{Fixture, PATIENCE, event_type};
+use crate::gate::Gate;
 use crate::health::{wait_nothing_left, wait_well};
+use crate::listener::ASLEEP;
+use crate::statement::Statement;
 use crate::support::{Seen, eager};
 
 /// So many at once ask what they share.
@@ -136,4 +139,87 @@ async fn an_engine_that_gets_no_connection_waits_for_one_and_the_doctor_says_so(
     seen.wait_for(3).await;
     running.shutdown().await;
     forget(&fixture, &role).await;
+}
+
+/// The connections of a crowded engine: the listener's, the lease's, and those of its handlers.
+const SLOTS: u8 = 5;
+const HANDLERS: usize = 3;
+
+/// Starts an engine whose handlers hold all connections that they can get, and want one more.
+async fn crowded_engine(fixture: &Fixture, database: Database, gate: &Gate) -> Handle {
+    let passing = gate.clone();
+    let engine = Engine::builder(database.pool_size(16))
+        .lease(Duration::from_secs(2))
+        .queue("default", HANDLERS + 1)
+        .declare(event_type("a.b"))
+        .subscribe_in_transaction(eager("s", &["a.b"], 50), move |_, _| {
+            let gate = passing.clone();
+            Box::pin(async move {
+                gate.pass().await;
+                Ok(None)
+            })
+        });
+    let engine = engine.start().await.unwrap();
+
+    fixture.wait_count(ASLEEP, 1).await;
+    fixture.record_many("a.b", "x", 4).await;
+    gate.wait_for(HANDLERS).await;
+    engine
+}
+
+/// Waits for two renewals, because the first may have been under way already.
+async fn wait_renewed(fixture: &Fixture) {
+    let ends = "select max(expires_at)::text from postrider.session where ended_at is null";
+    for _ in 0..2 {
+        let before = fixture.texts(ends).await;
+        wait_until("the lease is renewed", PATIENCE, async || {
+            let now = fixture.texts(ends).await;
+            (now != before).then_some(()).ok_or(format!("it ends at {now:?}"))
+        })
+        .await;
+    }
+}
+
+/// Checks that the lease is renewed, also after its connection has ended and cannot be replaced.
+async fn assert_keeps_lease(fixture: &Fixture, engine: Handle, gate: &Gate) {
+    wait_renewed(fixture).await;
+    let end_reserved = format!(
+        "select count(pg_terminate_backend(pid)) from pg_stat_activity
+         where datname = current_database() and application_name = 'postrider' and {}",
+        Statement::named("session_renew").is_running()
+    );
+    assert_eq!(fixture.count(&end_reserved).await, 1);
+    wait_renewed(fixture).await;
+    assert_eq!(gate.most(), HANDLERS);
+
+    gate.open();
+    wait_nothing_left(fixture).await;
+    wait_well(&engine).await;
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_lease_is_renewed_while_work_holds_all_that_the_server_allows() {
+    let fixture = Fixture::new().await;
+    let (role, database) = role(&fixture, SLOTS).await;
+    let gate = Gate::closed();
+    let engine = crowded_engine(&fixture, database, &gate).await;
+
+    // As if another engine took the next slot that becomes free.
+    fixture.sql(&format!("alter role {role} connection limit {}", SLOTS - 1)).await;
+    assert_keeps_lease(&fixture, engine, &gate).await;
+    forget(&fixture, &role).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_lease_is_renewed_while_work_holds_all_that_a_session_pooler_has() {
+    let fixture = Fixture::new().await;
+    let pooler = Proxy::as_session_pooler(&fixture.db.url(), SLOTS.into()).await;
+    let database = Database::new(&pooler.url_through(&fixture.db.url())).unwrap();
+    let gate = Gate::closed();
+    let engine = crowded_engine(&fixture, database, &gate).await;
+
+    // The engine's own attempt is in the pooler's line, and must not get the slot for its work.
+    pooler.wait_holding(1).await;
+    assert_keeps_lease(&fixture, engine, &gate).await;
 }

@@ -1,6 +1,6 @@
 //! What an engine asks of its database while it is idle, and while jobs come one at a time.
 //!
-//! On a busy machine a poll may be late, and the loops then look for themselves. So these tests
+//! Housekeeping, a new connection or a poll that is seconds late adds statements. So these tests
 //! wait for undisturbed rounds, of which an engine that asks too much has none.
 
 use std::time::Duration;
@@ -133,6 +133,23 @@ async fn an_idle_leader_and_an_idle_follower_only_poll() {
     .await;
     follower.shutdown().await;
     leader.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_idle_engine_only_polls_also_if_the_server_answers_slowly() {
+    let fixture = Fixture::new().await;
+    let log = StatementLog::new(&fixture);
+    let engine = idle_engine(&fixture, small(&log)).await;
+
+    log.slow(Duration::from_millis(45));
+    wait_until("the engine is quiet", PATIENCE, async || {
+        let sent = until_polls(&log, 8).await;
+        sent.is_empty().then_some(()).ok_or(format!("{sent:?}"))
+    })
+    .await;
+
+    log.slow(Duration::ZERO);
+    engine.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

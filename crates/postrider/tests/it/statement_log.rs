@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use postrider::Database;
 use postrider_harness::{Direction, Message, Proxy, Tap, Upstream};
@@ -15,7 +16,7 @@ pub(crate) struct StatementLog {
     /// The fixture's database, through the proxy.
     pub(crate) database: Database,
     sent: Sent,
-    _proxy: Proxy,
+    proxy: Proxy,
 }
 
 impl StatementLog {
@@ -30,7 +31,12 @@ impl StatementLog {
 
         let through = url.replace(server, &proxy.address().to_string());
         let plain = format!("{}?sslmode=disable", through.split('?').next().unwrap());
-        Self { database: Database::new(&plain).unwrap(), sent, _proxy: proxy }
+        Self { database: Database::new(&plain).unwrap(), sent, proxy }
+    }
+
+    /// Adds `delay` in each direction.
+    pub(crate) fn slow(&self, delay: Duration) {
+        self.proxy.change(|link| link.delay = delay);
     }
 
     /// Counts the open connections. The tap of each shares the list with this log and its proxy.

@@ -31,9 +31,24 @@ rescue(condition) as (
     where a.wait_event = 'ClientWrite'
       and a.query_start < now() - interval '30 seconds'
       and a.datid = (select d.oid from pg_database d where d.datname = current_database()))
+),
+
+-- The indexes that the poll scans without a bound, where an old snapshot keeps deleted rows.
+unbounded(indexes) as (
+  select array[
+    '{schema_in_literal}.job_next', '{schema_in_literal}.lane_turn',
+    '{schema_in_literal}.lane_call_due', '{schema_in_literal}.fanout_failure_due',
+    '{schema_in_literal}.fanout_failure_behind', '{schema_in_literal}.periodic_due',
+    '{schema_in_literal}.replay_unfinished', '{schema_in_literal}.session_live',
+    '{schema_in_literal}.lease_of_session']::regclass[]
 )
 
 select
+  -- The backend's count includes earlier statements, so it is read before and after the scans.
+  -- Columns are computed in their order.
+  (select sum(pg_stat_get_xact_tuples_returned(i))::bigint from unbounded u, unnest(u.indexes) i)
+    as entries_before,
+
   array(
     select w.condition from due_work w where w.at <= {now}
     union all
@@ -63,6 +78,9 @@ select
       from {schema}.queue q
       where q.running_max is not null or q.paused_at is not null
       order by q.name)) as settings,
+
+  (select sum(pg_stat_get_xact_tuples_returned(i))::bigint from unbounded u, unnest(u.indexes) i)
+    as entries_after,
 
   -- Comes last, because no relay can become the leader from here until the statement ends.
   not pg_try_advisory_xact_lock_shared({duty_key}) as has_leader

@@ -32,7 +32,7 @@ impl<'a> Side<'a> {
     ) -> Result<Self, Error> {
         let store = main.store.acting("tenant.move", format!("to {}", request.to));
         let store = match fleet.iter().find(|listed| listed.name() == name) {
-            Some(listed) => store.sibling(listed.database())?,
+            Some(listed) => store.sibling(listed.database()),
             None if name == Fleet::MAIN => store,
             None => {
                 let side = if name == request.to { "target" } else { "source" };

@@ -125,9 +125,9 @@ impl EngineBuilder {
 
     /// Connects, checks the database, and lets it join the fleet of `main`.
     async fn open_store(&self, main: Option<&Store>) -> Result<Store, Error> {
-        // One connection is reserved for the heartbeat.
+        // The heartbeat's connection is reserved beyond the pool's limit.
         let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
-        let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.clone());
+        let mut store = Store::new(&shared, &self.schema).with_keys(self.keys.clone());
         if self.poll_only || self.sessions.is_some() {
             store = store.unnamed_statements();
         }

@@ -200,7 +200,7 @@ mod tests {
     /// Opens a handover whose subscriptions, numbered from 1, have these capacities.
     fn open(capacities: &[&Arc<Capacity>]) -> (Handover, Arc<SessionLeases>) {
         let database = Database::new("postgres://nobody@127.0.0.1:1/none").expect("a URL");
-        let store = Store::new(&database, &Schema::default()).expect("nothing is connected yet");
+        let store = Store::new(&database, &Schema::default());
         let handover = Handover::default();
         let leases = SessionLeases::new(store, Uuid::nil());
         let dispatcher =

@@ -149,7 +149,7 @@ impl<'a> DatabaseEngines<'a> {
 
         tracing::debug!(condition = visit.condition.as_deref(), "waking a database");
 
-        // `pool_size` counts the heartbeat's connection, which is outside the shared pool.
+        // `pool_size` counts the heartbeat's connection, which is reserved beyond the pool's limit.
         self.parts.store.resize(self.service.pool_size - 1);
         let engine = Box::pin(lifecycle::start(self.parts.clone())).await?;
 
@@ -206,7 +206,7 @@ impl<'a> DatabaseEngines<'a> {
         self.retired_signals.retain(|signals| signals.strong_count() > 0);
         self.retired_signals.push(Arc::downgrade(&engine.signals));
 
-        // One of the kept connections is the heartbeat's, which is outside the shared pool.
+        // One of the kept connections is the heartbeat's, which is beyond the pool's limit.
         let kept = self.service.pool_size - GIVEN_UP;
         reservation.retire(self.parts.store.resize(kept - 1) + 1);
 

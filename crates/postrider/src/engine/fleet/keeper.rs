@@ -134,7 +134,7 @@ impl Keeper {
 
     /// Whether a process of this service has the lease.
     async fn has_owner(&self) -> Result<bool, Error> {
-        let store = Store::new(self.listed.database(), &self.service.main.store.schema)?;
+        let store = Store::new(self.listed.database(), &self.service.main.store.schema);
         let asking = async { store.unnamed_statements().is_owned(&self.service.id).await };
         match self.on_visit_connection(asking).await {
             Err(error) if error.is_transient() => Err(error),

@@ -65,17 +65,17 @@ impl StatisticsReader {
         &mut self,
         owned: &BTreeMap<u32, OwnedDatabase>,
         schema: &Schema,
-    ) -> Result<Option<Store>, Error> {
+    ) -> Option<Store> {
         if let Some(store) = self.store.take()
             && owned.contains_key(&self.database_id)
         {
-            return Ok(Some(store));
+            return Some(store);
         }
 
         let later = owned.range(self.database_id.wrapping_add(1)..);
-        let Some((id, next)) = later.chain(owned).next() else { return Ok(None) };
+        let (id, next) = later.chain(owned).next()?;
         self.database_id = *id;
-        Ok(Some(Store::new(&next.database, schema)?.bare_statements()))
+        Some(Store::new(&next.database, schema).bare_statements())
     }
 }
 
@@ -112,7 +112,7 @@ impl Server {
         let (ids, store) = {
             let mut owned = self.owned();
             owned.retain(|_, database| database.hint.strong_count() > 0);
-            let Some(store) = reader.take_store(&owned, schema)? else { return Ok(()) };
+            let Some(store) = reader.take_store(&owned, schema) else { return Ok(()) };
             (Vec::from_iter(owned.keys().copied()), store)
         };
 

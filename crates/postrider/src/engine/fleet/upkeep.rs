@@ -94,7 +94,7 @@ async fn round(
     checks: &mut Checks,
     with_housekeeping: bool,
 ) -> Result<bool, Error> {
-    let store = store.apart(CONNECTIONS, service.main.direct.answer_limit_set())?;
+    let store = store.apart(CONNECTIONS).with_answer_limit(service.main.direct.answer_limit_set());
     store.measure_backlogs(false).await?;
     checks.run(&store, false).await?;
     if with_housekeeping { store.housekeeping().await } else { Ok(false) }

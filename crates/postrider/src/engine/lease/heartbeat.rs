@@ -1,9 +1,12 @@
 //! The heartbeat, which renews a session's lease while the process lives.
 //!
 //! Only the session row is renewed. Updating job rows would block behind handlers that settle in
-//! their own transactions; jobs are fenced by their tokens instead. The heartbeat has two dedicated
-//! connections and uses the second when a response is late, so neither a busy pool nor a half-open
-//! socket costs the lease.
+//! their own transactions; jobs are fenced by their tokens instead.
+//!
+//! The pool reserves a connection for renewals, and gives a second when a response is late. So
+//! neither busy work nor a half-open socket costs the lease. If the reserved connection is lost,
+//! the server has no other, and work keeps all of the pool's, the listener's connection stands in.
+//! It does not for a pool without any connection: that engine cannot work, so others should.
 //!
 //! A session is lost only when the database reports that it has ended, and is never renewed after
 //! that. During an outage the heartbeat retries indefinitely. Handlers keep running and their
@@ -28,12 +31,15 @@ use crate::store::{Renewed, Store};
 /// How long a session lives without renewal. A killed process's jobs are rescued within this time
 /// plus the rescue interval.
 pub(crate) const LEASE: Duration = Duration::from_secs(15);
-/// The maximum number of renewals in flight, each on its own connection.
+/// The maximum number of renewals in flight through the pool, each on its own connection.
 const IN_FLIGHT_MAX: usize = 2;
 /// The retry delay after an error.
 const AGAIN: Duration = Duration::from_secs(1);
 /// The minimum response timeout, however short the lease is.
 const ANSWER_MIN: Duration = Duration::from_secs(5);
+
+/// When a renewal was sent, and its result.
+type Answered = (Instant, Result<Option<Renewed>, Error>);
 
 /// Renews the lease of one session.
 pub(crate) struct Heartbeat {
@@ -48,9 +54,9 @@ pub(crate) struct Heartbeat {
 }
 
 impl Heartbeat {
-    /// Creates a store with connections dedicated to the heartbeat.
-    pub(crate) fn store(store: &Store, lease: Duration) -> Result<Store, Error> {
-        store.apart(IN_FLIGHT_MAX, (lease * 2 / 3).max(ANSWER_MIN))
+    /// Returns a store whose response timeout suits `lease`.
+    pub(crate) fn store(store: &Store, lease: Duration) -> Store {
+        store.with_answer_limit((lease * 2 / 3).max(ANSWER_MIN))
     }
 
     /// Renews until the database says that the session has ended.
@@ -61,29 +67,16 @@ impl Heartbeat {
         let mut renewed_at = self.opened_at;
         let mut next = self.opened_at + every;
         let mut in_flight = FuturesUnordered::new();
+        let mut on_listener = FuturesUnordered::new();
 
         loop {
             let is_valid = self.status.read(|status| !status.is_expired);
-            tokio::select! {
+            let (sent_at, answer) = tokio::select! {
                 biased;
-                Some((sent_at, answer)) = in_flight.next() => match answer {
-                    Ok(Some(renewed)) => {
-                        renewed_at = renewed_at.max(sent_at);
-                        self.renewed(renewed, renewed_at.elapsed() < lease);
-                        self.signals.wakes.note_commit(sent_at.elapsed());
-                    }
-                    Ok(None) => {
-                        tracing::warn!("the session was expired; opening a new session");
-                        return;
-                    }
-                    // A later renewal has already succeeded.
-                    Err(_) if sent_at < renewed_at => {}
-                    Err(error) => {
-                        tracing::warn!(%error, "the session could not be renewed");
-                        self.signals.health.failed(Part::Lease, &error);
-                        self.connectivity.broke();
-                        next = next.min(Instant::now() + AGAIN.min(every));
-                    }
+                Some(answered) = in_flight.next() => answered,
+                Some(answered) = on_listener.next() => match answered {
+                    Some(answered) => answered,
+                    None => continue,
                 },
                 () = tokio::time::sleep_until(next) => {
                     next = Instant::now() + every;
@@ -95,19 +88,55 @@ impl Heartbeat {
                     if in_flight.len() < IN_FLIGHT_MAX {
                         in_flight.push(self.renew(lease));
                     }
+                    if on_listener.is_empty() {
+                        on_listener.push(self.renew_if_crowded_out(every / 5, lease));
+                    }
+                    continue;
                 }
                 () = tokio::time::sleep_until(renewed_at + lease), if is_valid => {
                     tracing::warn!("the lease expired; stopping jobs in lanes and limited queues");
                     self.status.expire();
+                    continue;
+                }
+            };
+
+            match answer {
+                Ok(Some(renewed)) => {
+                    renewed_at = renewed_at.max(sent_at);
+                    self.renewed(renewed, renewed_at.elapsed() < lease);
+                    self.signals.wakes.note_commit(sent_at.elapsed());
+                }
+                Ok(None) => {
+                    tracing::warn!("the session was expired; opening a new session");
+                    return;
+                }
+                // A later renewal has already succeeded.
+                Err(_) if sent_at < renewed_at => {}
+                Err(error) => {
+                    tracing::warn!(%error, "the session could not be renewed");
+                    self.signals.health.failed(Part::Lease, &error);
+                    self.connectivity.broke();
+                    next = next.min(Instant::now() + AGAIN.min(every));
                 }
             }
         }
     }
 
-    /// Sends a renewal. Returns the time of sending with the result.
-    async fn renew(&self, lease: Duration) -> (Instant, Result<Option<Renewed>, Error>) {
+    async fn renew(&self, lease: Duration) -> Answered {
         let sent_at = Instant::now();
         (sent_at, self.store.renew_session(self.session, lease).await)
+    }
+
+    /// Renews on the listener's connection, if work keeps a renewal waiting after `patience`.
+    async fn renew_if_crowded_out(&self, patience: Duration, lease: Duration) -> Option<Answered> {
+        tokio::time::sleep(patience).await;
+        if !self.store.is_renewal_crowded_out() {
+            return None;
+        }
+
+        let listening = self.signals.connection.borrow().upgrade()?;
+        let sent_at = Instant::now();
+        Some((sent_at, self.store.renew_session_on(&listening.client, self.session, lease).await))
     }
 
     /// Publishes the results of a successful renewal.

@@ -5,8 +5,10 @@
 //! catch-up scan always follows `LISTEN`, and the connection never leaves a transaction open.
 //!
 //! The connection is replaced if it closes, misses a heartbeat, or leads to a read-only server,
-//! such as the old primary after a failover. Meanwhile the poll finds the work.
+//! such as the old primary after a failover. Meanwhile the poll finds the work. If the server or a
+//! pooler has no slot for it, the pool gives up connections until it gets one.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,8 +18,8 @@ use tokio::time::{Instant, timeout};
 use tokio_postgres::Client;
 
 use super::{ListeningConnection, Part, Signals};
-use crate::connect::{Notice, TOO_MANY_CONNECTIONS, only_text};
-use crate::store::Store;
+use crate::connect::{HELD_AFTER, Notice, TOO_MANY_CONNECTIONS, only_text};
+use crate::store::{Room, Store};
 use crate::{Database, Error, ErrorKind};
 
 /// The interval and timeout of the liveness check. A half-open socket is detected within their sum,
@@ -39,12 +41,13 @@ pub(crate) async fn run(
     mut stop: watch::Receiver<bool>,
 ) {
     let wakes = &signals.wakes;
+    let room = store.room_for(&database);
     let mut wait = RECONNECT_MIN;
     while !*stop.borrow() {
         let began = Instant::now();
         let wait_before = wait;
         let ended = tokio::select! {
-            ended = listen(&database, &store, &signals, &mut wait) => ended,
+            ended = listen(&database, &store, &signals, &room, &mut wait) => ended,
             _ = stop.wait_for(|stop| *stop) => break,
         };
 
@@ -53,8 +56,6 @@ pub(crate) async fn run(
             tracing::warn!(%error, "the listening connection is down; polling until it is back");
             signals.health.failed(Part::Listener, &error);
             if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) {
-                // This process's own pool may be holding all the server's free connections.
-                store.close_idle();
                 wait = RECONNECT_MIN;
             }
         } else if began.elapsed() < HEARTBEAT {
@@ -75,18 +76,23 @@ async fn listen(
     database: &Database,
     store: &Store,
     signals: &Arc<Signals>,
+    room: &Room,
     wait: &mut Duration,
 ) -> Result<(), Error> {
     let shared = Arc::clone(signals);
     let database = database.clone().with_purpose("listen");
     let connect = database.connect_with(move |notice: Notice| on_notification(&notice, &shared));
-    let (client, driver) = connect.await?;
+    let (client, driver) = connect.await.inspect_err(|error| match error.sqlstate() {
+        Some(TOO_MANY_CONNECTIONS) => room.make(),
+        _ => room.release(),
+    })?;
     let mut driver = tokio::spawn(driver);
 
     let listen = store
         .schema
         .render(include_str!("../../../sql/session/listen.sql"))
         .replace("{channel_name}", &store.schema.channel());
+    answered(&driver, first_answer(&client, room)).await?;
     let set_up = async {
         database.set_up(&client).await?;
         client.batch_execute(&listen).await?;
@@ -127,6 +133,21 @@ async fn listen(
     let _ = timeout(RECONNECT_MIN, &mut driver).await;
     driver.abort();
     Ok(())
+}
+
+/// Waits until a new connection answers, and makes room while it does not. A full pooler in session
+/// mode holds the first statement until another client leaves.
+async fn first_answer(client: &Client, room: &Room) -> Result<(), Error> {
+    let mut answer = pin!(client.batch_execute(""));
+    loop {
+        match timeout(HELD_AFTER, &mut answer).await {
+            Ok(answer) => {
+                room.release();
+                return Ok(answer?);
+            }
+            Err(_) => room.make(),
+        }
+    }
 }
 
 /// Checks that the connection is alive and the server is writable. A read-only server does not

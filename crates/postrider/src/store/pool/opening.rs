@@ -1,0 +1,116 @@
+//! Opens a connection for a pool, in a task of its own.
+//!
+//! A connection counts only once it has answered. A full pooler in session mode accepts the login,
+//! and holds the first statement until one of its other clients leaves. The task holds its pool
+//! only weakly, and is aborted with it.
+
+use std::panic::AssertUnwindSafe;
+use std::pin::pin;
+use std::sync::Weak;
+
+use deadpool_postgres::ClientWrapper;
+use futures_util::FutureExt as _;
+use tokio::time::{Instant, sleep_until, timeout};
+use tokio_postgres::Client;
+
+use super::state::{Attempt, State};
+use super::{Pool, silent};
+use crate::connect::{HELD_AFTER, TOO_MANY_CONNECTIONS};
+use crate::{Database, Error, ErrorKind};
+
+/// Makes one attempt, and tells the pool how it ended.
+pub(super) async fn run(pool: Weak<Pool>, attempt: Attempt) {
+    if let Some(not_before) = attempt.not_before {
+        sleep_until(not_before).await;
+        if !is_needed(&pool, attempt) {
+            return;
+        }
+    }
+
+    let Some((database, is_shared)) =
+        pool.upgrade().map(|pool| (pool.database.clone(), pool.is_shared))
+    else {
+        return;
+    };
+
+    // The application's password callback may panic, and callers must not wait for ever then.
+    let began = Instant::now();
+    let opening = Box::pin(open(&pool, attempt, &database, is_shared));
+    let opened = AssertUnwindSafe(opening).catch_unwind().await;
+    let opened = opened.unwrap_or_else(|_| Err(panicked()));
+
+    change(&pool, |state| match opened {
+        Ok(Some(client)) => state.note_opened(attempt, client),
+        Ok(None) => {}
+        Err(error) if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) => {
+            tracing::debug!("the server has no free connection; waiting for one");
+            state.note_full(attempt, &error, database.full_wait_set());
+        }
+        Err(error) => state.note_failed(attempt, &error, began),
+    });
+}
+
+/// Logs in and sets the connection up. Returns `None` if it was held until nobody needed it.
+async fn open(
+    pool: &Weak<Pool>,
+    attempt: Attempt,
+    database: &Database,
+    is_shared: bool,
+) -> Result<Option<ClientWrapper>, Error> {
+    let (client, driver) = database.connect_with(|_| ()).await?;
+    let owner = Weak::clone(pool);
+    let driver = tokio::spawn(async move {
+        driver.await;
+        // A reserved connection is replaced at once, before another client takes its slot.
+        change(&owner, State::forget_closed);
+    });
+    let client = ClientWrapper::new(client, driver);
+
+    let setting_up = async {
+        let is_ready = answers_while_needed(pool, attempt, &client).await?;
+        if is_ready && is_shared {
+            database.settings(&*client).await?.refresh(&client).await?;
+        } else if is_ready {
+            database.set_up(&client).await?;
+        }
+        Ok::<_, Error>(is_ready)
+    };
+
+    let limit = database.answer_limit_set();
+    let is_ready = timeout(limit, setting_up).await.unwrap_or_else(|_| Err(silent(limit)))?;
+    Ok(is_ready.then_some(client))
+}
+
+/// Waits for the answer to an empty statement. Returns `false` if nobody needs it any more.
+async fn answers_while_needed(
+    pool: &Weak<Pool>,
+    attempt: Attempt,
+    client: &Client,
+) -> Result<bool, Error> {
+    let mut answer = pin!(client.batch_execute(""));
+    loop {
+        if let Ok(answer) = timeout(HELD_AFTER, &mut answer).await {
+            answer?;
+            return Ok(true);
+        }
+
+        tracing::debug!("a new connection has not answered yet; a pooler may be full");
+        change(pool, State::note_held);
+        if !is_needed(pool, attempt) {
+            return Ok(false);
+        }
+    }
+}
+
+fn is_needed(pool: &Weak<Pool>, attempt: Attempt) -> bool {
+    change(pool, |state| state.keep_if_needed(attempt)).unwrap_or(false)
+}
+
+fn change<T>(pool: &Weak<Pool>, change: impl FnOnce(&mut State) -> T) -> Option<T> {
+    Some(pool.upgrade()?.change(change))
+}
+
+fn panicked() -> Error {
+    Error::new(ErrorKind::Unreachable, "connecting panicked")
+        .with_hint("see the log; if there is a password callback, check it first")
+}
