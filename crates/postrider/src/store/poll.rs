@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use time::OffsetDateTime;
+use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{Store, micros};
@@ -72,8 +73,6 @@ impl Store {
         };
 
         let row = self.only_row(query).await?;
-        let entries_read =
-            row.try_get::<_, i64>("entries_after")? - row.try_get::<_, i64>("entries_before")?;
         Ok(Polled {
             conditions: row.try_get("conditions")?,
             newest_seq: row.try_get("newest_seq")?,
@@ -81,7 +80,14 @@ impl Store {
             settings: row.try_get("settings")?,
             has_leader: row.try_get("has_leader")?,
             is_read_only: row.try_get("is_read_only")?,
-            entries_read: u32::try_from(entries_read.max(0)).unwrap_or(u32::MAX),
+            entries_read: entries_read(&row)?,
         })
     }
+}
+
+/// How many index entries a statement has read, from its backend's counts before and after.
+pub(super) fn entries_read(row: &Row) -> Result<u32, Error> {
+    let before: i64 = row.try_get("entries_before")?;
+    let after: i64 = row.try_get("entries_after")?;
+    Ok(u32::try_from((after - before).max(0)).unwrap_or(u32::MAX))
 }
