@@ -46,7 +46,10 @@ pub(super) async fn run(pool: Weak<Pool>, attempt: Attempt) {
             tracing::debug!("the server has no free connection; waiting for one");
             state.note_full(attempt, &error, database.full_wait_set());
         }
-        Err(error) => state.note_failed(attempt, &error, began),
+        Err(error) => {
+            tracing::debug!(%error, "a new connection failed");
+            state.note_failed(attempt, &error, began, database.full_wait_set());
+        }
     });
 }
 

@@ -71,7 +71,7 @@ pub(super) struct Ticket {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Attempt {
     id: u64,
-    /// The end of the pause after a full server's refusal.
+    /// The end of the pause after a refusal.
     pub(super) not_before: Option<Instant>,
 }
 
@@ -279,12 +279,11 @@ impl State {
         (for_renewals + for_work).min(room)
     }
 
-    /// How many attempts should run. One is enough to learn that a full server has room again.
+    /// How many attempts should run. While callers wait out a refusal, one is enough to learn that
+    /// it has ended.
     fn attempts_wanted(&self) -> usize {
-        match self.trouble {
-            Some(Trouble::Full | Trouble::Held) => self.wanted().min(1),
-            Some(Trouble::Failed) | None => self.wanted(),
-        }
+        let is_waiting_out = self.paused_until.is_some() || self.trouble == Some(Trouble::Held);
+        if is_waiting_out { self.wanted().min(1) } else { self.wanted() }
     }
 
     pub(super) fn lacks_tasks(&mut self) -> bool {
@@ -340,24 +339,40 @@ impl State {
 
     /// Notes that the server is full. Only callers who have waited for `patience` get the error.
     pub(super) fn note_full(&mut self, attempt: Attempt, error: &Error, patience: Duration) {
-        let now = Instant::now();
         self.end(attempt);
         self.trouble = Some(Trouble::Full);
+        self.pause_attempts(error, patience);
+    }
+
+    /// Notes the error of an attempt. While the pool has connections for work, callers wait for
+    /// those as at a full server. Otherwise they get the error, except those who came after the
+    /// attempt `began`: the cause may have ended by then, so they get an attempt of their own.
+    pub(super) fn note_failed(
+        &mut self,
+        attempt: Attempt,
+        error: &Error,
+        began: Instant,
+        patience: Duration,
+    ) {
+        self.end(attempt);
+        self.trouble = Some(Trouble::Failed);
+
+        if self.idle.is_empty() && self.in_use.total() == self.in_use.renewals {
+            self.paused_until = None;
+            self.fail_waiters(error, |waiter| waiter.wants_new && waiter.since <= began);
+        } else {
+            self.pause_attempts(error, patience);
+        }
+    }
+
+    /// Delays the next attempt, and gives `error` to the callers who have waited for `patience`.
+    fn pause_attempts(&mut self, error: &Error, patience: Duration) {
+        let now = Instant::now();
         if self.paused_until.is_none_or(|until| until <= now) {
             self.paused_until = Some(now + self.pauses.next());
         }
 
         self.fail_waiters(error, |waiter| now - waiter.since >= patience);
-    }
-
-    /// Notes the error of an attempt. Callers who came after it `began` get an attempt of their
-    /// own, because the cause may have ended by then.
-    pub(super) fn note_failed(&mut self, attempt: Attempt, error: &Error, began: Instant) {
-        self.end(attempt);
-        self.trouble = Some(Trouble::Failed);
-        self.paused_until = None;
-
-        self.fail_waiters(error, |waiter| waiter.wants_new && waiter.since <= began);
     }
 
     fn fail_waiters(&mut self, error: &Error, is_concerned: impl Fn(&Waiter) -> bool) {

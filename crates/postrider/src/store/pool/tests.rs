@@ -2,7 +2,7 @@
 
 use futures_util::FutureExt as _;
 use futures_util::future::{join_all, try_join_all};
-use postrider_testkit::{Proxy, TestDatabase, wait_until};
+use postrider_testkit::{Proxy, TestDatabase, TestServer, wait_until};
 use tokio::time::advance;
 
 use super::demand::{BACKGROUND_TURN_WAIT, PERIOD, WAITS_MAX};
@@ -158,6 +158,24 @@ async fn every_caller_gets_the_error_of_connecting() {
             assert_eq!((error.kind(), error.hint()), (alone.kind(), alone.hint()), "{error}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_failed_login_fails_no_caller_while_a_connection_may_be_returned() {
+    let db = TestDatabase::create().await;
+    let store = store(&db.url(), 2);
+    let held = store.connection().await.unwrap();
+
+    let server = Database::new(&TestServer::shared().await).unwrap().connect().await.unwrap();
+    // tidy: sql — a fault of a test.
+    let refuse = format!("alter database {} allow_connections false", db.name());
+    server.batch_execute(&refuse).await.unwrap();
+
+    let (served, ()) = futures_util::join!(store.connection(), async {
+        wait_for(&store, "a login fails", |state| state.trouble() == Some(Trouble::Failed)).await;
+        drop(held);
+    });
+    assert!(served.is_ok());
 }
 
 #[tokio::test]
