@@ -113,7 +113,7 @@ async fn a_single_event_takes_three_statements() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: runs alone"]
+#[ignore = "full tier: takes seconds"]
 async fn an_idle_leader_and_an_idle_follower_only_poll() {
     let fixture = Fixture::new().await;
     let log = StatementLog::new(&fixture);
