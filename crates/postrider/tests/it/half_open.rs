@@ -105,16 +105,19 @@ async fn a_statement_without_a_response_is_cancelled_on_the_server() {
         Statement::named("lanes_known").is_running()
     );
     let backend = claims.replace("count(*)", "pid || ' since ' || query_start");
-    // Claim after claim gives up; at no time do more than the one of the moment wait.
-    for _ in 0..3 {
-        let before = fixture.texts(&backend).await;
-        wait_until("another claim waits than before", PATIENCE, async || {
-            assert!(fixture.count(&claims).await <= 1);
+
+    // Claim after claim gives up, and leaves the server. Its cancellation is sent in the
+    // background, so on a busy machine the next claim may wait beside it for a moment.
+    let mut before = Vec::new();
+    for _ in 0..4 {
+        before = wait_until("one claim waits, and not the one before", PATIENCE, async || {
             let now = fixture.texts(&backend).await;
-            (!now.is_empty() && now != before).then_some(()).ok_or(format!("{now:?}"))
+            let is_replaced = now.len() == 1 && now != before;
+            if is_replaced { Ok(now) } else { Err(format!("{now:?}")) }
         })
         .await;
     }
+
     other.batch_execute("rollback").await.unwrap();
     wait_well(&engine).await;
     engine.shutdown().await;
