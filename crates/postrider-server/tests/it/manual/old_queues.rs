@@ -17,11 +17,11 @@ const INSTALL_NODE_CLIENT: &str = "node clients/node/node_modules/typescript/bin
         --project clients/node/tsconfig.build.json --outDir node_modules/postrider-client/dist
     cp clients/node/package.json node_modules/postrider-client";
 
-/// Returns a shell that has our client packages and those of the other systems.
+/// Returns a shell that has our client packages, and in the long tier those of the other systems.
 pub(super) fn shell(served: &Served) -> Shell {
     let root = Path::new("../..").canonicalize().unwrap();
     let tools = root.join("target/ci-tools");
-    assert!(tools.join("node_modules/pg-boss").is_dir(), "run `cargo xtask setup`");
+    assert!(tools.is_dir(), "run `cargo xtask setup`");
     let shell = Shell::on(&served.program.db.url());
     let modules = shell.directory.join("node_modules");
     std::fs::create_dir(&modules).unwrap();
