@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 use tokio::process::Child;
 
-use crate::{BrokerError, system};
+use crate::{BrokerError, ReservedPort, system};
 pub use programs::BrokerKind;
 
 /// How long a broker may take to accept connections. The slowest needs about ten seconds on a busy
@@ -50,7 +50,7 @@ impl PrivateBroker {
         let program = find(kind)
             .ok_or(BrokerError::Missing { name: kind.name(), how: kind.install_hint() })?;
 
-        let port = free_port()?;
+        let port = ReservedPort::new()?.keep();
         let directory = std::env::temp_dir().join(format!("postrider-{}-{port}", kind.name()));
         std::fs::create_dir_all(&directory)?;
         let log = directory.join("output.log");
@@ -122,11 +122,6 @@ fn log_tail(log: &Path) -> String {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(10)..].join("\n")
-}
-
-/// Returns a port that is currently unused.
-fn free_port() -> std::io::Result<u16> {
-    Ok(std::net::TcpListener::bind(("127.0.0.1", 0))?.local_addr()?.port())
 }
 
 /// Returns the directories searched for broker binaries: `PATH`, Debian's `sbin` directories, and

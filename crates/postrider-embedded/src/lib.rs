@@ -41,6 +41,7 @@ mod download;
 mod error;
 mod initdb;
 mod options;
+mod port;
 mod postmaster;
 mod random;
 mod search;
@@ -52,5 +53,7 @@ pub use binaries::{Binaries, find_binaries, find_or_download};
 pub use broker::{BrokerKind, PrivateBroker, broker_places};
 pub use error::{BrokerError, FindError, StartError, StopError};
 pub use options::ServerOptions;
+#[doc(hidden)]
+pub use port::ReservedPort;
 pub use server::PrivateServer;
 pub use version::Version;

@@ -36,6 +36,7 @@
 
 mod database;
 mod pooler;
+mod port;
 mod proxy;
 mod savings;
 mod server;
@@ -47,6 +48,8 @@ mod wait;
 
 pub use database::TestDatabase;
 pub use pooler::Pooler;
+#[doc(hidden)]
+pub use port::free_port;
 pub use proxy::Proxy;
 #[doc(hidden)]
 pub use savings::{key_of_this_build, set_quick_password};

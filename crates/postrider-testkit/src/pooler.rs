@@ -6,7 +6,6 @@
 use crate::{url, wait_until};
 use postrider_harness::Process;
 use std::io::Write as _;
-use std::net::TcpListener;
 #[cfg(unix)]
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
@@ -60,7 +59,7 @@ impl Pooler {
         let directory = std::env::temp_dir().join(format!("postrider-pooler-{suffix}"));
         std::fs::create_dir(&directory).expect("the temporary directory can be written");
 
-        let port = free_port();
+        let port = crate::free_port();
         let address = url::address_of(server_url);
         let (host, server_port) = address.rsplit_once(':').expect("an address has a port");
         let (user, password) = url::credentials_of(server_url);
@@ -162,10 +161,4 @@ fn supports_prepared_statements() -> bool {
     let version = text.split_whitespace().find(|word| word.starts_with("1."));
     let minor = version.and_then(|version| version.split('.').nth(1));
     minor.and_then(|minor| minor.parse::<u32>().ok()).is_some_and(|minor| minor >= 21)
-}
-
-/// A port that is free at the moment.
-fn free_port() -> u16 {
-    let listener = TcpListener::bind(("127.0.0.1", 0)).expect("127.0.0.1 has a free port");
-    listener.local_addr().expect("a listener has an address").port()
 }

@@ -1,10 +1,12 @@
 //! Starts moto, the emulator of AWS for the tests of the SQS and SNS sinks.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use tokio::net::{TcpListener, TcpStream};
+use postrider_embedded::ReservedPort;
+use tokio::net::TcpStream;
 
 use super::{Process, Service, State, is_set};
 use crate::process::command;
@@ -21,7 +23,7 @@ pub(super) async fn start() -> anyhow::Result<Service> {
         return Ok(service(State::Configured { location: format!("the one in {VARIABLE}") }));
     }
 
-    let address = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, ReservedPort::new()?.keep()));
     let mut moto = command(PROGRAM, &["-H", "127.0.0.1", "-p", &address.port().to_string()]);
     // Its AWS library must not look for the credentials of this machine.
     moto.env("AWS_EC2_METADATA_DISABLED", "true").kill_on_drop(true);

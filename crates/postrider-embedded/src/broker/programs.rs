@@ -6,7 +6,7 @@ use std::path::Path;
 
 use tokio::process::Command;
 
-use super::free_port;
+use crate::ReservedPort;
 
 /// A message broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -125,13 +125,13 @@ impl BrokerKind {
                 command
                     .env("HOME", directory)
                     .env("ERL_EPMD_ADDRESS", "127.0.0.1")
-                    .env("ERL_EPMD_PORT", free_port()?.to_string())
+                    .env("ERL_EPMD_PORT", ReservedPort::new()?.keep().to_string())
                     // Erlang spins while it waits, which makes it crawl on a busy machine.
                     .env("ERL_FLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none")
                     .env("RABBITMQ_NODENAME", format!("postrider-{port}@localhost"))
                     .env("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1")
                     .env("RABBITMQ_NODE_PORT", port_text)
-                    .env("RABBITMQ_DIST_PORT", free_port()?.to_string())
+                    .env("RABBITMQ_DIST_PORT", ReservedPort::new()?.keep().to_string())
                     .env("RABBITMQ_CONFIG_FILE", directory.join("none"))
                     .env("RABBITMQ_MNESIA_BASE", directory.join("data"))
                     .env("RABBITMQ_LOG_BASE", directory.join("log"))

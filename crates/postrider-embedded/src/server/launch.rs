@@ -2,7 +2,7 @@
 
 use super::{POLL_INTERVAL, PrivateServer, Running};
 use crate::postmaster::{Postmaster, STOP_SOON};
-use crate::{StartError, random, system};
+use crate::{ReservedPort, StartError, system};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -19,10 +19,15 @@ const PORT_TRIES: usize = 5;
 impl PrivateServer {
     /// Launches on the given port, or on any free one.
     pub(super) async fn launch_on(&mut self, port: Option<u16>) -> Result<(), StartError> {
-        let tries = if port.is_some() { 1 } else { PORT_TRIES };
-        for _ in 0..tries {
-            let free = || random::free_port().ok_or(StartError::NoPort { detail: String::new() });
-            self.port = port.map_or_else(free, Ok)?;
+        if let Some(port) = port {
+            self.port = port;
+            return self.launch_after_predecessor().await;
+        }
+
+        for _ in 0..PORT_TRIES {
+            let reserved =
+                ReservedPort::new().map_err(|_| StartError::NoPort { detail: String::new() })?;
+            self.port = reserved.number();
             match self.launch_after_predecessor().await {
                 Err(StartError::NoPort { .. }) => {}
                 other => return other,

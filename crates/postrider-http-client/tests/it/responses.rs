@@ -150,9 +150,11 @@ async fn a_stalled_handshake_counts_as_unreachable() {
 
 #[tokio::test]
 async fn a_closed_port_is_unreachable() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    drop(listener);
+    // Bound, so that no other test gets the port, but not listening.
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let port = socket.local_addr().unwrap().port();
+
     let client = Client::new(Guard::default().allow("127.0.0.1").unwrap());
     let target = Target::parse(&format!("http://127.0.0.1:{port}/"), client.guard()).unwrap();
     let headers = HeaderMap::new();

@@ -415,7 +415,7 @@ impl Drop for Pooler {
 impl Pooler {
     async fn start(server: &str, mode: &str) -> Self {
         let config: tokio_postgres::Config = server.parse().unwrap();
-        let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let port = postrider_testkit::free_port();
         let directory = std::env::temp_dir().join(format!("postrider-pooler-{port}"));
         std::fs::create_dir_all(&directory).unwrap();
         let password = String::from_utf8_lossy(config.get_password().unwrap_or_default());

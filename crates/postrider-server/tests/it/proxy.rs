@@ -1,32 +1,27 @@
 //! Webhooks and token requests through Tinyproxy.
 
-use std::net::TcpListener;
 use std::process::Stdio;
 
-use postrider_testkit::wait_until;
+use postrider_testkit::free_port;
 
 use crate::endpoints::declare;
 use crate::http::{MASTER_KEY, Served};
 use crate::logins::{Certificates, peer};
-use crate::program::{PATIENCE, Program, Running, command, end};
+use crate::program::{Program, Running, command, end};
 
 /// Starts a proxy with the login `ann:hidden`, and returns its address.
 async fn tinyproxy(config: &str) -> (Running, String) {
-    // Tinyproxy cannot choose a port, and another test may take the free one first.
-    wait_until("the proxy has a port", PATIENCE, async || {
-        let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-        let settings = format!("Port {}\nListen 127.0.0.1\nBasicAuth ann hidden\n", address.port());
-        std::fs::write(config, settings).unwrap();
+    let port = free_port();
+    let settings = format!("Port {port}\nListen 127.0.0.1\nBasicAuth ann hidden\n");
+    std::fs::write(config, settings).unwrap();
 
-        let mut command = tokio::process::Command::new("tinyproxy");
-        command.args(["-d", "-c", config]);
-        command.stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-        let proxy = Running::spawn(command);
+    let mut command = tokio::process::Command::new("tinyproxy");
+    command.args(["-d", "-c", config]);
+    command.stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
+    let proxy = Running::spawn(command);
 
-        let line = proxy.wait_for(" listening ").await;
-        if line.contains("listening on") { Ok((proxy, address.to_string())) } else { Err(line) }
-    })
-    .await
+    proxy.wait_for("listening on").await;
+    (proxy, format!("127.0.0.1:{port}"))
 }
 
 #[tokio::test]

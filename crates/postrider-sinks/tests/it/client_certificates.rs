@@ -4,13 +4,13 @@
 use std::path::Path;
 
 use postrider_core::{Settings, Sink, SinkType};
-use postrider_testkit::wait_until;
+use postrider_testkit::{free_port, wait_until};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
 use crate::connecting::{settings, write_certificate};
 use crate::mock::TemporaryFile;
 use crate::server::{self, Server};
-use crate::support::{TIMEOUT, answers, free_port, numbered, schemes};
+use crate::support::{TIMEOUT, answers, numbered, schemes};
 
 /// Writes the authority `clients.crt`, and `NAME.crt` and `NAME.key` for several clients. Each
 /// client's file also holds the intermediate certificate.

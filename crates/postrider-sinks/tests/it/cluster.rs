@@ -6,10 +6,10 @@ use std::process::{Child, Command, Stdio};
 
 use async_nats::jetstream::{self, stream};
 use postrider::{Settings, SinkKind};
-use postrider_testkit::wait_until;
+use postrider_testkit::{free_port, wait_until};
 
 use crate::engine::Outbox;
-use crate::support::{TIMEOUT, free_port, unique};
+use crate::support::{TIMEOUT, unique};
 
 /// Three servers on the loopback interface, each with its own directory.
 struct Cluster {

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use postrider_core::Settings;
 use postrider_sinks::kafka;
+use postrider_testkit::free_port;
 use serde_json::json;
 
 use crate::client_certificates::{
     assert_needs_certificate, install, wait_for_answer, write_clients,
 };
 use crate::kafka_broker::{PASSWORD, Topic, broker_file};
-use crate::support::{free_port, numbered, unique, unreached, with};
+use crate::support::{numbered, unique, unreached, with};
 
 async fn assert_answer(settings: &Settings, expected: &str) -> String {
     wait_for_answer(&*kafka().open(settings).unwrap(), expected).await

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use postrider_testkit::wait_until;
+use postrider_testkit::{free_port, wait_until};
 
-use crate::support::{free_port, unique};
+use crate::support::unique;
 
 /// The startup timeout. The slowest broker takes minutes while other tests keep the cores busy.
 const STARTS_WITHIN: Duration = Duration::from_secs(240);

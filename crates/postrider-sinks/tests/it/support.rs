@@ -44,11 +44,6 @@ pub(crate) fn unique(prefix: &str) -> String {
     format!("{prefix}-{}", Uuid::new_v4().simple())
 }
 
-/// Returns a currently unused port.
-pub(crate) fn free_port() -> u16 {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
-}
-
 /// Builds the `n`th outgoing event, with `data` as its JSON payload.
 pub(crate) fn outgoing(n: i64, data: &str) -> Outgoing {
     // The inbox reads the age of an event from its id.

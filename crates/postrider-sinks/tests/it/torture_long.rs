@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use postrider::{Backoff, OnFailure, Policy, SinkKind, Subscription};
-use postrider_testkit::wait_until;
+use postrider_testkit::{free_port, wait_until};
 use serde_json::{Value, json};
 
 use crate::engine::Outbox;
 use crate::kafka_broker::{Topic, java_options};
 use crate::server::Server;
-use crate::support::{TIMEOUT, free_port, with};
+use crate::support::{TIMEOUT, with};
 
 const KEYS: i64 = 50;
 /// One in this many events is too large for the topic, so that the broker refuses its batch.

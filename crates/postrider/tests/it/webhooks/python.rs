@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use postrider::webhook::{EndpointSettings, Signing};
-use postrider_testkit::wait_until;
+use postrider_testkit::{free_port, wait_until};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
@@ -22,7 +22,6 @@ struct Receiver {
 }
 
 impl Receiver {
-    /// On a port, 0 for any.
     async fn start(port: u16, secret: &str) -> Self {
         let mut child = Command::new(PYTHON)
             .args([&format!("{EXAMPLES}/python/receiver.py"), &port.to_string()])
@@ -62,10 +61,6 @@ async fn endpoint(stage: &Stage, port: u16) -> String {
     let url = format!("http://127.0.0.1:{port}/");
     let settings = EndpointSettings::new(url, ["**"]).unwrap();
     stage.endpoints.create("", &settings, Signing::Hmac, None).await.unwrap().secret
-}
-
-fn free_port() -> u16 {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
 
 #[tokio::test(flavor = "multi_thread")]

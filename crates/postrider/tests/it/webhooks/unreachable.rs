@@ -24,7 +24,7 @@ const WAITS: &str = "select round(extract(epoch from j.due_at
 
 /// Places on this machine where nobody listens, and where somebody does who knows no TLS.
 async fn places_of_nobody() -> [String; 2] {
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed = postrider_testkit::free_port();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let curt = listener.local_addr().unwrap();
     tokio::spawn(async move {
@@ -32,7 +32,7 @@ async fn places_of_nobody() -> [String; 2] {
             drop(stream);
         }
     });
-    [format!("http://{closed}/"), format!("https://{curt}/")]
+    [format!("http://127.0.0.1:{closed}/"), format!("https://{curt}/")]
 }
 
 #[tokio::test(flavor = "multi_thread")]

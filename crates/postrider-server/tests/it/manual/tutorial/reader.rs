@@ -5,7 +5,6 @@
 
 use std::fs::{self, File};
 use std::io::Write as _;
-use std::net::TcpListener;
 
 use nix::sys::signal::Signal;
 use postrider_testkit::wait_until;
@@ -24,21 +23,17 @@ pub(super) struct Reader {
     lines: Vec<String>,
     /// Replaces the page's address of the receiver, because tests run side by side.
     address: String,
-    /// Holds that address until the receiver starts.
-    reservation: Option<TcpListener>,
 }
 
 impl Reader {
     pub(super) fn new(language: &'static str, shell: Shell) -> Self {
-        let reservation = TcpListener::bind("127.0.0.1:0").unwrap();
         Self {
             language,
             servers: Vec::new(),
             shell,
             prelude: String::new(),
             lines: Vec::new(),
-            address: reservation.local_addr().unwrap().to_string(),
-            reservation: Some(reservation),
+            address: format!("127.0.0.1:{}", postrider_testkit::free_port()),
         }
     }
 
@@ -93,9 +88,6 @@ impl Reader {
         let words = command.split(' ');
         let words = words.map(|word| word.strip_suffix('…').map_or(word, |it| self.printed(it)));
         let command = words.collect::<Vec<_>>().join(" ");
-        if command.starts_with("postrider listen") {
-            drop(self.reservation.take());
-        }
         let script = format!("{}exec {command}", self.prelude);
         if ["cd ", "export ", ". "].iter().any(|builtin| command.starts_with(builtin)) {
             self.prelude += &format!("{command}\n");
