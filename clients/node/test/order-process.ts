@@ -25,9 +25,15 @@ const KILLER = `
 import { writeSync } from "node:fs";
 import { Requests } from ${JSON.stringify(new URL("../src/requests.js", import.meta.url))};
 {
+  const isNew = (point) => point && !process.env.KILLED_AT.split(",").includes(point);
+
+  // A commit that was sent takes effect even if another job kills the process before the reply.
+  // Its step never runs again, so that kill counts as the one after the commit.
+  let committing;
+
   function reach(point) {
-    if (process.env.KILLED_AT.split(",").includes(point)) return;
-    writeSync(1, point);
+    if (!isNew(point)) return;
+    writeSync(1, isNew(committing) ? committing : point);
     process.kill(process.pid, "SIGKILL");
   }
 
@@ -55,7 +61,8 @@ import { Requests } from ${JSON.stringify(new URL("../src/requests.js", import.m
     if (text === "begin" || text.startsWith("insert")) this.effect = rest[0]?.[1];
     if (text !== "commit" || !this.effect) return query.call(this, text, ...rest);
     reach("before " + this.effect);
-    return query.call(this, text).then(() => reach("after " + this.effect));
+    committing = "after " + this.effect;
+    return query.call(this, text).then(() => reach(committing));
   };
 }`;
 
