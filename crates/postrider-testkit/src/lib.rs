@@ -35,6 +35,7 @@
 //! ```
 
 mod database;
+mod node_package;
 mod pooler;
 mod port;
 mod proxy;
@@ -47,6 +48,8 @@ mod url;
 mod wait;
 
 pub use database::TestDatabase;
+#[doc(hidden)]
+pub use node_package::install_node_package;
 pub use pooler::Pooler;
 #[doc(hidden)]
 pub use port::free_port;

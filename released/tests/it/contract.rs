@@ -12,7 +12,7 @@ use serde_json::Value;
 type Facts = BTreeMap<String, BTreeSet<String>>;
 
 /// The guarantees that users may rely on, and the requirements that they must meet.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Clone)]
 pub(crate) struct Contract {
     provides: Facts,
     requires: Facts,

@@ -150,11 +150,13 @@ fn needs(line: &str, command: &str, contract: &mut Contract) {
 
 #[tokio::test]
 async fn every_released_command_still_accepts_its_arguments() {
+    let current = Program::current("");
+    let today = commands(&current).await;
+
     for release in RELEASES {
         let Some(released) = Program::released(release, "") else { return };
-        let current = Program::current("");
         let then = commands(&released).await;
-        let mut now = commands(&current).await;
+        let mut now = today.clone();
         for item in then.gone_from(&now) {
             if takes(&current, &item).await {
                 now.adopt(&then, &item);

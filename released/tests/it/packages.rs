@@ -4,7 +4,7 @@
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-use postrider_testkit::TestDatabase;
+use postrider_testkit::{TestDatabase, install_node_package};
 use tokio::process::Command;
 
 use crate::contract::Contract;
@@ -50,22 +50,17 @@ fn python(clients: &Path, script: &Path) -> Command {
 struct Project(Scratch);
 
 impl Project {
-    /// Builds the package in `clients` as `npm pack` does, and installs it.
-    async fn with(clients: &Path, name: &str) -> Self {
+    /// Installs the package in `clients`.
+    fn with(clients: &Path, name: &str) -> Self {
         let project = Self(Scratch::create(&format!("node-{name}")));
         let modules = project.0.join("node_modules");
-        let source = clients.join("node");
         let package = modules.join("postrider-client");
-        std::fs::create_dir_all(&package).unwrap();
-        std::fs::copy(source.join("package.json"), package.join("package.json")).unwrap();
+        install_node_package(Path::new(ROOT), &clients.join("node"), &package);
+
         for tool in ["@types", "pg", "typescript"] {
             let installed = format!("{ROOT}/clients/node/node_modules/{tool}");
             symlink(installed, modules.join(tool)).unwrap();
         }
-        let mut tsc = project.node("node_modules/typescript/bin/tsc");
-        tsc.arg("--project").arg(source.join("tsconfig.build.json"));
-        tsc.arg("--outDir").arg(package.join("dist"));
-        run_to_end(tsc).await.code(0);
         project
     }
 
@@ -123,7 +118,7 @@ async fn the_python_package_keeps_its_public_items() {
 #[tokio::test]
 async fn the_node_package_keeps_its_public_items() {
     let inspect = async |clients: &Path| {
-        let project = Project::with(clients, "items").await;
+        let project = Project::with(clients, "items");
         interface(project.compile(&Path::new(ROOT).join("released/interface.mts")).await).await
     };
     let now = inspect(&todays_packages()).await;
@@ -145,7 +140,7 @@ async fn a_python_worker_of_a_release_works_with_its_package_and_with_later_ones
 async fn a_node_worker_of_a_release_works_with_its_package_and_with_later_ones() {
     let release = release(WORKERS);
     for clients in packages_since(release) {
-        let project = Project::with(&clients, "worker").await;
+        let project = Project::with(&clients, "worker");
         let worker = project.compile(&release.file("worker.mts")).await;
         assert_works(release, "worker.mts", worker).await;
     }
@@ -163,7 +158,7 @@ async fn a_python_app_of_a_release_works_with_its_package_and_with_later_ones() 
 async fn a_node_app_of_a_release_works_with_its_package_and_with_later_ones() {
     let release = release(APPS);
     for clients in packages_since(release) {
-        let project = Project::with(&clients, "app").await;
+        let project = Project::with(&clients, "app");
         let app = project.compile(&release.file("app.mts")).await;
         assert_works_in_fleet(release, "app.mts", app).await;
     }
@@ -209,7 +204,7 @@ async fn a_python_workflow_of_a_release_works_with_its_package_and_with_later_on
 async fn a_node_workflow_of_a_release_works_with_its_package_and_with_later_ones() {
     let release = release(WORKFLOWS);
     for clients in packages_since(release) {
-        let project = Project::with(&clients, "workflow").await;
+        let project = Project::with(&clients, "workflow");
         let app = project.compile(&release.file("app.mts")).await;
         assert_works_alone(release, "app.mts", app).await;
     }

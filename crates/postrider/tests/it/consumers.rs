@@ -92,13 +92,6 @@ async fn rust_part() {
     }
 }
 
-/// Runs a command that installs what an example needs.
-async fn install(program: impl AsRef<std::ffi::OsStr>, arguments: &[&str]) {
-    let output = Command::new(program).args(arguments).output().await.unwrap();
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {said}");
-}
-
 /// The command of the consumer in Rust.
 fn rust_command() -> (PathBuf, Vec<String>) {
     let part = ["--exact", "consumers::rust_part", "--nocapture"].map(str::to_owned);
@@ -110,23 +103,21 @@ fn python_command() -> (PathBuf, Vec<String>) {
     (PYTHON.into(), vec![format!("{EXAMPLES}/python/consumer.py")])
 }
 
-/// Compiles the Node package into a directory.
-pub(crate) async fn compile_node_client(package: &Path) {
-    let source = format!("{CLIENTS}/node");
-    let output = format!("{}/dist", package.display());
-    install("npm", &["run", "--prefix", &source, "build", "--", "--outDir", &output]).await;
-    std::fs::copy(format!("{source}/package.json"), package.join("package.json")).unwrap();
+/// Puts the compiled Node package into a directory.
+pub(crate) fn install_node_client(package: &Path) {
+    let clients = Path::new(CLIENTS);
+    postrider_testkit::install_node_package(&clients.join(".."), &clients.join("node"), package);
 }
 
 /// The command of the consumer in Node, with its libraries beside the build.
-async fn node_command() -> (PathBuf, Vec<String>) {
+fn node_command() -> (PathBuf, Vec<String>) {
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("consumers");
     let at = |path: &str| place.join(path).to_str().unwrap().to_owned();
-    // Compile the client into a project of its own, which shares the client's driver.
+    // Install the client into a project of its own, which shares the client's driver.
     let source = format!("{CLIENTS}/node");
     let client = at("node/node_modules/postrider-client");
     let _ = std::fs::remove_dir_all(at("node"));
-    compile_node_client(Path::new(&client)).await;
+    install_node_client(Path::new(&client));
     symlink(format!("{source}/node_modules/pg"), at("node/node_modules/pg")).unwrap();
     std::fs::copy(format!("{EXAMPLES}/node/consumer.mjs"), at("node/consumer.mjs")).unwrap();
     ("node".into(), vec![at("node/consumer.mjs")])
@@ -263,7 +254,7 @@ async fn a_consumer_killed_at_any_step_pays_once_and_enters_once() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: takes long"]
 async fn consumers_in_python_and_node_killed_at_any_step_pay_once_and_enter_once() {
-    for command in [python_command(), node_command().await] {
+    for command in [python_command(), node_command()] {
         killed_at_any_step_it_pays_once_and_enters_once(command).await;
     }
 }

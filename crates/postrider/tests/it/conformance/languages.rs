@@ -15,7 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 
 use super::consumers::{Consumer, OUTPUT, Reply, Script};
-use crate::consumers::{CLIENTS, PYTHON, compile_node_client};
+use crate::consumers::{CLIENTS, PYTHON, install_node_client};
 use crate::fixture::PATIENCE;
 
 const WORKERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/conformance");
@@ -32,7 +32,7 @@ pub(super) async fn connect(
     let package = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("conformance-{port}"));
     let mut command = Command::new(if consumer == Consumer::Node { "node" } else { PYTHON });
     if consumer == Consumer::Node {
-        compile_node_client(&package).await;
+        install_node_client(&package);
         command.arg(format!("{WORKERS}/worker.mjs")).arg(package.join("dist/index.js"));
     } else {
         let style = if consumer == Consumer::Python { "thread" } else { "coroutine" };
