@@ -155,6 +155,7 @@ async fn a_second_signal_ends_it_at_once_with_the_command_that_runs() {
     let program = with_types().await;
     let command = "echo pid $$; exec sleep 4711";
     let mut tail = program.start(&["tail", "-s", "x", "--type", "order.paid", "--exec", command]);
+    tail.wait_for("following").await;
     program.ok(&["record", "order.paid", "o:1"]).await;
     let line = tail.wait_for("pid ").await;
     tail.signal(Signal::SIGTERM);
@@ -172,6 +173,7 @@ async fn killing_tail_kills_running_commands_but_not_the_children_of_finished_on
         *) sleep 4712 & echo "pid $!"; sleep 4713; echo "not reached" ;;
         esac"#;
     let mut tail = program.start(&["tail", "-s", "x", "--type", "order.paid", "--exec", command]);
+    tail.wait_for("following").await;
     program.ok(&["record", "order.paid", "first"]).await;
     let left = tail.wait_for("left ").await;
     program.wait_for_count("it is settled", COMPLETED, 1).await;
