@@ -73,7 +73,7 @@ impl Binaries {
 ///
 /// If `POSTRIDER_POSTGRES_BIN` is set, only that directory is checked. Otherwise searches the PyPI
 /// or npm packages installed with the running program, `pg_config --bindir`, `PATH`, and the
-/// install locations of Debian, Fedora, Homebrew, Postgres.app, source builds, the Windows
+/// install locations of Debian, Fedora, Alpine, Homebrew, Postgres.app, source builds, the Windows
 /// installer and Scoop, highest version first. Blocks while it runs the binaries, or copies
 /// packaged ones that cannot run in place.
 ///

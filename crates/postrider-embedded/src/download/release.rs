@@ -20,9 +20,9 @@ pub(super) struct Release {
 }
 
 impl Release {
-    pub(super) fn of_this_platform() -> Option<Self> {
+    pub(super) fn of_this_platform(is_musl: bool) -> Option<Self> {
         let system = match OS {
-            "linux" if cfg!(target_env = "musl") => "unknown-linux-musl",
+            "linux" if is_musl => "unknown-linux-musl",
             "linux" => "unknown-linux-gnu",
             "macos" => "apple-darwin",
             "windows" => "pc-windows-msvc",

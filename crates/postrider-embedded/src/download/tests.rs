@@ -221,3 +221,22 @@ fn a_copy_with_a_missing_or_truncated_file_is_downloaded_again() {
     cache.provide(working()).unwrap();
     assert_eq!(fs::read_to_string(&catalog).unwrap(), "catalog");
 }
+
+#[test]
+fn a_linux_has_glibc_if_it_has_the_loader_and_is_not_alpine() {
+    let root = Cache::new();
+    let add = |file: &str| {
+        let path = root.0.join(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, "").unwrap();
+    };
+
+    add("lib/ld-musl-x86_64.so.1");
+    assert!(!has_glibc(&root.0));
+
+    add("lib64/ld-linux-x86-64.so.2");
+    assert!(has_glibc(&root.0));
+
+    add("etc/alpine-release");
+    assert!(!has_glibc(&root.0));
+}

@@ -26,13 +26,14 @@ pub(crate) const START_TIME_FACTOR: u32 = 1;
 pub(crate) const PORT_TAKEN: &str = "Address already in use";
 
 /// The names for [`install_locations`] in an error.
-pub(crate) const INSTALLERS: &str = "Debian, Fedora, Homebrew and Postgres.app";
+pub(crate) const INSTALLERS: &str = "Debian, Fedora, Alpine, Homebrew and Postgres.app";
 
 /// Returns the directories in which each installer has put PostgreSQL's programs, best first.
 pub(crate) fn install_locations() -> Vec<(&'static str, Vec<PathBuf>)> {
     vec![
         ("Debian, Ubuntu", versioned("/usr/lib/postgresql", "", "bin")),
         ("Fedora, RHEL", versioned("/usr", "pgsql-", "bin")),
+        ("Alpine", versioned("/usr/libexec", "postgresql", "")),
         ("built from source", existing("/usr/local/pgsql/bin")),
         ("Homebrew", versioned("/opt/homebrew/opt", "postgresql", "bin")),
         ("Homebrew", versioned("/usr/local/opt", "postgresql", "bin")),
