@@ -1,12 +1,13 @@
 """The C libraries that Cargo compiles into the program without listing them."""
 
+import importlib.metadata
 import re
 import shutil
 import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from project import PACKAGE, require
+from project import PACKAGE, TaskError, require
 
 # What librdkafka has copied from others, by the suffix of its licence file.
 COPIED = {
@@ -58,6 +59,23 @@ def mingw_runtime() -> Library:
     hint = "install mingw-w64-common, or on Windows put MinGW's gcc on the PATH"
     require(notices, f"cannot find the licence of MinGW's runtime: {hint}")
     return Library("mingw-w64", "", "ZPL-2.1 AND LicenseRef-mingw-w64-runtime", notices[0], PACKAGE)
+
+
+def musl_runtime() -> list[Library]:
+    """Describes the static program's C library: Zig's copy of musl, with parts of Zig's own."""
+    try:
+        package = importlib.metadata.distribution("ziglang")
+    except importlib.metadata.PackageNotFoundError:
+        hint = "run `cargo xtask package`, which installs Zig"
+        raise TaskError(f"cannot find the licence of musl: {hint}") from None
+
+    zig = Path(str(package.locate_file("ziglang")))
+    musl = zig / "lib/libc/musl"
+    musl_version = version(musl / "src/internal/version.h", r'#define VERSION "(.+)"')
+    return [
+        Library("musl", musl_version, "MIT", musl / "COPYRIGHT", PACKAGE, "musl-libc:musl"),
+        Library("Zig", package.version, "MIT", zig / "LICENSE", PACKAGE),
+    ]
 
 
 def kafka_libraries(sources: dict[str, Path]) -> list[Library]:

@@ -56,6 +56,8 @@ def resolve(platform: Platform) -> tuple[list[Crate], list[Library]]:
     libraries = bundled.kafka_libraries(sources) if platform.has_kafka else []
     if platform.is_windows:
         libraries.append(bundled.mingw_runtime())
+    if platform.is_musl:
+        libraries += bundled.musl_runtime()
     return [program, *sorted(others, key=lambda crate: crate.purl)], libraries
 
 

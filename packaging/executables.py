@@ -9,12 +9,15 @@ import platforms
 from platforms import Platform
 from project import TaskError, require, run
 
-# The oldest glibc that Rust supports, and the first macOS for both processors.
-OLDEST = {"linux": (2, 17), "macos": (11, 0), "windows": (10, 0)}
+# The oldest glibc that Rust supports, the oldest musl that has a wheel's tag, and the first macOS
+# for both processors.
+OLDEST = {"linux": (2, 17), "linux-musl": (1, 1), "macos": (11, 0), "windows": (10, 0)}
 
 # The libraries that every installation of a system has.
 SYSTEM_LIBRARIES = {
     "linux": r"(lib(c|m|dl|rt|util|pthread|gcc_s)|ld-linux[-\w]*)\.so\.\d",
+    # None, because the clients rely on this program running on any Linux.
+    "linux-musl": "",
     "macos": r"/(usr/lib|System/Library)/.+",
     # Windows has too many to list, so this excludes those of MinGW and Visual C++.
     "windows": r"(?i)(?!lib|zlib|vcruntime|msvcp).+",
@@ -29,9 +32,11 @@ LC_BUILD_VERSION = 0x32
 class Executable:
     path: Path
     platform: Platform
-    # The oldest version of glibc, macOS or Windows that its packages declare.
+    # The oldest version of glibc, musl, macOS or Windows that its packages declare.
     oldest: tuple[int, int]
     libraries: list[str]
+    # The bytes that a program for musl asks for as the stack of each thread that C code starts.
+    thread_stack: int = 0
 
     @property
     def extra_libraries(self) -> str:
@@ -52,10 +57,18 @@ def inspect(path: Path) -> Executable:
 
 
 def elf(path: Path, content: bytes) -> Executable:
-    platform = platform_of("linux", number(content, 18, "H"), x86_64=62, aarch64=183)
-    described = run("readelf", "--dynamic", "--version-info", "--wide", path)
-    versions = [(2, int(minor)) for minor in re.findall(r"GLIBC_2\.(\d+)", described)]
+    described = run("readelf", "--dynamic", "--segments", "--version-info", "--wide", path)
     libraries = re.findall(r"\(NEEDED\).*\[(.+)\]", described)
+
+    system = "linux" if "libc.so.6" in libraries else "linux-musl"
+    platform = platform_of(system, number(content, 18, "H"), x86_64=62, aarch64=183)
+    if platform.is_musl:
+        # The fifth column is the segment's size in memory.
+        segment = re.search(r"GNU_STACK(?: +\S+){4} +(\S+)", described)
+        thread_stack = int(segment[1], 16) if segment else 0
+        return Executable(path, platform, OLDEST[system], libraries, thread_stack)
+
+    versions = [(2, int(minor)) for minor in re.findall(r"GLIBC_2\.(\d+)", described)]
     return Executable(path, platform, max([OLDEST["linux"], *versions]), libraries)
 
 

@@ -9,6 +9,7 @@ const isWindows = process.platform === "win32";
 
 // The loaders of glibc, for x86-64 and ARM.
 const LOADERS = ["/lib64/ld-linux-x86-64.so.2", "/lib/ld-linux-aarch64.so.1"];
+const hasLoader = process.platform !== "linux" || LOADERS.some((path) => existsSync(path));
 
 /**
  * @param {string} message
@@ -20,19 +21,42 @@ function fail(message, hint) {
   process.exit(2);
 }
 
+/** Lists the platforms whose program may run here, the best first. */
+function platforms() {
+  const plain = `${process.platform}-${process.arch}`;
+  if (process.platform !== "linux") return [plain];
+
+  // Some package managers ignore `libc`, and install both. Alpine's gcompat has glibc's loader.
+  const hasGlibc = hasLoader && !existsSync("/etc/alpine-release");
+  return hasGlibc ? [plain, `${plain}-musl`] : [`${plain}-musl`, plain];
+}
+
+/** @param {string} carrier */
+function installedVersion(carrier) {
+  try {
+    return require(`${carrier}/package.json`).version;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the program's path, and whether it is the static one. */
 function findProgram() {
   const { name, version, optionalDependencies } = require(`${__dirname}/../package.json`);
-  const platform = `${process.platform}-${process.arch}`;
-  const carrier = `${name}-${platform}`;
+  const [best] = platforms();
   const hint =
-    carrier in optionalDependencies
-      ? `Install again with optional dependencies, or add ${name}-${version}-${platform}.tgz. Linux needs glibc.`
+    `${name}-${best}` in optionalDependencies
+      ? `Install again with optional dependencies, or add ${name}-${version}-${best}.tgz.`
       : `Build from source. This package knows only ${Object.keys(optionalDependencies).join(", ")}.`;
 
+  const carriers = platforms().map((platform) => `${name}-${platform}`);
+  const carrier = carriers.find(installedVersion) ?? carriers[0];
   try {
     const found = require(`${carrier}/package.json`).version;
     if (found !== version) fail(`${carrier} has version ${found}, not ${version}`, hint);
-    return require.resolve(`${carrier}/bin/postrider${isWindows ? ".exe" : ""}`);
+
+    const program = require.resolve(`${carrier}/bin/postrider${isWindows ? ".exe" : ""}`);
+    return { program, isStatic: carrier.endsWith("-musl") };
   } catch {
     return fail(`the package ${carrier}, which holds the program, is not installed`, hint);
   }
@@ -74,7 +98,7 @@ function supervise(program, words) {
   // Windows: Node's job object ends a child that is not detached together with the launcher.
   const child = spawn(program, words, { stdio: "inherit", detached: !isWindows });
   child.on("error", ({ message }) => {
-    const noLoader = "The file exists, but it needs glibc, which Alpine lacks. Use a Debian image.";
+    const noLoader = `The file exists, but it needs glibc. Add postrider-server-linux-${process.arch}-musl, which does not.`;
     fail(message, message.includes("ENOENT") ? noLoader : "Install the package again.");
   });
   if (!child.pid) return;
@@ -96,14 +120,14 @@ function supervise(program, words) {
   });
 }
 
-const program = findProgram();
+const { program, isStatic } = findProgram();
 const words = process.argv.slice(2);
 
 // A failed `execve` aborts Node, which then could give no advice.
-const hasLoader = process.platform !== "linux" || LOADERS.some((path) => existsSync(path));
+const canLoad = isStatic || hasLoader;
 
 // Since Node 22.15, the program can replace the launcher, which leaves nothing to pass on.
-if (!isWindows && hasLoader && "execve" in process && typeof process.execve === "function") {
+if (!isWindows && canLoad && "execve" in process && typeof process.execve === "function") {
   process.execve(program, [program, ...words], process.env);
 } else {
   supervise(program, words);

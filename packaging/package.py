@@ -12,7 +12,7 @@ import formats
 import program
 from archives import Files, read, text
 from executables import Executable, inspect
-from platforms import host
+from platforms import find, host
 from project import (
     DIST,
     LICENSE_FILES,
@@ -106,7 +106,13 @@ def package_program(executable: Executable, parts: list[str]) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="cargo xtask package", description=__doc__)
     parser.add_argument("parts", nargs="*", help=f"any of {', '.join(PARTS)}; default: all")
-    parser.add_argument(
+    source = parser.add_mutually_exclusive_group()
+    source.add_argument(
+        "--musl",
+        action="store_true",
+        help="on Linux, build the static program for Alpine instead of the one for glibc",
+    )
+    source.add_argument(
         "--program",
         type=ROOT.joinpath,
         action="append",
@@ -117,13 +123,15 @@ def main() -> None:
     arguments = parser.parse_intermixed_args()
     parts = select(arguments.parts, PARTS)
     require_utf8()
+    require(host().is_linux or not arguments.musl, "--musl needs Linux: build there, or omit it")
 
     executables = prebuilt(arguments.program, parts)
     if not any(part in PROGRAM_PARTS for part in parts):
         executables = []
     elif not executables:
         announce("the program")
-        executables = [program.build()]
+        platform = find("linux-musl", host().machine) if arguments.musl else host()
+        executables = [program.build(platform)]
         program.check(executables[0])
 
     recreate(DIST)

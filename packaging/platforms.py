@@ -12,14 +12,15 @@ from project import PACKAGE, VERSION, TaskError
 
 @dataclass(frozen=True)
 class Platform:
+    # Plain "linux" has glibc.
     system: str
     machine: str
     rust: str
-    # Node's `process.platform` and `process.arch`.
+    # Node's `process.platform` and `process.arch`, and a suffix for musl.
     npm: str
-    # The classifier of os-maven-plugin, under which the Java library looks.
+    # Where the Java library looks: the classifier of os-maven-plugin, and a suffix for musl.
     java: str
-    # The wheel's tag, with a place for the oldest version of glibc or macOS.
+    # The wheel's tag, with a place for the oldest version of glibc, musl or macOS.
     wheel: str
     # Empty where there is no Debian package.
     debian: str
@@ -34,6 +35,14 @@ class Platform:
     def stem(self) -> str:
         """The name of the archive and of the SBOM, without a suffix."""
         return f"postrider-{VERSION}-{self.name}"
+
+    @property
+    def is_linux(self) -> bool:
+        return self.system in ("linux", "linux-musl")
+
+    @property
+    def is_musl(self) -> bool:
+        return self.system == "linux-musl"
 
     @property
     def is_windows(self) -> bool:
@@ -56,11 +65,13 @@ class Platform:
 
 # fmt: off
 PLATFORMS = [
-    Platform("linux",   "x86_64",  "x86_64-unknown-linux-gnu",  "linux-x64",    "linux-x86_64",   "manylinux_{}_x86_64",  "amd64", "ubuntu-24.04"),
-    Platform("linux",   "aarch64", "aarch64-unknown-linux-gnu", "linux-arm64",  "linux-aarch_64", "manylinux_{}_aarch64", "arm64", "ubuntu-24.04-arm"),
-    Platform("macos",   "x86_64",  "x86_64-apple-darwin",       "darwin-x64",   "osx-x86_64",     "macosx_{}_x86_64",     "",      "macos-15-intel"),
-    Platform("macos",   "aarch64", "aarch64-apple-darwin",      "darwin-arm64", "osx-aarch_64",   "macosx_{}_arm64",      "",      "macos-15"),
-    Platform("windows", "x86_64",  "x86_64-pc-windows-gnu",     "win32-x64",    "windows-x86_64", "win_amd64",            "",      "windows-2025"),
+    Platform("linux",      "x86_64",  "x86_64-unknown-linux-gnu",   "linux-x64",        "linux-x86_64",        "manylinux_{}_x86_64",  "amd64", "ubuntu-24.04"),
+    Platform("linux",      "aarch64", "aarch64-unknown-linux-gnu",  "linux-arm64",      "linux-aarch_64",      "manylinux_{}_aarch64", "arm64", "ubuntu-24.04-arm"),
+    Platform("linux-musl", "x86_64",  "x86_64-unknown-linux-musl",  "linux-x64-musl",   "linux-x86_64-musl",   "musllinux_{}_x86_64",  "",      "ubuntu-24.04"),
+    Platform("linux-musl", "aarch64", "aarch64-unknown-linux-musl", "linux-arm64-musl", "linux-aarch_64-musl", "musllinux_{}_aarch64", "",      "ubuntu-24.04-arm"),
+    Platform("macos",      "x86_64",  "x86_64-apple-darwin",        "darwin-x64",       "osx-x86_64",          "macosx_{}_x86_64",     "",      "macos-15-intel"),
+    Platform("macos",      "aarch64", "aarch64-apple-darwin",       "darwin-arm64",     "osx-aarch_64",        "macosx_{}_arm64",      "",      "macos-15"),
+    Platform("windows",    "x86_64",  "x86_64-pc-windows-gnu",      "win32-x64",        "windows-x86_64",      "win_amd64",            "",      "windows-2025"),
 ]
 # fmt: on
 
@@ -75,5 +86,8 @@ def find(system: str, machine: str) -> Platform:
 
 def host() -> Platform:
     system = {"darwin": "macos", "win32": "windows"}.get(sys.platform, sys.platform)
+    if system == "linux" and platform.libc_ver()[0] != "glibc":
+        system = "linux-musl"
+
     machine = platform.machine().lower()
     return find(system, {"amd64": "x86_64", "arm64": "aarch64"}.get(machine, machine))

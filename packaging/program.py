@@ -1,7 +1,7 @@
 """Builds the portable program, and checks that a program is fit to be packaged.
 
-Zig links against an old glibc without needing an old system. A static musl build would also run
-anywhere, but it would bypass the system's name service configuration and use musl's allocator.
+Zig links against an old glibc without needing an old system. The static program for musl runs on
+any Linux, but does not replace that one: it bypasses glibc's name service and allocator.
 """
 
 import json
@@ -15,10 +15,13 @@ from executables import OLDEST, Executable, inspect
 from platforms import Platform, host
 from project import PORTABLE_CFG, ROOT, VERSION, require, run
 
+# What glibc usually gives the threads of librdkafka. musl gives them 128 kB unless the program's
+# header asks for more, as Zig's linker makes it do.
+THREAD_STACK_MIN = 8 << 20
 
-def build() -> Executable:
-    """Compiles the program for this machine, with the release profile."""
-    platform = host()
+
+def build(platform: Platform) -> Executable:
+    """Compiles the program for a platform that this machine runs, with the release profile."""
     oldest = ".".join(map(str, OLDEST[platform.system]))
     cargo_home = Path(os.environ.get("CARGO_HOME") or Path.home() / ".cargo")
     target = ROOT / (os.environ.get("CARGO_TARGET_DIR") or "target")
@@ -34,10 +37,12 @@ def build() -> Executable:
     cargo = ["cargo", "build", f"--target={platform.rust}"]
     if platform.system == "macos":
         environment["MACOSX_DEPLOYMENT_TARGET"] = oldest
-    elif platform.system == "linux":
+    elif platform.is_linux:
+        # The static program brings its own musl, so only glibc's version is chosen.
+        version = "" if platform.is_musl else f".{oldest}"
         zigbuild = str(Path(sys.executable).with_name("cargo-zigbuild"))
-        cargo = [zigbuild, "zigbuild", f"--target={platform.rust}.{oldest}"]
-        zig_target = f"{platform.machine}-linux-gnu.{oldest}"
+        cargo = [zigbuild, "zigbuild", f"--target={platform.rust}{version}"]
+        zig_target = platform.rust.replace("-unknown", "") + version
         compiler = f"{zigbuild} zig cc -- -target {zig_target} -fno-sanitize=all"
         environment |= {
             "CARGO_ZIGBUILD_PYTHON_PATH": sys.executable,
@@ -59,6 +64,11 @@ def require_portable(program: Executable) -> None:
     require(not program.extra_libraries, f"{problem}: it needs {program.extra_libraries}")
     oldest = OLDEST[program.platform.system]
     require(program.oldest == oldest, f"{problem}: it needs version {program.oldest}, not {oldest}")
+
+    if program.platform.is_musl:
+        hint = f"link it with Zig, or with `-z stack-size={THREAD_STACK_MIN}`"
+        is_enough = program.thread_stack >= THREAD_STACK_MIN
+        require(is_enough, f"{problem}: the stacks of its C threads are too small; {hint}")
 
 
 def check(program: Executable) -> None:
@@ -89,7 +99,8 @@ def emulator(platform: Platform) -> list[str]:
 
 
 def can_run(platform: Platform) -> bool:
-    return platform == host() or bool(emulator(platform))
+    is_static_for_host = platform.is_musl and host().is_linux and platform.machine == host().machine
+    return platform == host() or is_static_for_host or bool(emulator(platform))
 
 
 def command(program: Executable) -> list[str]:

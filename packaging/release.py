@@ -51,7 +51,10 @@ def plan() -> None:
             f"*-{platform.java}-maven.zip",
             *([f"*_{platform.debian}.deb"] if platform.debian else []),
         ]
-        row = {field: getattr(platform, field) for field in ("name", "stem", "rust", "runner")}
+        row = {
+            field: getattr(platform, field)
+            for field in ("name", "stem", "rust", "runner", "is_musl")
+        }
         rows.append(row | {"packages": ",".join(patterns)})
     print(f"platforms={json.dumps(rows)}")
     print(f"registries={json.dumps(registries(os.environ.get('REGISTRIES', ''), VERSION))}")

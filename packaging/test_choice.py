@@ -19,19 +19,23 @@ from test_contents import sbom_of, wheel_of
 # How a current machine describes itself to pip and to npm. These are not derived from the table of
 # platforms, so that a mistake there is noticed.
 MACHINES = {
-    "x86_64-linux": ("manylinux_2_{}_x86_64", "linux", "x64"),
-    "aarch64-linux": ("manylinux_2_{}_aarch64", "linux", "arm64"),
-    "x86_64-macos": ("macosx_15_0_x86_64", "darwin", "x64"),
-    "aarch64-macos": ("macosx_15_0_arm64", "darwin", "arm64"),
-    "x86_64-windows": ("win_amd64", "win32", "x64"),
+    "x86_64-linux": ("manylinux_2_{}_x86_64", "linux", "x64", "glibc"),
+    "aarch64-linux": ("manylinux_2_{}_aarch64", "linux", "arm64", "glibc"),
+    "x86_64-linux-musl": ("musllinux_1_{}_x86_64", "linux", "x64", "musl"),
+    "aarch64-linux-musl": ("musllinux_1_{}_aarch64", "linux", "arm64", "musl"),
+    "x86_64-macos": ("macosx_15_0_x86_64", "darwin", "x64", "none"),
+    "aarch64-macos": ("macosx_15_0_arm64", "darwin", "arm64", "none"),
+    "x86_64-windows": ("win_amd64", "win32", "x64", "none"),
 }
+# The minor versions of each C library that such a machine can run.
+MINOR_VERSIONS = {"glibc": range(17, 42), "musl": range(3), "none": range(1)}
 
 
 def pip(box: Sandbox) -> None:
     for platform in packaged_platforms():
-        tag, _, _ = MACHINES[platform.name]
-        # pip adds the older versions of macOS itself, but not those of glibc.
-        tags = {f"--platform={tag.format(minor)}" for minor in range(17, 42)}
+        tag, _, _, libc = MACHINES[platform.name]
+        # pip adds the older versions of macOS itself, but not those of glibc or musl.
+        tags = {f"--platform={tag.format(minor)}" for minor in MINOR_VERSIONS[libc]}
         directory = box.home / platform.name
         options = ["--only-binary=:all:", f"--find-links={DIST}", f"--dest={directory}", *tags]
         requirement = f"{PACKAGE}=={python_version(VERSION)}"
@@ -39,7 +43,8 @@ def pip(box: Sandbox) -> None:
 
         [wheel] = directory.glob("postrider*")
         require(wheel.name == wheel_of(platform).name, f"{platform.name} gets {wheel.name}")
-        require(list(directory.glob("pixeltable*")), f"{platform.name} gets no PostgreSQL")
+        has_postgres = any(directory.glob("pixeltable*"))
+        require(has_postgres or libc == "musl", f"{platform.name} gets no PostgreSQL")
         print(f"{platform.name}: {wheel.name}")
 
 
@@ -77,8 +82,8 @@ def npm(box: Sandbox) -> None:
     # All platforms share the first one's lock file, as a team does.
     with registry(box.temp) as url:
         for platform in packaged_platforms():
-            _, system, cpu = MACHINES[platform.name]
-            machine = [f"--os={system}", f"--cpu={cpu}", "--libc=glibc"]
+            _, system, cpu, libc = MACHINES[platform.name]
+            machine = [f"--os={system}", f"--cpu={cpu}", f"--libc={libc}"]
             box.run("npm", "install", f"--registry={url}", *machine)
 
             programs = list(box.home.glob(f"node_modules/{PACKAGE}-*/bin/*"))

@@ -80,7 +80,11 @@ def check_files(platform: Platform, directory: Path) -> None:
         require(name.startswith("postrider") or name in terms, f"{name} has no licence notice")
 
     names = {part["name"] for part in sbom["components"]}
-    for name, is_used in [("librdkafka", platform.has_kafka), ("windows-sys", platform.is_windows)]:
+    for name, is_used in [
+        ("librdkafka", platform.has_kafka),
+        ("musl", platform.is_musl),
+        ("windows-sys", platform.is_windows),
+    ]:
         require((name in names) == is_used, f"the SBOM of {platform.name} is wrong about {name}")
 
 
@@ -96,11 +100,15 @@ def check_record(path: Path) -> None:
 
 def portable(box: Sandbox) -> None:
     """Checks that this machine's program was built as a release is. A development build fails."""
-    program = unpack_program(host(), box)
+    check_portable(unpack_program(host(), box))
+
+
+def check_portable(program: Executable) -> None:
     require_portable(program)
     require(not (sinks := missing_sinks(program)), f"the program lacks the sinks {sinks}")
 
-    if host().has_kafka:
-        versions = {part["name"]: part.get("version") for part in sbom_of(host())["components"]}
+    if program.platform.has_kafka:
+        components = sbom_of(program.platform)["components"]
+        versions = {part["name"]: part.get("version") for part in components}
         mark = f"OpenSSL {versions['OpenSSL']} "
         require(mark.encode() in program.path.read_bytes(), f"the program lacks the SBOM's {mark}")

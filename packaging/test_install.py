@@ -34,7 +34,9 @@ BINARIES: Tests = {
     "pip-choice": test_choice.pip,
     "npm-choice": test_choice.npm,
     "launcher": test_launcher.launcher,
+    "launcher-libc": test_launcher.libc,
     "tar": test_binaries.tar,
+    "static": test_binaries.static,
     "deb": test_binaries.deb,
     "wheel": test_binaries.wheel,
     "npm": test_binaries.npm,
@@ -72,7 +74,7 @@ GROUPS = {
     "publishing": PUBLISHING,
 }
 TESTS = BINARIES | HANDLERS | SINKS | SOURCES | PUBLISHING
-LINUX_ONLY = {"contents", "deb", "qemu", *SINKS, *SOURCES, *PUBLISHING}
+LINUX_ONLY = {"contents", "launcher-libc", "deb", "qemu", *SINKS, *SOURCES, *PUBLISHING}
 
 
 def outcome_of(name: str) -> str:
@@ -84,7 +86,7 @@ def outcome_of(name: str) -> str:
     directory.mkdir()
     try:
         if name in LINUX_ONLY and host().system != "linux":
-            raise SkipTest("it needs Linux")
+            raise SkipTest("it needs Linux with glibc")
         TESTS[name](Sandbox(directory))
     except SkipTest as reason:
         print(f"skipped: {reason}")

@@ -49,6 +49,44 @@ def launcher(box: Sandbox) -> None:
         check_refusal([str(node), f"--require={old_node}", script], "needs glibc")
 
 
+def libc(box: Sandbox) -> None:
+    """Checks the choice between the two programs for Linux, which may both be installed."""
+    modules = box.home / "node_modules"
+    shutil.unpack_archive(packaged(f"{PACKAGE}-{VERSION}.tgz"), modules)
+    glibc = f"{PACKAGE}-{host().npm}"
+    musl = f"{glibc}-musl"
+
+    def install(name: str) -> None:
+        (modules / name / "bin").mkdir(parents=True)
+        (modules / name / "package.json").write_text(json.dumps({"version": VERSION}))
+        program = modules / name / "bin/postrider"
+        program.touch(0o755)
+        program.write_text(f"#!/bin/sh\necho {name}\n")
+
+    def command_with(*files: str) -> list[str]:
+        """Returns the command of a launcher that sees only these files of the system."""
+        system = box.home / "system.cjs"
+        system.write_text(
+            f'require("fs").existsSync = (path) => {json.dumps(files)}.includes(path)'
+        )
+        return [str(tool("node")), f"--require={system}", str(modules / "package/bin/postrider")]
+
+    def check_choice(expected: str, *files: str) -> None:
+        done = finish(*command_with(*files))
+        require(done.stdout.strip() == expected, f"with {files}, expected {expected}: {done}")
+
+    loader = "/lib64/ld-linux-x86-64.so.2"
+    check_refusal(command_with(), f"{musl}, which holds the program, is not installed")
+
+    install(musl)
+    check_choice(musl, loader)
+
+    install(glibc)
+    check_choice(glibc, loader)
+    check_choice(musl)
+    check_choice(musl, loader, "/etc/alpine-release")
+
+
 def finish(*command: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         command, input="input", capture_output=True, text=True, timeout=TIMEOUT, check=False

@@ -64,11 +64,11 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target ${{ matrix.rust }}
       # Only Linux needs the tools that xtask installs.
       - if: runner.os == 'Linux'
-        run: cargo xtask package program
+        run: cargo xtask package program ${{ matrix.is_musl && '--musl' || '' }}
       - if: runner.os != 'Linux'
         run: python packaging/package.py program
       - name: Build and run the image
-        if: runner.os == 'Linux'
+        if: runner.os == 'Linux' && !matrix.is_musl
         run: |
           docker build --file deploy/Dockerfile --build-context program=target/portable --tag postrider .
           docker run --rm postrider --version
@@ -77,10 +77,11 @@ jobs:
       - uses: actions/upload-artifact@v5
         with:
           name: program-${{ matrix.name }}
-          path: target/portable/postrider*
+          # target/portable is for the image, which has glibc.
+          path: ${{ matrix.is_musl && format('target/{0}/release/postrider', matrix.rust) || 'target/portable/postrider*' }}
           if-no-files-found: error
       - uses: actions/upload-artifact@v5
-        if: runner.os == 'Linux'
+        if: runner.os == 'Linux' && !matrix.is_musl
         with:
           name: image-${{ matrix.name }}
           path: image.tar
@@ -145,13 +146,23 @@ jobs:
           name: dist
           path: target/dist
       - name: Install and test the packages, their sinks and the sources
-        if: runner.os == 'Linux'
+        if: runner.os == 'Linux' && !matrix.is_musl
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends openssl postgresql
           npm install --global "npm@$NPM_VERSION"
           cargo xtask test-install
+      # Not the job's `container`, because actions do not run in Alpine on ARM. `--init` reaps the
+      # processes that the tests kill.
+      - name: Install and test the packages on Alpine
+        if: matrix.is_musl
+        run: |
+          docker run --rm --init --volume "$PWD:/postrider" --workdir /postrider \
+            --env NPM_VERSION --env PYTHONUTF8 --env PYTHONUNBUFFERED python:3.13-alpine sh -euc '
+              apk add --no-cache binutils maven nodejs npm openjdk17-jdk postgresql
+              npm install --global "npm@$NPM_VERSION"
+              python packaging/test_install.py binaries handlers'
       # The archive brings no PostgreSQL. The Windows runner has one.
       - if: runner.os == 'macOS'
         run: brew install postgresql@17

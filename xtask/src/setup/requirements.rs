@@ -484,7 +484,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     },
     Requirement {
         name: "Zig",
-        purpose: "links the program against an old glibc",
+        purpose: "links the program against an old glibc, or musl",
         scope: Packaging,
         is_installed: || runs(PYTHON, &["-c", "import ziglang"]),
         source: PyPi { package: "ziglang==0.17.1", programs: &[] },
