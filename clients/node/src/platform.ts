@@ -1,7 +1,7 @@
 // What differs between Linux, macOS and Windows.
 
 import type { SpawnOptions } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import type { Writable } from "node:stream";
 import { isatty } from "node:tty";
@@ -10,13 +10,27 @@ const IS_WINDOWS = process.platform === "win32";
 const STANDARD_ERROR = 2;
 
 export const PROGRAM_FILE = IS_WINDOWS ? "postrider.exe" : "postrider";
-/** The optional dependency of `postrider-server` that holds the program for this machine. */
-export const PROGRAM_PACKAGE = `postrider-server-${process.platform}-${process.arch}`;
+
+const PROGRAM_PACKAGE = `postrider-server-${process.platform}-${process.arch}`;
+/** On Linux, the package with the static program. */
+export const MUSL_PACKAGE = `${PROGRAM_PACKAGE}-musl`;
+
+/** The loaders of glibc, for x86-64 and ARM. */
+const LOADERS = ["/lib64/ld-linux-x86-64.so.2", "/lib/ld-linux-aarch64.so.1"];
 
 /** On Windows, SIGBREAK is Ctrl-Break, and SIGHUP is the closing of the console. */
 export const STOP_SIGNALS: readonly NodeJS.Signals[] = IS_WINDOWS
   ? ["SIGINT", "SIGTERM", "SIGBREAK", "SIGHUP"]
   : ["SIGINT", "SIGTERM"];
+
+/** Lists the optional dependencies of `postrider-server` that may run here, the best first. */
+export function programPackages(exists: (path: string) => boolean = existsSync): string[] {
+  if (process.platform !== "linux") return [PROGRAM_PACKAGE];
+
+  // Some package managers ignore `libc`, and install both. Alpine's gcompat has glibc's loader.
+  const hasGlibc = LOADERS.some(exists) && !exists("/etc/alpine-release");
+  return hasGlibc ? [PROGRAM_PACKAGE, MUSL_PACKAGE] : [MUSL_PACKAGE, PROGRAM_PACKAGE];
+}
 
 /**
  * Returns the options for a child that gets no Ctrl-C, and can clean up after this process has

@@ -8,7 +8,7 @@ import { EngineError } from "./errors.js";
 import { type Fleet, variablesOf } from "./fleet.js";
 import { ownPath, requireFrom } from "./location.js";
 import type { PasswordCallback } from "./passwords.js";
-import { apartFromTerminal, PROGRAM_FILE, PROGRAM_PACKAGE } from "./platform.js";
+import { apartFromTerminal, MUSL_PACKAGE, PROGRAM_FILE, programPackages } from "./platform.js";
 
 export type Child = ChildProcessByStdio<Writable, Readable, Readable | null>;
 
@@ -28,10 +28,13 @@ export function findProgram(): string {
     // pnpm and Yarn show a package only to the one that depends on it.
     const server = resolveFrom(from, "postrider-server/package.json") ?? from;
 
+    for (const holder of programPackages()) {
+      const found = resolveFrom(server, `${holder}/bin/${PROGRAM_FILE}`);
+      if (found) return found;
+    }
+
     // Older versions of `postrider-server` hold the program themselves.
-    const found =
-      resolveFrom(server, `${PROGRAM_PACKAGE}/bin/${PROGRAM_FILE}`) ??
-      resolveFrom(from, `postrider-server/bin/${PROGRAM_FILE}`);
+    const found = resolveFrom(from, `postrider-server/bin/${PROGRAM_FILE}`);
     if (found) return found;
   }
   return PROGRAM_FILE;
@@ -86,8 +89,8 @@ function hintForStart(cause: Error): string {
 
   if (cause.message.includes("ENOENT")) {
     return (
-      "The file exists, but its loader does not. It needs glibc, which Alpine lacks: " +
-      "use a Debian image, or build the program here and set POSTRIDER_PROGRAM."
+      "The file exists, but its loader does not. It needs glibc. On Alpine, install " +
+      `${MUSL_PACKAGE}, or set POSTRIDER_PROGRAM to the program from the archive for linux-musl.`
     );
   }
   return "The file exists. Check that it is executable, and built for this system.";

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { PROGRAM_FILE } from "../src/platform.js";
+import { PROGRAM_FILE, programPackages } from "../src/platform.js";
 import { runProgram } from "../src/program.js";
 
 const MODULE = JSON.stringify(new URL("../src/program.js", import.meta.url));
@@ -25,14 +25,30 @@ test("the platform's package wins, also where only postrider-server sees it", as
   }
 
   install("postrider-server/package.json");
-  const own = `postrider-server-${process.platform}-${process.arch}`;
+  const packages = programPackages();
   const options = { cwd: folder, env: { ...process.env, POSTRIDER_PROGRAM: "" } };
 
-  for (const holder of ["postrider-server", own, `postrider-server/node_modules/${own}`]) {
+  // Each is better than those before it.
+  const nested = `postrider-server/node_modules/${packages[0]}`;
+  for (const holder of ["postrider-server", ...packages.reverse(), nested]) {
     const program = install(`${holder}/bin/${PROGRAM_FILE}`);
     const { stdout } = await promisify(execFile)(process.execPath, ["--eval", SCRIPT], options);
     assert.equal(stdout, program);
   }
+});
+
+const ON_LINUX = { skip: process.platform !== "linux" };
+
+test("the package for musl comes first on Alpine, and wherever glibc is missing", ON_LINUX, () => {
+  const glibc = `postrider-server-linux-${process.arch}`;
+  const musl = `${glibc}-musl`;
+  const loader = "/lib64/ld-linux-x86-64.so.2";
+  const packagesWith = (...files: string[]) => programPackages((path) => files.includes(path));
+
+  assert.deepEqual(packagesWith(loader), [glibc, musl]);
+  assert.deepEqual(packagesWith("/lib/ld-linux-aarch64.so.1"), [glibc, musl]);
+  assert.deepEqual(packagesWith(), [musl, glibc]);
+  assert.deepEqual(packagesWith(loader, "/etc/alpine-release"), [musl, glibc]);
 });
 
 const ON_UNIX = { skip: process.platform === "win32" };
@@ -49,7 +65,7 @@ test("a program that does not start gets the advice for its cause", ON_UNIX, asy
   writeFileSync(join(folder, "plain"), "", { mode: 0o600 });
 
   for (const [program, advice] of [
-    [join(folder, "foreign"), /needs glibc/],
+    [join(folder, "foreign"), /needs glibc.*install postrider-server-\S+-musl/],
     ["foreign", /needs glibc/],
     ["plain", /Check that it is executable/],
     ["absent", /Install the package/],

@@ -45,7 +45,7 @@ def test_a_program_without_its_loader_is_not_called_missing(
 
     program = Program("postrider", None)
     for start in (program.start, program.run):
-        with pytest.raises(EngineError, match="needs glibc"):
+        with pytest.raises(EngineError, match=r"needs glibc.*musllinux wheel"):
             start("--version")
 
 

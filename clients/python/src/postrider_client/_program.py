@@ -43,8 +43,8 @@ def starting_program() -> Iterator[str]:
     except FileNotFoundError as error:
         message = f"cannot start {program}: the file exists, but its loader does not"
         hint = (
-            "It needs glibc, which Alpine lacks: "
-            "use a Debian image, or build the program here and set POSTRIDER_PROGRAM."
+            "It needs glibc. On Alpine, install the musllinux wheel of postrider-server, "
+            "or set POSTRIDER_PROGRAM to the program from the archive for linux-musl."
         )
         raise EngineError(message, hint=hint) from error
 

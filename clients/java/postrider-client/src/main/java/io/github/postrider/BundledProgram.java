@@ -14,6 +14,7 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -36,8 +37,7 @@ final class BundledProgram {
 			return extracted;
 		}
 
-		URL resource = BundledProgram.class.getClassLoader()
-			.getResource("io/github/postrider/program/" + Platform.CLASSIFIER + "/" + Platform.PROGRAM_FILE);
+		URL resource = resource(BundledProgram.class.getClassLoader(), Platform.CLASSIFIERS);
 		if (resource == null) {
 			return null;
 		}
@@ -51,6 +51,17 @@ final class BundledProgram {
 					+ "\nhint: Set java.io.tmpdir to a writable directory without noexec, or set POSTRIDER_PROGRAM.",
 					error);
 		}
+	}
+
+	/** Returns the program of the first classifier that is on the class path. */
+	static @Nullable URL resource(ClassLoader loader, List<String> classifiers) {
+		for (String classifier : classifiers) {
+			URL found = loader.getResource("io/github/postrider/program/" + classifier + "/" + Platform.PROGRAM_FILE);
+			if (found != null) {
+				return found;
+			}
+		}
+		return null;
 	}
 
 	static Path extract(InputStream content, Path parent) throws IOException, NoSuchAlgorithmException {

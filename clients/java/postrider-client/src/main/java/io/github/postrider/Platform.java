@@ -16,8 +16,11 @@ import java.util.Set;
 /** What differs between Linux, macOS and Windows. */
 final class Platform {
 
-	/** The classifier of the artifact that holds the program for this machine. */
-	static final String CLASSIFIER = classifier(System.getProperty("os.name", ""), System.getProperty("os.arch", ""));
+	/** The classifiers of the artifacts whose program may run here, the best first. */
+	static final List<String> CLASSIFIERS = classifiers(
+			classifier(System.getProperty("os.name", ""), System.getProperty("os.arch", "")), Path.of("/"));
+
+	static final String CLASSIFIER = CLASSIFIERS.get(0);
 
 	private static final boolean IS_WINDOWS = CLASSIFIER.startsWith("windows-");
 
@@ -37,6 +40,21 @@ final class Platform {
 			.replaceFirst("^mac.*", "osx")
 			.replaceFirst("^windows.*", "windows");
 		return system + "-" + architecture.replace("amd64", "x86_64").replace("aarch64", "aarch_64");
+	}
+
+	/** Adds the classifier of the static program on Linux, first if glibc is missing. */
+	static List<String> classifiers(String plain, Path root) {
+		if (!plain.startsWith("linux-")) {
+			return List.of(plain);
+		}
+
+		boolean hasLoader = Files.exists(root.resolve("lib64/ld-linux-x86-64.so.2"))
+				|| Files.exists(root.resolve("lib/ld-linux-aarch64.so.1"));
+		// Alpine's package gcompat has a loader of that name, but only a part of glibc.
+		boolean hasGlibc = hasLoader && !Files.exists(root.resolve("etc/alpine-release"));
+
+		String musl = plain + "-musl";
+		return hasGlibc ? List.of(plain, musl) : List.of(musl, plain);
 	}
 
 	/** Creates a directory that only its owner can enter. */

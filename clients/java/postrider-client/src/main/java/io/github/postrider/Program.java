@@ -135,8 +135,9 @@ public final class Program {
 		}
 
 		if (NO_SUCH_FILE.matcher(String.valueOf(error.getMessage())).find()) {
-			return "The file exists, but its loader does not. It needs glibc, which Alpine lacks: "
-					+ "use a Debian image, or build the program here and set POSTRIDER_PROGRAM.";
+			return "The file exists, but its loader does not. It needs glibc. On Alpine, add the artifact "
+					+ "postrider-server for " + Platform.CLASSIFIER
+					+ ", or set POSTRIDER_PROGRAM to the program from the archive for linux-musl.";
 		}
 		return "The file exists. Check that it is executable and built for " + Platform.CLASSIFIER
 				+ ", and that its file system allows programs.";

@@ -1,6 +1,8 @@
 package io.github.postrider;
 
 import java.io.ByteArrayInputStream;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +26,12 @@ class ProgramTest {
 
 	private Path extract() throws Exception {
 		return BundledProgram.extract(new ByteArrayInputStream(SCRIPT.getBytes(StandardCharsets.UTF_8)), directory);
+	}
+
+	private Path create(String name) throws Exception {
+		Path file = directory.resolve(name);
+		Files.createDirectories(file.getParent());
+		return Files.createFile(file);
 	}
 
 	@ParameterizedTest
@@ -58,10 +66,38 @@ class ProgramTest {
 	}
 
 	@Test
+	void theProgramForMuslComesFirstOnAlpineAndWhereverGlibcIsMissing() throws Exception {
+		assertThat(Platform.classifiers("osx-x86_64", directory)).containsExactly("osx-x86_64");
+		assertThat(Platform.classifiers("linux-x86_64", directory)).containsExactly("linux-x86_64-musl",
+				"linux-x86_64");
+
+		create("lib64/ld-linux-x86-64.so.2");
+		assertThat(Platform.classifiers("linux-x86_64", directory)).containsExactly("linux-x86_64",
+				"linux-x86_64-musl");
+
+		create("etc/alpine-release");
+		assertThat(Platform.classifiers("linux-x86_64", directory)).containsExactly("linux-x86_64-musl",
+				"linux-x86_64");
+	}
+
+	@Test
+	void theBestProgramOnTheClassPathIsTaken() throws Exception {
+		List<String> classifiers = List.of("best", "other");
+		try (URLClassLoader loader = new URLClassLoader(new URL[] { directory.toUri().toURL() }, null)) {
+			assertThat(BundledProgram.resource(loader, classifiers)).isNull();
+
+			for (String classifier : List.of("other", "best")) {
+				Path program = create("io/github/postrider/program/" + classifier + "/" + Platform.PROGRAM_FILE);
+				assertThat(BundledProgram.resource(loader, classifiers)).isEqualTo(program.toUri().toURL());
+			}
+		}
+	}
+
+	@Test
 	void aProgramThatDoesNotStartGetsTheAdviceForItsCause() throws Exception {
 		Path file = Files.writeString(extract(), "#!/absent/ld-linux.so.2\n");
 		Program program = Program.create().path(file);
-		assertThatThrownBy(program::run).hasMessageContaining("needs glibc");
+		assertThatThrownBy(program::run).hasMessageContainingAll("needs glibc", "linux-musl");
 
 		Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
 		assertThatThrownBy(program::run).hasMessageContaining("Check that it is executable");
