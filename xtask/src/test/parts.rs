@@ -72,9 +72,9 @@ pub(super) fn filter(chosen: &[Part]) -> String {
     filter
 }
 
-/// Returns whether the `chosen` parts need the shared brokers.
+/// Returns whether the `chosen` parts need the shared brokers. The sinks have torture tests too.
 pub(super) fn need_brokers(chosen: &[Part]) -> bool {
-    includes(chosen, Part::Brokers)
+    includes(chosen, Part::Brokers) || includes(chosen, Part::Torture)
 }
 
 /// Returns whether the `chosen` parts have the doc tests, which no filter can divide.
