@@ -8,7 +8,7 @@
 //! reject a version above their own in the `migration` table or in `function_set.schema_version`,
 //! so both hold the oldest version whose programs may run, and migrations are recorded in
 //! `function_set.applied_version`. A migration that locks out a release raises `schema_version`
-//! itself, as 57 does; that release then fails with [`ErrorKind::Schema`].
+//! itself, as 70 does; that release then fails with [`ErrorKind::Schema`].
 //!
 //! Building an index in a migration's SQL would block writers, so indexes are listed in
 //! `Migration::indexes` instead; see `migrate/index.rs`.
@@ -212,6 +212,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(67, "cheap_checks", "0067_cheap_checks"),
     migration!(68, "endpoint_styles", "0068_endpoint_styles"),
     migration!(69, "single_runs", "0069_single_runs"),
+    migration!(70, "oldest_program", "0070_oldest_program"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -307,11 +308,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 47;
+const FUNCTIONS_REVISION: i32 = 48;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xd2d2_ebfa_1627_f2dd;
+const FUNCTIONS_HASH: u64 = 0x3372_0a3b_8f31_4d4b;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
@@ -417,7 +418,7 @@ pub async fn require_current(client: &Client, schema: &Schema) -> Result<(), Err
 /// [`ErrorKind::Schema`] when the schema needs a newer program; [`ErrorKind::Database`] when
 /// a migration fails or cannot get a lock within [`PATIENCE`]. That migration is rolled back;
 /// earlier ones stay applied. Also [`ErrorKind::Database`], before any migration, while an engine
-/// of version 0.1.0 is running, which cannot work on this program's schema.
+/// older than version 0.2.0 is running, which cannot work on this program's schema.
 pub async fn apply(client: &mut Client, schema: &Schema) -> Result<Vec<String>, Error> {
     let progress = |line: &str| tracing::info!(schema = schema.name(), "{line}");
     apply_telling(client, schema, PATIENCE, progress).await

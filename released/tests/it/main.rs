@@ -5,7 +5,6 @@
 
 mod api;
 mod batches;
-mod beside_0_1_1;
 mod client_tests;
 mod contract;
 mod custom_sinks;

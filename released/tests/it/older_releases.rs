@@ -4,7 +4,7 @@
 use tokio_postgres::types::{ToSql, Type};
 
 use crate::programs::Program;
-use crate::release::{OLDEST_COMPATIBLE, RELEASES, Release, Restored};
+use crate::release::{OLDEST_COMPATIBLE, RELEASES, Release, Restored, release, since};
 
 /// Everything that a migration notes.
 const VERSIONS: &str = "select f::text from postrider.function_set f
@@ -20,6 +20,11 @@ const FREEZE: &str = "
 
 fn older_releases() -> impl Iterator<Item = Release> {
     RELEASES.into_iter().filter(|release| !release.is_compatible())
+}
+
+/// Returns the release that first has a later version than `release`, and runs beside it.
+fn successor(release: Release) -> Release {
+    since(release.schema).find(|later| later.version != release.version).unwrap()
 }
 
 async fn live_sessions(restored: &Restored) -> Vec<String> {
@@ -78,7 +83,7 @@ async fn migrate_names_a_running_older_engine_and_succeeds_once_that_has_stopped
         let versions = restored.texts(VERSIONS).await;
 
         let refusal = format!("while an engine of version {} runs: {name}", release.version);
-        let advice = format!("replace it with version {}", OLDEST_COMPATIBLE.version);
+        let advice = format!("replace it with version {}", successor(release).version);
         for command in [&["migrate"][..], &["serve", "--migrate"]] {
             let outcome = current.run(command).await.code(1);
             assert!(outcome.err.contains(&refusal), "{outcome:?}");
@@ -93,23 +98,24 @@ async fn migrate_names_a_running_older_engine_and_succeeds_once_that_has_stopped
 }
 
 #[tokio::test]
-async fn an_older_release_is_upgraded_in_two_rolling_steps() {
-    for release in older_releases() {
-        let restored = Restored::untouched(release).await;
+async fn an_older_release_is_upgraded_in_a_rolling_step_for_each_version() {
+    for mut running in older_releases() {
+        let restored = Restored::untouched(running).await;
         let Some(older) = restored.released_program() else { return };
-        let Some(between) = Program::released(OLDEST_COMPATIBLE, &restored.db.url()) else {
-            return;
-        };
         let current = restored.program();
+        let mut serve = older.serve().await;
 
-        let older_serve = older.serve().await;
-        between.ok(&["migrate"]).await;
-        let between_serve = between.serve().await;
-        current.run(&["migrate"]).await.code(1);
-        older_serve.stop().await;
+        while !running.is_compatible() {
+            running = successor(running);
+            let Some(next) = Program::released(running, &restored.db.url()) else { return };
+            next.ok(&["migrate"]).await;
+            let next_serve = next.serve().await;
+            current.run(&["migrate"]).await.code(1);
+            std::mem::replace(&mut serve, next_serve).stop().await;
+        }
 
         current.ok(&["migrate"]).await;
-        between_serve.stop().await;
+        serve.stop().await;
     }
 }
 
@@ -128,4 +134,18 @@ async fn an_older_engine_that_was_frozen_during_the_migration_gets_no_session_ag
         assert!(live_sessions(&restored).await.is_empty());
         serve.kill().await;
     }
+}
+
+#[tokio::test]
+async fn migrating_locks_out_0_1_1_again_after_it_has_repaired_a_load_without_rows() {
+    let restored = Restored::migrated(release(56)).await;
+    let Some(older) = restored.released_program() else { return };
+    let without_rows = "truncate postrider.migration, postrider.function_set";
+    restored.client.batch_execute(without_rows).await.unwrap();
+    older.ok(&["migrate"]).await;
+
+    restored.program().ok(&["migrate"]).await;
+    older.run(&["jobs", "list"]).await.code(2);
+    let enqueue = "select result from postrider.enqueue('report.build')";
+    assert_eq!(restored.texts(enqueue).await, ["inserted"]);
 }

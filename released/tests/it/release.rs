@@ -75,7 +75,7 @@ pub(crate) const RELEASES: [Release; 4] = [
 /// current binary, and all earlier ones must refuse the schema.
 ///
 /// Only the previous release has to run. Raise this with the migration that locks out an older one.
-pub(crate) const OLDEST_COMPATIBLE: Release = release(56);
+pub(crate) const OLDEST_COMPATIBLE: Release = release(69);
 
 /// The root of the repository.
 pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");

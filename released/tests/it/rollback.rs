@@ -131,3 +131,33 @@ async fn a_compatible_release_finds_nothing_to_migrate_and_no_fault_in_the_curre
         Program::current(&db.url()).ok(&["migrate", "--status"]).await;
     }
 }
+
+#[tokio::test]
+async fn a_compatible_release_discards_and_retries_a_job_without_losing_its_headers_and_key() {
+    for release in compatible() {
+        let restored = Restored::migrated(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let current = restored.program();
+        current.ok(&["jobs", "declare", "k"]).await;
+        let job = current.ok(&["jobs", "enqueue", "k", "--header", "locale: de", "--json"]).await;
+        let id = job.json()["job_id"].to_string();
+        let context = async || {
+            let shown = current.ok(&["jobs", "show", &id, "--json"]).await.json();
+            (shown["headers"]["locale"].to_string(), shown["idempotency_key"].to_string())
+        };
+        let first = context().await;
+        assert_eq!(first.0, r#""de""#);
+
+        let worker = released.start(&["tail", "--kind", "k", "--exec", "exit 65"]);
+        let discarded = format!("select id::text from postrider.job_discarded where id = {id}");
+        wait_until("the job is discarded", TIMEOUT, async || {
+            restored.texts(&discarded).await.pop().ok_or_else(|| "it is not".to_owned())
+        })
+        .await;
+        worker.stop().await;
+        assert_eq!(context().await, first);
+
+        released.ok(&["jobs", "retry", &id]).await;
+        assert_eq!(context().await, first);
+    }
+}

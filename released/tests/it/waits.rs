@@ -9,7 +9,7 @@ use crate::release::compatible;
 const WORK: &str = r#"set search_path = postrider;
     select enqueue('waits', delay => '1 day');
     update job set state = 'running', lease_token = 1, started_at = now(), attempt = 1;
-    select begin_wait(1, 1, 'w', '1 day', 'a', 'x', null, '0');
+    select open_wait(1, 1, 'w', '1 day', 'a', 'x', null, '0', null, false);
     update job set state = 'pending', lease_token = null, started_at = null;
     select wake_waits('0'), record('a', 'x');
     select enqueue_many('[{"kind": "waits", "group": "g"}]'); select close_group('g', 'ended')"#;

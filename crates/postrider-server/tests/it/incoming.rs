@@ -128,7 +128,7 @@ async fn a_job_can_wait_for_a_type_that_has_never_arrived() {
     stage.run("jobs declare waits").await;
     let wait = "set search_path = postrider; select enqueue('waits', delay => '1 day');
         update job set state = 'running', lease_token = 1, started_at = now(), attempt = 1;
-        select begin_wait(1, 1, 'w', '1 day', 'incoming.a.paid', '1', null, '0');
+        select open_wait(1, 1, 'w', '1 day', 'incoming.a.paid', '1', null, '0', null, false);
         update job set state = 'pending', lease_token = null, started_at = null";
     stage.served.program.client.batch_execute(wait).await.unwrap();
     stage.send("one", BODY).await;

@@ -1,4 +1,4 @@
--- Enqueues a job without headers, which works on the previous release's schema too.
+-- Enqueues a job without headers, which works on schema 56 too.
 --
 -- Returns the id and the result, separated by a space. They are taken from the row's text,
 -- `(7,inserted)`, because a function in FROM costs more to set up.

@@ -12,7 +12,7 @@ begin
   if former is null then
     return;
   elsif to_regproc({schema_literal} || '.enqueue_without_headers') is not null then
-    -- The older program has installed its functions again, as after a load without rows.
+    -- Version 0.1.1 has installed its functions again. A load without rows has no lock-out.
     execute format('drop function %s', former);
     return;
   end if;

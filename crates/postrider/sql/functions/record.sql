@@ -49,7 +49,6 @@ $$;
 -- - PR008: The relay met types that it must declare first. It does so and tries again.
 -- - PR009: The event is older than the inbox retention, so it may have been applied already.
 -- - PR010: The backlog of the tenant or type is at its limit. Try again later.
--- - PR090: A relay of version 0.1 needs its general statement, and tries again with that.
 create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$

@@ -15,8 +15,8 @@ $$;
 -- A type's retention: that of the rule that names it, else the longest matching one, else the
 -- default. A glob gets the longest of all.
 --
--- Groups expire with the events of their type, also under version 0.1.1. So the two types of
--- `children.sql`, which have no events, get theirs here.
+-- Groups expire with the events of their type. So the two types of `children.sql`, which have no
+-- events, get theirs here.
 create or replace function {schema}.retention_of(type text) returns interval
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(

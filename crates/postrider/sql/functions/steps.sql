@@ -74,27 +74,6 @@ begin
 end
 $$;
 
--- `finished_steps` for version 0.1.1. It refuses what that would take for the result of a step.
-create or replace function {schema}.load_steps(job_id bigint, token bigint)
-  returns table (name text, output jsonb) language plpgsql security definer
-  set search_path = pg_catalog, pg_temp as $$
-declare
-  step {schema}.job_step;
-begin
-  for step in select * from {schema}.finished_steps(job_id, token) loop
-    if step.kind in ('failure', 'children') then
-      perform {schema}.refuse('PR002', 'name',
-        format('the step %s has a stored failure or children, which need a newer worker',
-          to_json(step.name)));
-    end if;
-
-    name := step.name;
-    output := coalesce(step.output, 'null');
-    return next;
-  end loop;
-end
-$$;
-
 -- Stores a finished step. `output_text` is null if the text of `output` is what later runs should
 -- get.
 create or replace function {schema}.store_step(

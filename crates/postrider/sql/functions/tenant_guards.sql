@@ -1,6 +1,7 @@
 -- Refuses what would undo a tenant's move, or be lost in it, whichever program asks.
 
--- Refuses the retry of a job that has moved. It would run in both databases.
+-- Refuses the retry of a job that has moved. It would run in both databases. `children_retry.sql`
+-- has no check of its own, and a worker that has lost its lease can still send it.
 create or replace function {schema}.refuse_moved_job() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

@@ -217,15 +217,6 @@ begin
 end
 $$;
 
--- `open_wait`, as version 0.1.1 calls it.
-create or replace function {schema}.begin_wait(
-  job_id bigint, token bigint, name text, duration interval, type text, subject text,
-  since timestamptz, shift interval, out result jsonb, out delay interval)
-  language sql security definer set search_path = pg_catalog, pg_temp as $$
-  select * from {schema}.open_wait(
-    job_id, token, name, duration, type, subject, since, shift, null, false)
-$$;
-
 -- Makes a job due if its wait is over. Leaves another call if it is too early to say. `cost` is the
 -- work that this took, where 1 is that of a usual wait.
 create or replace function {schema}.answer_call(

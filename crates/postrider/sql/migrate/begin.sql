@@ -55,10 +55,11 @@ begin
       update {schema}.function_set set schema_version = 32, applied_version = version;
     end if;
   end if;
-  -- Restores the rows with which migration 57 locks out older programs, also after a repair by version 0.1.1.
+  -- Restores what migrations 57 and 70 wrote to lock out older programs, also after a repair by an earlier release.
   if to_regprocedure('{schema_in_literal}.refuse_older_engine()') is not null then
     insert into {schema}.migration values (56, 'oldest_program') on conflict do nothing;
     update {schema}.function_set set schema_version = 56 where schema_version < 56;
+    update {schema}.function_set set schema_version = 69 where schema_version < 69 and applied_version >= 70;
   end if;
   foreach single in array '{setting,routing,access_key}'::text[] loop
     continue when to_regclass({schema_literal} || '.' || single) is null;

@@ -1,18 +1,19 @@
 //! Refuses to migrate while an engine runs that cannot work on the migrated schema.
 //!
 //! A run checks before its first migration, so that it changes nothing. It checks again within
-//! migration 57, which has locked `session` by then and rejects such engines from then on.
+//! each migration that locks out a release, which has locked `session` by then and rejects that
+//! release's engines from then on.
 
 use tokio_postgres::GenericClient;
 
 use crate::{Error, ErrorKind, Schema};
 
-/// The migration that locks out the releases of schemas 26 and 43.
-pub(super) const LOCKED_OUT_BY: i32 = 57;
+/// The migrations that lock out a release: 0.1.0 and 0.1.1.
+pub(super) const LOCK_OUTS: [i32; 2] = [57, 70];
 
 /// The migrations with which a printed script checks, because a tool may continue after an error:
-/// the first after each of those releases, and the one that locks them out.
-pub(super) const CHECKED_IN_SCRIPT: [i32; 3] = [27, 44, LOCKED_OUT_BY];
+/// the first after each of those releases, and those that lock them out.
+pub(super) const CHECKED_IN_SCRIPT: [i32; 4] = [27, 44, 57, 70];
 
 const QUERY: &str = include_str!("../../sql/migrate/older_engines.sql");
 
@@ -22,7 +23,7 @@ pub(super) async fn refusal<C: GenericClient + Sync>(
     schema: &Schema,
     version: i32,
 ) -> Result<Option<Error>, Error> {
-    if !(1..LOCKED_OUT_BY).contains(&version) {
+    if version < 1 || LOCK_OUTS.iter().all(|&lock_out| lock_out <= version) {
         return Ok(None);
     }
 

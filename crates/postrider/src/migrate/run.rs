@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Row, SimpleQueryMessage, Transaction};
 
-use super::older_engines::{self, LOCKED_OUT_BY};
+use super::older_engines::{self, LOCK_OUTS};
 use super::{
     FUNCTIONS_REVISION, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions, newer, only_row,
     partitions, record_applied, version_query,
@@ -268,9 +268,10 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
         transaction.batch_execute(&text).await.map_err(|error| work.failure(error.into()))?;
 
         // An older engine may have started since the run's first check.
-        if let Work::Migration(Migration { version: LOCKED_OUT_BY, .. }) = work
+        if let Work::Migration(migration) = work
+            && LOCK_OUTS.contains(&migration.version)
             && let Some(refusal) =
-                older_engines::refusal(&transaction, schema, LOCKED_OUT_BY - 1).await?
+                older_engines::refusal(&transaction, schema, migration.version - 1).await?
         {
             transaction.rollback().await?;
             return Err(refusal);

@@ -37,8 +37,7 @@ pub(crate) struct SealedSettings {
     /// Stored beside the headers, under a key that no header can have.
     #[serde(rename = ":login", default, skip_serializing_if = "LoginSettings::is_empty")]
     pub(crate) login: LoginSettings,
-    /// Not secret. Version 0.1.1 cannot parse a document that has it, and so sends nothing rather
-    /// than a request without the style.
+    /// Not secret, but stored endpoints have it here, and version 0.2.0 sends by it.
     #[serde(rename = ":style", default, skip_serializing_if = "StyleSettings::is_empty")]
     pub(crate) style: StyleSettings,
     #[serde(flatten)]

@@ -29,7 +29,7 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 20] = [
+const BESIDE: [&str; 18] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
@@ -38,11 +38,6 @@ const BESIDE: [&str; 20] = [
     "execute on function \"postrider\".complete_many(job_ids bigint[], token bigint)",
     "execute on function \"postrider\".save_step(job_id bigint, token bigint, name text, \
      output jsonb, duration interval)",
-    // For engines of 0.1.1, which may use the same role.
-    "execute on function \"postrider\".load_steps(job_id bigint, token bigint)",
-    "execute on function \"postrider\".begin_wait(job_id bigint, token bigint, name text, \
-     duration interval, type text, subject text, since timestamp with time zone, shift interval, \
-     OUT result jsonb, OUT delay interval)",
     // Used inside the functions for batches and lanes, which run with the caller's privileges.
     "execute on function \"postrider\".shares_lanes(subscription_id integer)",
     "execute on function \"postrider\".split_batch(b postrider.job, chosen bigint[], size integer)",

@@ -9,9 +9,6 @@ use postrider_generated::{Page, capitalized, sources};
 
 const PUBLIC: &str = "Public API: ";
 
-/// The code that only a statement of release 0.1 raises, which may run on this schema.
-const RELEASED_CODE: &str = "PR090";
-
 /// The title, the guide and the functions of each section.
 const SECTIONS: [(&str, &str, &str); 7] = [
     ("Recording events", "recording", "record record_many record_copies lock_key"),
@@ -141,7 +138,7 @@ fn describe_codes(page: &mut Page, all: &[Function<'_>]) {
     let refuse = all.iter().find(|function| function.name == "refuse").unwrap();
     assert_eq!(
         BTreeSet::from_iter(refuse.list().map(|(code, _)| code)),
-        BTreeSet::from_iter(codes(&sources("crates/postrider/sql")).chain([RELEASED_CODE])),
+        BTreeSet::from_iter(codes(&sources("crates/postrider/sql"))),
         "the comment of `refuse` must describe each code that is raised"
     );
     page.add("## Error codes");

@@ -83,7 +83,7 @@ async fn an_unfinished_move_raises_an_alert_and_guards_what_it_copies() {
     }
     pair.move_with("--switched").await.code(0);
 
-    // This is a retry by a program that does not know of moves.
+    // This is a retry by a statement that does not check for moves.
     let retry = "with gone as (delete from postrider.job_history returning *)
         insert into postrider.job
           (id, due_at, created_at, subscription_id, origin, priority, tenant)

@@ -14,9 +14,9 @@ select current_setting('max_connections')::bigint
   count(*) as used,
   count(*) filter (where own.purpose = '') as working,
   count(*) filter (where own.purpose = ' listen') as listening,
-  -- The leader's listening connection holds its locks. Version 0.1 has another one for them.
+  -- The leader's listening connection holds its locks.
   count(*) filter (
-    where own.purpose = ' locks' or own.purpose = ' listen' and a.pid in (
+    where own.purpose = ' listen' and a.pid in (
       select l.pid from pg_locks l where l.locktype = 'advisory' and l.mode = 'ExclusiveLock')
   ) as locking,
   count(*) filter (where a.usesysid = may.role) as role_used,

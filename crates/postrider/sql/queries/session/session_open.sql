@@ -1,4 +1,4 @@
--- Opens a session. Version 0.1.1 makes no batches beside a session that lacks `knows_batches`.
+-- Opens a session.
 --
 -- Parameters:
 --   :id              uuid
@@ -14,10 +14,9 @@
 -- Index: session_pkey.
 -- Always one row: when the session was opened, and when the server was started.
 insert into {schema}.session (
-  id, name, version, runs_relay, started_at, expires_at, master_key_ids, knows_batches, host, sinks,
-  is_piped)
+  id, name, version, runs_relay, started_at, expires_at, master_key_ids, host, sinks, is_piped)
 values (
   :id, left(:name, 255), :version, :runs_relay, clock_timestamp(),
-  clock_timestamp() + :lease_us * interval '1 microsecond', :master_key_ids, true, left(:host, 255),
+  clock_timestamp() + :lease_us * interval '1 microsecond', :master_key_ids, left(:host, 255),
   :sinks, :is_piped)
 returning started_at as at, pg_postmaster_start_time() as server_started_at

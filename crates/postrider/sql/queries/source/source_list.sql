@@ -5,7 +5,7 @@
 --
 -- Indexes: the primary keys.
 select s.name, s.created_at, a.outcomes,
-  -- 4194303 stands in for a limit that version 0.1 cannot take.
+  -- 4194303 stands in for a limit above 4 MiB.
   case
     when s.settings -> 'body_bytes_max' = '4194303' and s.large_body_bytes_max is not null
       then jsonb_set(s.settings, '{body_bytes_max}', to_jsonb(s.large_body_bytes_max))

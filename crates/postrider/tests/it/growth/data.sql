@@ -194,7 +194,7 @@ begin
   update job set state = 'running', lease_token = new_token, started_at = now(), attempt = 1 where id = any(ids);
   update memory set job_ids = ids[1:2], token = new_token;
 
-  perform begin_wait(ids[3], new_token, 'w', '1 hour', 'a', 'x', null, '0');
+  perform open_wait(ids[3], new_token, 'w', '1 hour', 'a', 'x', null, '0', null, false);
   perform close_group('empty', 'a');
   insert into awaited_type values ('new', 'infinity', 1000000);
   insert into job (due_at, created_at, subscription_id, origin, priority, tenant, arguments, key, lane_id)

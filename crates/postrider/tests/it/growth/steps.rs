@@ -21,7 +21,7 @@ async fn ten_times_the_steps_or_waits_read_about_ten_times_as_much() {
     reads::set_up(&fixture).await;
     fixture.sql(RUNNING).await;
 
-    let wait = "begin_wait(1, 1, n::text, '1 hour', 'a', 'x', null, '0')";
+    let wait = "open_wait(1, 1, n::text, '1 hour', 'a', 'x', null, '0', null, false)";
     for call in ["save_step(1, 1, n::text, '7')", wait] {
         let mut costs = Vec::new();
         for steps in [50, 500] {

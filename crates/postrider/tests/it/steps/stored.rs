@@ -94,8 +94,8 @@ async fn only_the_holder_of_a_lease_stores_a_step_and_only_once() {
         "save_step(1, 8, 't')",
         "save_step_text(1, 8, 't', '1')",
         "report_progress(1, 8, '1')",
-        "load_steps(1, 8)",
-        "begin_wait(1, 8, 't', '1s', null, null, null, '0')",
+        "finished_steps(1, 8)",
+        "open_wait(1, 8, 't', '1s', null, null, null, '0', null, false)",
     ] {
         let refusal = fixture.refusal_of(&format!("select {call}")).await;
         assert_eq!(refusal, "PR005 job 1 is no longer held under token 8");

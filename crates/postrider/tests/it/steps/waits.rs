@@ -207,7 +207,8 @@ async fn a_later_wait_gets_an_older_event_that_committed_late_or_that_an_earlier
     fixture.sql("select record('b', 'x', '3'), record('b', 'x', '4'), wake_waits('0')").await;
 
     let wait = async |name: &str, since: &str| {
-        let call = format!("begin_wait(1, 1, '{name}', '1 hour', 'b', 'x', {since}, '0')");
+        let call =
+            format!("open_wait(1, 1, '{name}', '1 hour', 'b', 'x', {since}, '0', null, false)");
         fixture.texts(&format!("select concat(result -> 'data') from {call}")).await.concat()
     };
     let recently = "current_setting('test.since')::timestamptz";
