@@ -56,6 +56,23 @@ pub trait Sink: Send + Sync {
     /// which do not consume an attempt.
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()>;
 
+    /// Returns whether the sink has [`Sink::deliver_runs`]. If not, a pipelined subscription gives
+    /// it a key's next event only when it has reported the previous one as done.
+    fn takes_runs(&self) -> bool {
+        false
+    }
+
+    /// Delivers like [`Sink::deliver`], but the destination must store no event unless it has
+    /// stored all earlier ones of the batch that have its tenant and key. Those that are held back
+    /// need no result.
+    fn deliver_runs<'a>(
+        &'a self,
+        batch: &'a [Outgoing],
+        answers: &'a Answers,
+    ) -> BoxFuture<'a, ()> {
+        self.deliver(batch, answers)
+    }
+
     /// Checks whether the destination can accept events now. Returns a one-sentence status, or an
     /// error that describes the problem.
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>>;

@@ -15,6 +15,8 @@ pub const NAME_BYTES_MAX: usize = 128;
 pub const GLOBS_MAX: usize = 100;
 /// The maximum number of events per batch; see [`Subscription::batch`].
 pub const BATCH_MAX: i32 = 1_000;
+/// The size of a pipelined subscription's batches, unless it sets another.
+const PIPELINED_BATCH: i32 = 500;
 
 /// Where the jobs of a subscription come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
@@ -104,6 +106,8 @@ struct AllFields {
     batch: Option<i32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     discard_event: Option<Box<str>>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pipelined: bool,
 }
 
 impl From<Subscription> for AllFields {
@@ -111,6 +115,7 @@ impl From<Subscription> for AllFields {
         Self {
             batch: subscription.batch_max(),
             discard_event: subscription.discard_event_type().map(Into::into),
+            pipelined: subscription.is_pipelined(),
             name: subscription.name,
             globs: subscription.globs,
             source: subscription.source,
@@ -127,9 +132,10 @@ impl From<Subscription> for AllFields {
 
 impl From<AllFields> for Subscription {
     fn from(mut fields: AllFields) -> Self {
-        *fields.globs.newer_mut() =
-            Newer { batch_max: fields.batch, discard_event: fields.discard_event };
-        Self {
+        let AllFields { batch: batch_max, discard_event, pipelined, .. } = fields;
+        *fields.globs.newer_mut() = Newer { batch_max, discard_event, is_pipelined: false };
+
+        let subscription = Self {
             name: fields.name,
             globs: fields.globs,
             source: fields.source,
@@ -140,7 +146,8 @@ impl From<AllFields> for Subscription {
             coalesce: fields.coalesce,
             policy: fields.policy,
             version: fields.version,
-        }
+        };
+        if pipelined { subscription.pipelined() } else { subscription }
     }
 }
 
@@ -193,6 +200,7 @@ impl Subscription {
         if takes_no_settings && !self.settings.is_empty() {
             return Err(Invalid::new("settings", "handlers and pull clients take no settings"));
         }
+        self.check_pipelining()?;
         if self.coalesce && self.policy.lanes.is_some_and(|lanes| lanes.in_order.is_some()) {
             return Err(Invalid::new("in_order", "cannot be combined with coalescing"));
         }
@@ -222,6 +230,24 @@ impl Subscription {
             }
             Source::Events | Source::Enqueue => Ok(()),
         }
+    }
+
+    fn check_pipelining(&self) -> Result<(), Invalid> {
+        let lanes = self.policy.lanes;
+        let problem = if !self.is_pipelined() {
+            return Ok(());
+        } else if self.source == Source::Enqueue {
+            "a job kind cannot be pipelined; only events can"
+        } else if self.coalesce {
+            "cannot be combined with coalescing"
+        } else if lanes.is_some_and(|lanes| lanes.rate.is_some()) {
+            "cannot be combined with a rate limit, because a key's events start together"
+        } else if lanes.is_none_or(|lanes| lanes.in_order.is_none()) {
+            "needs order by key, and cannot be combined with other lanes"
+        } else {
+            return Ok(());
+        };
+        Err(Invalid::new("pipelined", problem))
     }
 
     fn check_batch(&self) -> Result<(), Invalid> {
@@ -273,8 +299,8 @@ impl Subscription {
     /// Stores the deliveries in batches of up to `events`, 2 to 1,000, which costs the database
     /// less. Each delivery keeps its own job id and outcome.
     ///
-    /// With [`Self::in_order`], the keys share 16 lanes, so a failing event also delays the other
-    /// keys of its lane. [`Self::check`] rejects other lanes, a rate limit and a job kind.
+    /// It can be combined with [`Self::in_order`]. [`Self::check`] rejects other lanes, a rate limit
+    /// and a job kind.
     ///
     /// The value is kept inside the field `globs`, so assigning that field replaces it too.
     ///
@@ -325,6 +351,38 @@ impl Subscription {
     #[must_use]
     pub fn in_order(self, on_failure: OnFailure) -> Self {
         self.lanes(Lanes::in_order(on_failure))
+    }
+
+    /// Delivers each key's events in order, without waiting for the database between them. Use it
+    /// for a broker.
+    ///
+    /// Events first arrive in order, and none overtakes one that was refused. Unlike with
+    /// [`Self::in_order`] alone, a crash may repeat several events of a key, again in order.
+    ///
+    /// It implies [`OnFailure::Block`] and batches of 500, unless the subscription sets others. Call
+    /// it after [`Self::policy`], which replaces the order. Like [`Self::batch`], the value is kept
+    /// inside the field `globs`.
+    ///
+    /// ```
+    /// use postrider_core::{OnFailure, Subscription};
+    /// let relay = Subscription::new("relay", ["order.*"])?.pipelined();
+    /// assert_eq!(relay.policy.lanes.and_then(|lanes| lanes.in_order), Some(OnFailure::Block));
+    /// # Ok::<(), postrider_core::Invalid>(())
+    /// ```
+    #[must_use]
+    pub fn pipelined(mut self) -> Self {
+        let newer = self.globs.newer_mut();
+        newer.is_pipelined = true;
+        newer.batch_max.get_or_insert(PIPELINED_BATCH);
+
+        self.policy.lanes.get_or_insert(Lanes::in_order(OnFailure::Block));
+        self
+    }
+
+    /// Whether the subscription is [pipelined](Self::pipelined).
+    #[must_use]
+    pub fn is_pipelined(&self) -> bool {
+        self.globs.newer().is_pipelined
     }
 
     /// Limits the jobs that share a key or tenant, across all processes.
@@ -404,6 +462,33 @@ mod tests {
         assert_eq!(Subscription::deserialize(&json).expect("valid"), plain().batch(50));
         let misspelled = json!({ "name": "index", "globs": ["order.*"], "bach": 50 });
         assert!(Subscription::deserialize(&misspelled).is_err());
+    }
+
+    #[test]
+    fn pipelining_implies_order_and_batches_unless_they_are_set() {
+        let implied = plain().in_order(OnFailure::Block).batch(500).pipelined();
+        let least = json!({ "name": "index", "globs": ["order.*"], "pipelined": true });
+        assert_eq!(Subscription::deserialize(&least).expect("valid"), implied);
+        assert_eq!(json!(plain()).get("pipelined"), None);
+
+        let own = plain().in_order(OnFailure::Park).batch(20).pipelined();
+        assert_eq!(own, plain().pipelined().batch(20).in_order(OnFailure::Park));
+        assert_eq!(Subscription::deserialize(&json!(own)).expect("valid"), own);
+        assert_ne!(own, plain().in_order(OnFailure::Park).batch(20));
+    }
+
+    #[test]
+    fn pipelining_is_refused_with_the_reason() {
+        let limited = Lanes::in_order(OnFailure::Park).rate(1, Duration::from_secs(1));
+        for (subscription, reason) in [
+            (Kind::<()>::named("mail").expect("a name").into_subscription(), "job kind"),
+            (plain().coalesce(), "coalescing"),
+            (plain().lanes(limited), "rate limit"),
+            (plain().lanes(Lanes::by(LaneBy::Tenant, 1)), "other lanes"),
+        ] {
+            let error = subscription.pipelined().check().expect_err(reason);
+            assert!(error.field() == "pipelined" && error.to_string().contains(reason), "{error}");
+        }
     }
 
     #[test]

@@ -254,11 +254,7 @@ pub(super) fn settings(
     let shown = values.shown().into_iter().filter(|(field, _)| is_shown(field));
     let value = |field: &Field, text: &str| {
         html! { code { (text) } @if field.key == "policy.lanes.by" {
-            div .soft { @if values.get("batch").is_null() {
-                "Jobs with the same " (text) " form a lane with its own limits and order."
-            } @else {
-                "The keys share 16 lanes. A failing job holds up all keys of its lane."
-            } }
+            div .soft { "Jobs with the same " (text) " form a lane with its own limits and order." }
         } }
     };
     shown.map(|(field, text)| (field.label, value(field, &text))).collect()

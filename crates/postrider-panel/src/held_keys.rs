@@ -26,7 +26,6 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let held = caller.redacted().held_keys(None).await?;
     let urls = caller.redacted().held_endpoint_urls(&held).await?;
-    let shared = caller.redacted().subscriptions_with_shared_lanes().await?;
     let failed = Vec::from_iter(held.iter().take(SHOWN).filter_map(|key| key.job_id));
     let warning = caller.redacted().retry_warning(&failed).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
@@ -34,13 +33,13 @@ pub(super) async fn page(
     let body = html! {
         div .top { h1 { "Held keys" } }
         section #discard data-live { (super::parts::warning(warning.as_deref())) }
-        div #keys data-live { (list(&frame, &held, &urls, &shared)) }
+        div #keys data-live { (list(&frame, &held, &urls)) }
     };
     Ok(frame.page(Section::Keys, "Held keys", &body))
 }
 
-/// Renders the keys. `shared` names the subscriptions whose keys share lanes.
-fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>, shared: &[String]) -> Markup {
+/// Renders the keys.
+fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>) -> Markup {
     if held.is_empty() {
         return empty_state(
             "No held keys",
@@ -54,8 +53,6 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>, shared: &[
     for key in held.iter().take(SHOWN) {
         table.row([
             html! { (name(key, urls))
-            @if shared.contains(&key.subscription) {
-                span .sub { "and all other keys of its lane" } }
             span .sub {
             a href=(subscriptions::path(&key.subscription)) { (key.subscription) }
             @if !key.tenant.is_empty() && !key.key.is_empty() { ", tenant " (key.tenant) } } },

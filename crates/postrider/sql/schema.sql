@@ -130,6 +130,7 @@ CREATE TABLE subscription (
   custom_sink text,
   batch_max integer,
   discard_event text COLLATE "C",
+  is_pipelined boolean,
   CONSTRAINT subscription_pkey PRIMARY KEY (id),
   CONSTRAINT a_kind_filters_nothing CHECK (source <> 'enqueue'::text OR filter IS NULL AND tenant IS NULL AND NOT coalesces),
   CONSTRAINT a_rate_is_whole CHECK ((lane_rate_jobs IS NULL) = (lane_rate_per_ms IS NULL) AND (lane_rate_jobs IS NULL OR lane_by IS NOT NULL) AND lane_rate_jobs >= 1 AND lane_rate_jobs <= 1000000 AND lane_rate_per_ms >= 1 AND lane_rate_per_ms <= 86400000),
@@ -145,6 +146,7 @@ CREATE TABLE subscription (
   CONSTRAINT lanes_have_a_limit CHECK ((lane_by IS NULL) = (lane_running_max IS NULL) AND lane_running_max >= 1 AND lane_running_max <= 1000),
   CONSTRAINT name_is_well_formed CHECK (name ~ '^[A-Za-z0-9._-]{1,128}$'::text),
   CONSTRAINT order_is_by_key_and_one_at_a_time CHECK (lane_on_failure IS NULL OR NOT coalesces AND NOT lane_by IS DISTINCT FROM 'key'::text AND NOT lane_running_max IS DISTINCT FROM 1),
+  CONSTRAINT pipelining_is_of_ordered_batches CHECK (is_pipelined IS NOT TRUE OR batch_max IS NOT NULL AND lane_on_failure IS NOT NULL),
   CONSTRAINT priority_is_known CHECK (priority >= 1 AND priority <= 4),
   CONSTRAINT queue_is_well_formed CHECK (queue ~ '^[A-Za-z0-9._-]{1,128}$'::text),
   CONSTRAINT settings_are_an_object CHECK (jsonb_typeof(settings) = 'object'::text),
@@ -316,6 +318,7 @@ CREATE TABLE job (
   idempotency_key uuid,
   headers jsonb,
   is_awaited boolean,
+  key_hashes integer[],
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
@@ -503,7 +506,7 @@ CREATE TABLE lane (
   CONSTRAINT a_rate_is_whole CHECK ((rate_jobs IS NULL) = (rate_per_ms IS NULL) AND rate_jobs >= 1 AND rate_jobs <= 1000000 AND rate_per_ms >= 1 AND rate_per_ms <= 86400000),
   CONSTRAINT a_run_in_order_is_short CHECK (NOT in_order OR cardinality(running) <= 16),
   CONSTRAINT limit_is_sane CHECK (running_max >= 1 AND running_max <= 1000),
-  CONSTRAINT running_is_bounded CHECK (cardinality(running) <= 1000),
+  CONSTRAINT running_is_bounded CHECK (cardinality(running) <= 10000) NOT VALID,
   CONSTRAINT what_is_held_has_a_name CHECK ((held IS NULL) = (held_at IS NULL) AND (held IS NULL OR tenant IS NOT NULL AND key IS NOT NULL) AND (held_until IS NULL OR held IS NOT NULL))
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=5000, autovacuum_vacuum_cost_delay=0);
 CREATE INDEX lane_turn ON lane (subscription_id, turn_at) WHERE turn_at IS NOT NULL;

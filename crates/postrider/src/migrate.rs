@@ -213,6 +213,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(68, "endpoint_styles", "0068_endpoint_styles"),
     migration!(69, "single_runs", "0069_single_runs"),
     migration!(70, "oldest_program", "0070_oldest_program"),
+    migration!(71, "pipelining", "0071_pipelining"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -254,6 +255,8 @@ const FUNCTIONS: &[&str] = &[
     function!("batch_claims"),
     function!("batch_leases"),
     function!("batch_triggers"),
+    function!("key_lanes"),
+    function!("key_claims"),
     function!("past"),
     function!("replay"),
     function!("maintenance"),
@@ -301,6 +304,7 @@ const FUNCTIONS: &[&str] = &[
     function!("tenant_release"),
     function!("moved"),
     function!("testing"),
+    function!("key_lanes_upgrade"),
 ];
 
 /// A query that repairs what a move to another server has left behind, and lists the repairs.

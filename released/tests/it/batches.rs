@@ -7,14 +7,14 @@ use postrider_testkit::{TestDatabase, wait_until};
 use tokio_postgres::Client;
 
 use crate::programs::{Program, Running, TIMEOUT};
-use crate::release::{Release, compatible};
+use crate::release::{Release, compatible, release};
 
-const SUBSCRIPTIONS: [&str; 2] = ["plain", "ordered"];
-/// Several for each ordered lane.
+const SUBSCRIPTIONS: [&str; 3] = ["plain", "ordered", "pipelined"];
+/// Fewer than a pipelined batch has events, so that it has each key several times.
 const KEYS: i64 = 60;
 const BACKLOG: Range<i64> = 0..3 * KEYS;
 
-/// A database in which both subscriptions have a backlog of batches.
+/// A database in which all subscriptions have a backlog of batches.
 struct Batched {
     current: Program,
     released: Program,
@@ -32,6 +32,7 @@ impl Batched {
             "types declare a",
             "subscriptions create plain --type a --batch 20",
             "subscriptions create ordered --type a --batch 20 --in-order block",
+            "subscriptions create pipelined --type a --pipelined",
         ] {
             current.ok(&line.split(' ').collect::<Vec<_>>()).await;
         }
@@ -60,8 +61,8 @@ impl Batched {
     }
 
     async fn wait_for_batches(&self, state: &str) {
-        let both = "count(distinct subscription_id) = 2 from postrider.job where batch_size > 1";
-        self.wait_for(&format!("{both} and state = '{state}'")).await;
+        let all = "count(distinct subscription_id) = 3 from postrider.job where batch_size > 1";
+        self.wait_for(&format!("{all} and state = '{state}'")).await;
     }
 
     /// Waits until all work is done, and has the checker confirm that no job is lost or doubled.
@@ -92,7 +93,7 @@ fn run_for_each(program: &Program, name: &str, command: &str) -> Running {
 #[track_caller]
 fn assert_handled(name: &str, mut handled: Vec<i64>, expected: impl Iterator<Item = i64>) {
     let mut latest = BTreeMap::new();
-    for &number in handled.iter().filter(|_| name == "ordered") {
+    for &number in handled.iter().filter(|_| name != "plain") {
         let before = latest.insert(number % KEYS, number);
         assert!(before < Some(number), "{number} came after {before:?}");
     }
@@ -158,4 +159,42 @@ async fn both_binaries_share_the_jobs_of_batches() {
         }
         std::fs::remove_dir_all(folder).unwrap();
     }
+}
+
+#[tokio::test]
+async fn the_shared_lanes_of_0_2_0_keep_their_order_and_their_holds_through_the_upgrade() {
+    let db = TestDatabase::create().await;
+    let Some(released) = Program::released(release(69), &db.url()) else { return };
+    for line in [
+        "migrate",
+        "types declare a",
+        "subscriptions create ordered --type a --batch 20 --in-order park",
+        "keys pause ordered key:7",
+    ] {
+        released.ok(&line.split(' ').collect::<Vec<_>>()).await;
+    }
+    let current = Program::current(&db.url());
+    let batched = Batched { current, released, client: db.client().await, db };
+
+    // The released relay fills the lanes before the upgrade, and goes on after it.
+    let serve = batched.released.serve().await;
+    batched.record(BACKLOG).await;
+    batched.wait_for("count(distinct lane_id) > 1 from postrider.job").await;
+    batched.current.ok(&["migrate"]).await;
+    let all = 0..BACKLOG.end + KEYS;
+    batched.record(BACKLOG.end..all.end).await;
+
+    let tail = batched.current.start(&["tail", "--subscription", "ordered"]);
+    let unpaused = all.clone().filter(|number| number % KEYS != 7).count();
+    let events = tail.wait_for_documents(unpaused).await;
+    assert!(events.iter().all(|event| event["key"] != "key:7"));
+
+    batched.released.ok(&["keys", "release", "ordered", "key:7"]).await;
+    let events = tail.wait_for_documents(all.clone().count()).await;
+    batched.finish().await;
+    tail.stop().await;
+    serve.stop().await;
+
+    let numbers = events.iter().map(|event| event["data"].as_i64().unwrap());
+    assert_handled("ordered", numbers.collect(), all);
 }

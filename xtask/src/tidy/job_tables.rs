@@ -36,18 +36,21 @@ const RULES: [Rule; 5] = [
         advice: "a row may be a batch, so include the part `count_jobs`",
     },
     Rule {
-        texts: &["batch_size", ".batch", ".members", ".next_batches", ".batch_parts"],
+        texts: &["batch_size", ".batch", ".members", ".next_batches", ".batch_rows"],
         owners: &KNOW_BATCHES,
         advice: "include a part that finds, lists or counts jobs",
     },
 ];
 
-const KNOW_BATCHES: [&str; 25] = [
+const KNOW_BATCHES: [&str; 28] = [
     // The functions that split, claim and complete batches.
     "batches",
     "batch_claims",
     "batch_leases",
     "batch_triggers",
+    "key_claims",
+    "key_hashes",
+    "key_lanes_upgrade",
     // Claims, and the statements that read or end their leases.
     "claim_jobs",
     "lanes_free",

@@ -10,8 +10,7 @@ const LIMITED: [&str; 3] = ["/calls/", "/parts/", "/queries/"];
 
 /// The functions whose parameters must stay unnamed. Release 0.2.0 installs them without names, and
 /// `create or replace` cannot remove a parameter's name.
-const UNNAMED: [&str; 6] =
-    ["batch_parts", "event_at", "events_at", "key_hashes", "members", "recent_event"];
+const UNNAMED: [&str; 4] = ["event_at", "events_at", "members", "recent_event"];
 
 pub(super) fn check(file: &File) -> Vec<Problem> {
     match file.path.strip_prefix(DIRECTORY) {

@@ -18,8 +18,7 @@ use super::output::{Table, error_line, short, span, time_or_none};
 const LIST_HELP: &str = "\
 The jobs of a held key wait. A key is `parked` or `blocked` when its first
 delivery failed permanently, `failing` while it backs off from a failing
-receiver, and `paused` when it was paused manually. The keys of a batched
-subscription share 16 lanes, and a held key holds its whole lane.
+receiver, and `paused` when it was paused manually.
 
 Examples:
   postrider keys list
@@ -110,16 +109,12 @@ impl KeyArgs {
         KeyRef { subscription: &self.subscription, tenant: &self.tenant, key: &self.key }
     }
 
-    /// Formats the key for messages. `shared` names the subscriptions whose keys share lanes.
-    fn label(&self, shared: &[String]) -> String {
+    /// Formats the key for messages.
+    fn label(&self) -> String {
         let names = [&self.subscription, &self.tenant, &self.key];
         let names: Vec<&str> =
             names.into_iter().filter(|name| !name.is_empty()).map(String::as_str).collect();
-        if shared.contains(&self.subscription) {
-            names.join(" ") + " and all other keys of its lane"
-        } else {
-            names.join(" ")
-        }
+        names.join(" ")
     }
 }
 
@@ -134,14 +129,13 @@ struct Changed<'a> {
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
-    let shared = admin.subscriptions_with_shared_lanes().await?;
     match command {
         Command::List { subscription } => {
-            return list(subscription.as_deref(), &shared, context).await;
+            return list(subscription.as_deref(), context).await;
         }
         Command::Pause { key, reason } => {
             admin.pause_key(key.key_ref(), &reason).await?;
-            print_change(&key, "paused", &shared, context)?;
+            print_change(&key, "paused", context)?;
         }
         Command::Release { key, skip } => {
             let release = if skip { Release::Skip } else { Release::Retry };
@@ -149,32 +143,25 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             if let Some(warning) = admin.retry_warning(released.retried.as_slice()).await? {
                 eprintln!("warning: {warning}");
             }
-            context.output.print(&released, |released| render_release(&key, &shared, released))?;
+            context.output.print(&released, |released| render_release(&key, released))?;
         }
         Command::Limit { key, running, rate } => {
             admin.limit_key(key.key_ref(), running, rate).await?;
-            print_change(&key, "limited", &shared, context)?;
+            print_change(&key, "limited", context)?;
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_change(
-    key: &KeyArgs,
-    result: &'static str,
-    shared: &[String],
-    context: &Context,
-) -> Result<(), Failure> {
+fn print_change(key: &KeyArgs, result: &'static str, context: &Context) -> Result<(), Failure> {
     let KeyArgs { subscription, tenant, key: name } = key;
     let changed = Changed { subscription, tenant, key: name, result };
-    context
-        .output
-        .print(&changed, |changed| format!("{} {}", changed.result, key.label(shared)))?;
+    context.output.print(&changed, |changed| format!("{} {}", changed.result, key.label()))?;
     Ok(())
 }
 
-fn render_release(key: &KeyArgs, shared: &[String], released: &KeyReleased) -> String {
-    let mut text = format!("released {}", key.label(shared));
+fn render_release(key: &KeyArgs, released: &KeyReleased) -> String {
+    let mut text = format!("released {}", key.label());
     if let Some(job) = released.retried {
         text.push_str(&format!("; job {job} will be retried first"));
     }
@@ -184,11 +171,7 @@ fn render_release(key: &KeyArgs, shared: &[String], released: &KeyReleased) -> S
     text
 }
 
-async fn list(
-    subscription: Option<&str>,
-    shared: &[String],
-    context: &Context,
-) -> Result<ExitCode, Failure> {
+async fn list(subscription: Option<&str>, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     let held = admin.held_keys(subscription).await?;
     let urls = admin.held_endpoint_urls(&held).await?;
@@ -226,11 +209,7 @@ async fn list(
             ]);
         }
 
-        let mut text = table.render("no held keys");
-        for name in shared.iter().filter(|name| held.iter().any(|key| key.subscription == **name)) {
-            text += &format!("\n{name} is batched: a held key holds all other keys of its lane");
-        }
-        text
+        table.render("no held keys")
     })?;
 
     Ok(ExitCode::SUCCESS)

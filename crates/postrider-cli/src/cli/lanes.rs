@@ -5,7 +5,7 @@ use postrider::{LaneBy, Lanes, OnFailure};
 use super::output::span;
 
 /// Describes the lanes in one line.
-pub(super) fn describe(lanes: &Lanes, is_batched: bool) -> String {
+pub(super) fn describe(lanes: &Lanes, is_pipelined: bool) -> String {
     let mut text = match (lanes.in_order, lanes.by) {
         (Some(on_failure), _) => {
             let then = match on_failure {
@@ -13,9 +13,8 @@ pub(super) fn describe(lanes: &Lanes, is_batched: bool) -> String {
                 OnFailure::Park => "is parked until released",
                 OnFailure::Skip => "continues",
             };
-            let shared = if is_batched { " in shared lanes" } else { "" };
-            let held = if is_batched { "lane" } else { "key" };
-            format!("ordered per key{shared}; when a delivery fails permanently, its {held} {then}")
+            let pipelined = if is_pipelined { " and pipelined" } else { "" };
+            format!("ordered per key{pipelined}; when a delivery fails permanently, its key {then}")
         }
         (None, LaneBy::Subscription) => format!("concurrency limit {}", lanes.running_max),
         (None, by) => {

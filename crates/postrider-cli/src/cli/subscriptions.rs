@@ -29,7 +29,7 @@ Examples:
   postrider subscriptions create search.index --type 'corpus.**' --coalesce
   postrider subscriptions create warehouse --type '**' --batch 200
   postrider subscriptions create big --type order.placed --filter '$.data.amount > 1000'
-  postrider subscriptions create out --type '**' --sink nats \
+  postrider subscriptions create out --type '**' --pipelined --sink nats \
     --set url=nats://localhost:4222 --set subject='events.{tenant}.{type}'
   postrider subscriptions create slow --type '**' --queue bulk --max-attempts 5 --backoff 5s,5m,2h
   postrider subscriptions create ledger --type 'account.*' --in-order park --from beginning
@@ -304,6 +304,6 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
 /// Describes the subscription's lanes, if it has any.
 fn declared_lanes(info: &SubscriptionInfo) -> Option<String> {
     let lanes = info.declared.policy.lanes?;
-    let text = super::lanes::describe(&lanes, info.declared.batch_max().is_some());
+    let text = super::lanes::describe(&lanes, info.declared.is_pipelined());
     Some(format!("{}: {text}", info.declared.name))
 }

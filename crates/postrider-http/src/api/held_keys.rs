@@ -78,8 +78,7 @@ impl Key {
 
 /// Pause a key
 ///
-/// Its jobs wait until it is released. Running jobs continue. In a batched subscription, this
-/// pauses all keys that share the key's lane.
+/// Its jobs wait until it is released. Running jobs continue.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/keys/pause", tag = "keys",
     request_body = Key,

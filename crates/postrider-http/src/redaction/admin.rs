@@ -300,9 +300,6 @@ impl RedactedAdmin {
 /// Names and URLs, which people have chosen.
 impl RedactedAdmin {
     forward_plain_text! {
-        /// The names of subscriptions.
-        fn subscriptions_with_shared_lanes() -> Vec<String>;
-
         /// The URLs of endpoints, by id.
         fn held_endpoint_urls(keys: &[HeldKey]) -> HashMap<i64, String>;
 

@@ -43,7 +43,7 @@ async fn the_command_line_refuses_a_bad_batch_and_lists_a_good_one() {
     program.run(&["jobs", "declare", "mail", "--batch", "50"]).await.code(2).complains("--batch");
     create(&program, "--batch 50 --in-order park").await.code(0);
     let listed = program.ok(&["subscriptions", "list"]).await;
-    listed.says("index: batches of up to 50 events").says("its lane is parked");
+    listed.says("index: batches of up to 50 events").says("its key is parked");
 }
 
 #[tokio::test]
@@ -123,21 +123,34 @@ async fn the_first_line_of_a_pipe_declares_the_batch() {
 }
 
 #[tokio::test]
-async fn a_held_key_is_shown_with_its_lane_and_keeps_batching_from_being_switched() {
-    let served = Served::serve(with_type().await, &[]).await;
-    let program = &served.program;
-    let lane = "all other keys of its lane";
+async fn a_held_key_keeps_batching_from_being_switched() {
+    let program = &with_type().await;
     create(program, "--batch 50 --in-order park").await.code(0);
     let limit = program.run(&["keys", "limit", "index", "o:7", "--rate", "2/1h"]).await;
     assert_ne!(limit.complains("`index` is batched").code, 0);
-    let page = served.get("/subscriptions/index", "").await.text().await.unwrap();
-    assert!(page.contains("The keys share 16 lanes"), "{page}");
-    program.ok(&["keys", "pause", "index", "o:7"]).await.says(lane);
-    program.ok(&["keys", "list"]).await.says("o:7").says(lane);
-    assert!(served.get("/keys", "").await.text().await.unwrap().contains(lane));
+    program.ok(&["keys", "pause", "index", "o:7"]).await;
+    program.ok(&["keys", "list"]).await.says("o:7");
     let unbatched = plan_file(program, "policy.lanes.in_order = 'park'");
     program.run(&["apply", unbatched.path()]).await.code(2).complains("paused keys");
-    program.ok(&["keys", "release", "index", "o:7"]).await.says(lane);
+    program.ok(&["keys", "release", "index", "o:7"]).await;
     program.ok(&["apply", unbatched.path()]).await;
     assert_eq!(program.ok(&["keys", "pause", "index", "o:7"]).await.out, "paused index o:7\n");
+}
+
+#[tokio::test]
+async fn pipelining_is_one_setting_on_the_command_line_and_in_a_plan() {
+    let program = &with_type().await;
+    for (flags, reason) in [("--lanes tenant", "other lanes"), ("--rate 5/1s", "rate limit")] {
+        create(program, &format!("--pipelined {flags}")).await.code(2).complains(reason);
+    }
+
+    create(program, "--pipelined").await.code(0);
+    program.ok(&["subscriptions", "list"]).await.says("ordered per key and pipelined");
+    let shown = program.ok(&["subscriptions", "show", "index", "--json"]).await.json();
+    assert_eq!((&shown["pipelined"], &shown["batch"]), (&json!(true), &json!(500)));
+    assert_eq!(shown["policy"]["lanes"]["in_order"], "block");
+
+    let same = plan_file(program, "pipelined = true");
+    program.ok(&["apply", same.path()]).await;
+    program.ok(&["plan", "--check", same.path()]).await;
 }

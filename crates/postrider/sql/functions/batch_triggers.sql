@@ -41,37 +41,16 @@ begin
 end
 $$;
 
--- Keeps a retried job ahead of the later jobs of its key in a shared lane. A retry uses the event's
--- seq as the job's place, but later jobs may have a lower place, which they share with their whole
--- fan-out. The retried job then takes that place, where its lower id puts it first.
-create or replace function {schema}.place_retried_job() returns trigger
-  language plpgsql security definer set search_path = pg_catalog, pg_temp
-  set enable_seqscan = off set jit = off as $$
-begin
-  if {schema}.shares_lanes(old.subscription_id) then
-    update {schema}.job j set place = least(j.place, (
-      select min(o.place) from (
-        select * from {schema}.job o where o.lane_id = j.lane_id and o.place < j.place
-        order by o.place desc, o.id desc limit 1000) o
-      left join {schema}.members(o.batch) m on true
-      where o.id > j.id and coalesce(m.event_seq, o.event_seq) > j.event_seq and (
-          select array[e.tenant::text, e.key] from {schema}.event_at(
-            coalesce(m.event_seq, o.event_seq),
-            coalesce(m.event_occurred_at, o.event_occurred_at)) e)
-        = (select array[e.tenant::text, e.key]
-          from {schema}.event_at(old.event_seq, old.event_occurred_at) e)))
-    where j.id = old.id;
-  end if;
-
-  return null;
-end
-$$;
-
 -- Keeps a subscription's batches and lanes consistent, whichever statement changes the
 -- subscription.
 create or replace function {schema}.follow_batching() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
+  -- Version 0.2.0 does not know the setting, and may remove what it needs.
+  if new.batch_max is null or new.lane_on_failure is null then
+    new.is_pipelined := null;
+  end if;
+
   if (old.batch_max is null) <> (new.batch_max is null)
      and old.lane_by = 'key' and new.lane_by = 'key'
      and exists (select from {schema}.lane l

@@ -52,46 +52,72 @@ begin
 end
 $$;
 
--- Returns the rows into which the batch $1 is split. The jobs that are not `chosen` stay together,
--- and so do the chosen ones if `size` is null. Otherwise the batch's first job, if chosen, gets a
--- row of its own, and the other chosen jobs get rows of up to `size` jobs. The first parameter has
--- no name, for the reason given in `event_lookup.sql`.
-create or replace function {schema}.batch_parts({schema}.job_batch, chosen bigint[], size integer)
+-- Returns a label for each of the jobs `ids` of a batch, which is equal for those that are to share a
+-- row. The jobs that are not `chosen` stay together, and so do the chosen ones if `size` is null.
+-- Otherwise the first job, if chosen, gets a row of its own, and the other chosen jobs get rows of up
+-- to `size` jobs.
+create or replace function {schema}.part_labels(ids bigint[], chosen bigint[], size integer)
+  returns bigint[] language plpgsql immutable set plan_cache_mode = force_generic_plan as $$
+begin
+  return array(
+    select case when m.id in (select unnest(chosen)) then coalesce((m.nth + size - 2) / size, 0) end
+    from unnest(ids) with ordinality m(id, nth));
+end
+$$;
+
+-- Returns the rows into which a batch is divided: one for each of the `labels` of its jobs. `hashes`
+-- are those of their keys, or null.
+create or replace function {schema}.batch_rows(
+  whole {schema}.job_batch, hashes integer[], labels bigint[])
   returns table (id bigint, event_seq bigint, event_occurred_at timestamptz, tenant text,
-    batch_size smallint, batch {schema}.job_batch)
+    batch_size smallint, batch {schema}.job_batch, key_hashes integer[])
   language sql stable as $$
   select p.ids[1], p.seqs[1], p.times[1],
     coalesce((select e.tenant::text from {schema}.event_at(p.seqs[1], p.times[1]) e), ''),
     nullif(p.jobs, 1)::smallint,
-    case when p.jobs > 1 then (p.ids, p.seqs, p.times)::{schema}.job_batch end
+    case when p.jobs > 1 then (p.ids, p.seqs, p.times)::{schema}.job_batch end,
+    case when p.hashes[1] is not null then p.hashes end
   from (
-    select count(*) as jobs, array_agg(m.id order by m.id) as ids,
-      array_agg(m.seq order by m.id) as seqs, array_agg(m.at order by m.id) as times
-    from unnest($1.ids, $1.seqs, $1.times) with ordinality m(id, seq, at, nth)
-    group by case when m.id in (select unnest(chosen))
-      then coalesce((m.nth + size - 2) / size, 0) end) p
+    select count(*) as jobs, array_agg(m.id) as ids, array_agg(m.seq) as seqs,
+      array_agg(m.at) as times, array_agg(m.hash) as hashes
+    from (
+      -- This one sort serves the grouping, and orders every array.
+      select unnest(whole.ids) as id, unnest(whole.seqs) as seq, unnest(whole.times) as at,
+        unnest(hashes) as hash, unnest(labels) as label
+      order by label, id) m
+    group by m.label) p
 $$;
 
--- Splits a locked or deleted row of `job` into its `batch_parts`, which all keep its state and
--- lease.
-create or replace function {schema}.split_batch(b {schema}.job, chosen bigint[], size integer)
-  returns void language plpgsql as $$
+-- Divides a locked or deleted row of `job` into its `batch_rows`, which all keep its state and
+-- lease. In an ordered lane, each new row is placed by its first event.
+create or replace function {schema}.divide_batch(b {schema}.job, labels bigint[])
+  returns void language plpgsql set plan_cache_mode = force_generic_plan as $$
 begin
   with part as materialized (
-    select * from {schema}.batch_parts(b.batch, chosen, size)
+    select * from {schema}.batch_rows(b.batch, b.key_hashes, labels)
   ), shrunk as (
     update {schema}.job j
-      set (batch_size, batch) = (select p.batch_size, p.batch from part p where p.id = b.id)
+      set (batch_size, batch, key_hashes) = (
+        select p.batch_size, p.batch, p.key_hashes from part p where p.id = b.id)
     where j.id = b.id
   )
-  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch,
+  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, key_hashes,
     {kept_columns},
     due_at, lease_token, started_at, attempt, state, lane_id, place)
   select p.*,
     {kept_columns},
-    b.due_at, b.lease_token, b.started_at, b.attempt, b.state, b.lane_id, b.place
+    b.due_at, b.lease_token, b.started_at, b.attempt, b.state, b.lane_id,
+    case when b.place is not null then p.event_seq end
   from part p, (select b.*) whole
   where p.id <> b.id;
+end
+$$;
+
+-- Divides a locked or deleted row of `job` by its `part_labels`, outside a claim.
+create or replace function {schema}.split_batch(b {schema}.job, chosen bigint[], size integer)
+  returns void language plpgsql as $$
+begin
+  perform {schema}.divide_batch(b, {schema}.part_labels((b.batch).ids, chosen, size));
 
   -- Calls the lane again, because a claim that has not seen the new rows may think it is empty.
   if b.lane_id is not null then
@@ -167,17 +193,19 @@ begin
 end
 $$;
 
--- Inserts the `batch_parts` of a deleted row of `job_history`, except for the job `omitted`.
+-- Inserts a deleted row of `job_history` again, with a row for each of the `chosen` jobs, except for
+-- the job `omitted`.
 create or replace function {schema}.restore_completed(
   b {schema}.job_history, chosen bigint[], omitted bigint)
   returns void language sql as $$
   insert into {schema}.job_history (id, event_seq, event_occurred_at, tenant, batch_size, batch,
     {kept_columns},
     state, finished_at, started_at, session_id, attempt, extra_attempts)
-  select p.*,
+  select p.id, p.event_seq, p.event_occurred_at, p.tenant, p.batch_size, p.batch,
     {kept_columns},
     b.state, b.finished_at, b.started_at, b.session_id, b.attempt, b.extra_attempts
-  from {schema}.batch_parts(b.batch, chosen, 1) p, (select (b).*) whole
+  from {schema}.part_labels((b.batch).ids, chosen, 1) labels,
+    {schema}.batch_rows(b.batch, null, labels) p, (select (b).*) whole
   where p.id is distinct from omitted
 $$;
 

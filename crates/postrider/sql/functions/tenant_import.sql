@@ -231,7 +231,7 @@ create or replace function {schema}.tenant_import_job(copy jsonb) returns bigint
   language plpgsql as $$
 declare
   j {schema}.job := jsonb_populate_record(null::{schema}.job,
-    copy - '{lane_id,place,arguments}'::text[]);
+    copy - '{lane_id,place,key_hashes,arguments}'::text[]);
   h {schema}.job_history;
   is_webhook boolean := copy ->> 'name' = 'webhook.delivery';
 begin

@@ -7,15 +7,14 @@
 --
 -- Gives CTEs, of which the last is `summary`: the row of the part `fanout_summary`.
 --
--- Indexes: subscription_pkey, the primary key of event_default, replay_unfinished,
--- job_place_in_lane.
+-- Indexes: subscription_pkey, the primary key of event_default.
 {read_events(chosen => {taken})},
 
 {match_events(events => events, candidates => candidates)},
 
 -- Gives each subscription the lists of its audience, which `match_events` explains, and draws an id
 -- for each job. Ids are drawn here, so that the `fanout` rows need no join with the jobs, and after
--- the sort, so that they rise with the rounds. `size` is the most jobs that may share one row of
+-- the sort, so that they rise with the events. `size` is the most jobs that may share one row of
 -- `job`, as a batch.
 numbered as materialized (
   select l.*,
@@ -31,28 +30,17 @@ numbered as materialized (
           select from {schema}.event_default e
           where e.seq between (select min(seq) from {taken}) and (select max(seq) from {taken}))
           then 1
-        -- A single job's place in its lane is its event's seq. All batches that this fan-out adds
-        -- to a lane share the place just below their lowest seq, and run in the order of their ids.
-        -- No other job can come between them, so none is made if one might have to: during a change
-        -- of lanes or a replay, or if these events came late and a later one is in the lane.
-        when s.lane_by is not null and (
-          s.lanes_change_up_to is not null
-          or exists (
-            select from {schema}.replay r where r.finished_at is null and r.subscription_id = s.id)
-          or (select true from {schema}.job j
-              where j.lane_id = l.lane_id and j.place >= l.lowest_seq_in_lane limit 1))
-          then 1
         else s.batch_max
       end as size
     from lists l
     join (select a.id, unnest(a.subscription_ids) as subscription_id from audiences a) a
       on a.id = l.audience
     cross join lateral (
-      select s.id, s.priority, s.batch_max, s.lane_by, s.lane_on_failure, s.lanes_change_up_to
+      select s.id, s.priority, s.batch_max, s.lane_on_failure
       from {schema}.subscription s
       where s.id = a.subscription_id
       offset 0) s
-    order by s.id, l.round, l.seqs[1]) l
+    order by s.id, l.seqs[1]) l
 ),
 
 -- Inserts a row for each slice of a list, from the position `first` to `last`.
@@ -67,8 +55,8 @@ inserted as (
     event_seq => n.seqs[first],
     event_occurred_at => n.times[first],
     lane_id => n.lane_id,
-    place => case when n.in_order then
-      case when n.size > 1 then n.lowest_seq_in_lane - 1 else n.seqs[first] end end,
+    place => case when n.in_order then n.seqs[first] end,
+    key_hashes => n.key_hashes[first:last],
     batch_size => nullif(last - first + 1, 1),
     batch => case when last > first then
       (n.ids[first:last], n.seqs[first:last], n.times[first:last])::{schema}.job_batch end,

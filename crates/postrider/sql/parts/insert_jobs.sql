@@ -27,15 +27,16 @@
 --   {extra_attempts} = 0
 --   {batch_size} = null
 --   {batch} = null
+--   {key_hashes} = null
 --
 -- Gives an insert, to which `returning` may be added.
 insert into {schema}.job (
   id, subscription_id, origin, priority, tenant, created_at, due_at,
   event_seq, event_occurred_at, arguments, headers, idempotency_key, key, tick_at,
   lane_id, place, state, lease_token, started_at,
-  attempt, extra_attempts, batch_size, batch)
+  attempt, extra_attempts, batch_size, batch, key_hashes)
 select {id}, {subscription_id}, {origin}, {priority}, {tenant}, {created_at}, {due_at},
   {event_seq}, {event_occurred_at}, {arguments}, {headers}, {idempotency_key}, {key}, {tick_at},
   {lane_id}, {place}, {state}, {lease_token}, {started_at},
-  {attempt}, {extra_attempts}, {batch_size}, {batch}
+  {attempt}, {extra_attempts}, {batch_size}, {batch}, {key_hashes}
 from {source}

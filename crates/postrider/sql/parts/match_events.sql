@@ -7,9 +7,10 @@
 --   {events}      the CTEs of the part `read_events`
 --   {candidates}
 --
--- Gives the CTEs `audiences (id, subscription_ids)` and `lists`, and defines two more on the way.
--- `lists` has a row for each audience, lane, round and filter error, with these arrays:
+-- Gives the CTEs `audiences (id, subscription_ids)` and `lists`, and defines one more on the way.
+-- `lists` has a row for each audience, lane and filter error, with these arrays:
 --   seqs, times, tenants  the events that get a job, by seq
+--   key_hashes            in a shared lane, the hash of each one's key
 --   followers, leaders    the coalesced events, and for each the event whose job it shares
 --
 -- Index: subscription_pkey. `offset 0` keeps the planner from merging a subquery into the query
@@ -31,27 +32,13 @@ audiences as materialized (
     case when s.lane_by is not null then s.id end
 ),
 
--- The keys of a batched subscription share lanes, and the jobs of one batch run at once. So a key's
--- first event belongs to round 1, its second to round 2, and each round gets its own batches. This
--- is an object from seq to round, for all rounds but the first. `lane_of` only hashes the key here.
-rounds as materialized (
-  select jsonb_object_agg(e.seq, e.round) as by_seq
-  from (
-    select e.seq, row_number() over (
-      partition by {schema}.lane_of(0, 'key', e.tenant, e.key, false) order by e.seq) as round
-    from {events} e) e
-  where e.round > 1
-),
-
 -- A row for each event and each audience of its type and tenant. `verdict` is null if the event
 -- passes the filter, 'no' if it does not, and otherwise the filter's error.
 matches as materialized (
   select e.seq, e.occurred_at, e.tenant, a.id as audience,
     case when a.coalesces then e.subject end as coalesced_subject,
     {schema}.lane_of(a.id, a.lane_by, e.tenant, e.key, a.shares_lanes) as lane_id,
-    case when a.shares_lanes then
-      coalesce(((select by_seq from rounds) -> e.seq::text)::integer, 1)
-    end as round,
+    case when a.shares_lanes then {schema}.key_hash(a.id, e.tenant, e.key) end as key_hash,
     {filter_verdict(filter => a.filter, event => e)} as verdict
   from (
     select e.seq, e.occurred_at, e.id, e.type, e.tenant, e.subject, e.key, e.headers,
@@ -71,24 +58,23 @@ matches as materialized (
 -- latest event of this fan-out that has the same tenant and subject and was not rejected. Events
 -- with a filter error coalesce only with each other. A follower goes into its leader's list.
 lists as materialized (
-  select m.audience, m.round, m.lane_id, m.verdict as filter_error,
-    min(min(m.seq)) over (partition by m.audience, m.lane_id) as lowest_seq_in_lane,
+  select m.audience, m.lane_id, m.verdict as filter_error,
     array_agg(m.seq) filter (where m.seq = m.leader) as seqs,
     array_agg(m.occurred_at) filter (where m.seq = m.leader) as times,
     array_agg(m.tenant::text) filter (where m.seq = m.leader) as tenants,
+    array_agg(m.key_hash) filter (where m.key_hash is not null) as key_hashes,
     array_agg(m.seq) filter (where m.seq <> m.leader) as followers,
     array_agg(m.leader) filter (where m.seq <> m.leader) as leaders
   from (
-    select m.seq, m.seq as leader, m.occurred_at, m.audience, m.tenant, m.round,
+    select m.seq, m.seq as leader, m.occurred_at, m.audience, m.tenant, m.key_hash,
       m.lane_id, m.verdict
     from matches m
     where m.coalesced_subject is null and m.verdict is distinct from 'no'
 
     union all
 
-    -- `round` is null here, because only ordered subscriptions have rounds, and those cannot
-    -- coalesce.
-    select m.seq, first_value(m.seq) over latest, m.occurred_at, m.audience, m.tenant, m.round,
+    -- `key_hash` is null here, because ordered subscriptions cannot coalesce.
+    select m.seq, first_value(m.seq) over latest, m.occurred_at, m.audience, m.tenant, m.key_hash,
       first_value(m.lane_id) over latest, first_value(m.verdict) over latest
     from matches m
     where exists (select from audiences a where a.coalesces)
@@ -98,6 +84,6 @@ lists as materialized (
       order by m.seq desc)
 
     -- This one sort serves the grouping, and orders every array.
-    order by audience, round, lane_id, verdict, seq) m
-  group by m.audience, m.round, m.lane_id, m.verdict
+    order by audience, lane_id, verdict, seq) m
+  group by m.audience, m.lane_id, m.verdict
 )

@@ -20,6 +20,7 @@
 --   :settings          jsonb     the sink's settings, sealed
 --   :custom_sink       text      the name of a custom sink, or null
 --   :batch_max         integer   the most events in a batch, or null
+--   :is_pipelined      boolean   whether a claim takes several jobs of a key
 --   :discard_event     text      the type of event to record when a job is discarded, or null
 --
 -- Gives a query of one row, with a column for each parameter.
@@ -28,4 +29,5 @@ select :globs as globs, :tenant as tenant, :filter::jsonpath as filter, :sink as
   :timeout_ms as timeout_ms, :priority as priority, :version as version, :lane_by as lane_by,
   :lane_running_max as lane_running_max, :lane_on_failure as lane_on_failure,
   :lane_rate_jobs as lane_rate_jobs, :lane_rate_per_ms as lane_rate_per_ms, :settings as settings,
-  :custom_sink as custom_sink, :batch_max as batch_max, :discard_event as discard_event
+  :custom_sink as custom_sink, :batch_max as batch_max, :discard_event as discard_event,
+  nullif(:is_pipelined, false) as is_pipelined

@@ -239,18 +239,6 @@ impl Admin {
         Ok(self.describe_subscriptions(stored, 0).await?.pop())
     }
 
-    /// Returns the names of the ordered batched subscriptions. Their keys share lanes, so a hold
-    /// of one key applies to the other keys of its lane too.
-    ///
-    /// # Errors
-    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
-    #[doc(hidden)]
-    pub async fn subscriptions_with_shared_lanes(&self) -> Result<Vec<String>, Error> {
-        let all = self.store.subscriptions().await?.into_iter().map(|stored| stored.declared);
-        let shared = all.filter(|one| one.batch_max().is_some() && one.policy.lanes.is_some());
-        Ok(shared.map(|one| one.name).collect())
-    }
-
     /// Pauses a subscription: running jobs finish, and the rest wait. Idempotent.
     ///
     /// # Errors

@@ -26,9 +26,11 @@ mod handler;
 #[cfg(feature = "opentelemetry")]
 mod handler_span;
 mod job;
+mod line;
 pub(super) mod pipe;
 pub(super) mod pull;
 mod run_end;
+mod runs;
 mod serial;
 mod sink;
 mod sinks;

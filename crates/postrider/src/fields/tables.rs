@@ -189,11 +189,20 @@ const OF_SUBSCRIPTION: &[Field] = &[
         .example("yes"),
     Field::new("batch", "Batch", Number(2, BATCH_MAX as i64))
         .help(
-            "Store deliveries in batches of up to this many, which costs the database less. In \
-             order, keys then share 16 lanes. Not with unordered lanes or a rate limit.",
+            "Store deliveries in batches of up to this many, which costs the database less. \
+             Not with unordered lanes or a rate limit.",
         )
         .flag("--batch N")
         .example("100"),
+    Field::new("pipelined", "Pipelined", Switch)
+        .help(
+            "Deliver each key's events in order, without waiting for the database between them. A \
+             crash may repeat several, in order. Use it for a broker. Implies the order `block` \
+             and batches of 500, unless you set others.",
+        )
+        .flag("--pipelined")
+        .default("no")
+        .example("yes"),
 ];
 
 const OF_KIND: &[Field] = &[Field::new("sink", "Sink", Choice("", &["handler", "pull"]))

@@ -50,7 +50,7 @@ pub(crate) struct ClaimedJob {
     pub(crate) own_key: Option<Uuid>,
 }
 
-/// A batch as it was claimed.
+/// A row of a batched subscription as it was claimed, which may have a single job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct BatchRow {
     pub(crate) id: i64,
@@ -152,7 +152,11 @@ pub(crate) struct ClaimRequest<'a> {
     pub(crate) session: Uuid,
     /// One of these subscriptions gets its turn.
     pub(crate) scope: Scope<'a>,
-    /// The maximum number of jobs or, in ordered lanes, of lanes.
+    /// Whether those are batched, if they have lanes.
+    pub(crate) is_batched: bool,
+    /// Those of them whose consumer keeps the order of several jobs of a key.
+    pub(crate) may_pipeline: Vec<i32>,
+    /// The maximum number of jobs or, in ordered lanes without batches, of lanes.
     pub(crate) most: usize,
     /// How many more jobs than `most` may come, so that a batch need not be split.
     pub(crate) surplus: usize,
@@ -177,6 +181,8 @@ impl<'a> ClaimRequest<'a> {
         Self {
             session,
             scope,
+            is_batched: false,
+            may_pipeline: Vec::new(),
             most,
             surplus: 0,
             recent: None,
@@ -205,7 +211,9 @@ impl Store {
     ) -> Result<ClaimAnswer, Error> {
         let ClaimRequest { session, scope: Scope { subscriptions, in_lanes }, .. } = request;
         let jobs_max = &i64::try_from(request.most).unwrap_or(i64::MAX);
-        let prefetch_depth = &i32::try_from(request.depth).unwrap_or(1);
+        let [batched_max, surplus, prefetch_depth] =
+            &[request.most, request.surplus, request.depth]
+                .map(|jobs| i32::try_from(jobs).unwrap_or(1));
         let [turn, call, ..] = from;
         let scan_bounds = &from.as_slice();
 
@@ -216,14 +224,25 @@ impl Store {
                 call_scan_bound: call,
                 turn_scan_bound: turn,
             };
-            let claim = sql::ClaimLanes {
-                session,
-                subscriptions,
-                jobs_max,
-                scan_bound: turn,
-                prefetch_depth,
+            let claim = if request.is_batched {
+                Query::from(sql::ClaimBatches {
+                    session,
+                    subscriptions,
+                    jobs_max: batched_max,
+                    surplus,
+                    scan_bound: turn,
+                    may_pipeline: &request.may_pipeline,
+                })
+            } else {
+                Query::from(sql::ClaimLanes {
+                    session,
+                    subscriptions,
+                    jobs_max,
+                    scan_bound: turn,
+                    prefetch_depth,
+                })
             };
-            queries.extend([drain.into(), claim.into()]);
+            queries.extend([drain.into(), claim]);
         } else {
             queries.push(sql::ClaimJobs { session, subscriptions, jobs_max, scan_bounds }.into());
         }

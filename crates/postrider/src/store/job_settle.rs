@@ -138,8 +138,8 @@ impl Store {
         self.settle(query.into(), splits, lanes, &[]).await
     }
 
-    /// Completes those of the batches that are still whole. Returns their ids, and for each whether
-    /// its lease went with it.
+    /// Completes the batches if all are still whole. Returns their ids, and for each whether its
+    /// lease went with it.
     pub(crate) async fn settle_batches(
         &self,
         session: Uuid,

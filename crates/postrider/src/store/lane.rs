@@ -20,11 +20,11 @@ const CHANGE_CHUNK: i64 = 2_000;
 /// The result of a claim in lanes.
 #[derive(Debug, Default)]
 pub(crate) struct LaneClaim {
-    /// How many lanes had their turn.
-    pub(crate) lanes: i64,
-    /// How many of those lanes had further due jobs.
+    /// Whether another claim may find jobs at once.
+    pub(crate) has_more: bool,
+    /// How many of the lanes had further due jobs.
     pub(crate) more: usize,
-    /// If no lane was due: the microseconds until the next turn, if known.
+    /// Unless more is due: the microseconds until the next turn, if known.
     pub(crate) next_turn_us: Option<i64>,
     /// The number of calls left undrained because their lanes were locked.
     pub(crate) left_alone: i64,
@@ -35,20 +35,20 @@ pub(crate) struct LaneClaim {
 }
 
 impl LaneClaim {
-    /// Reads the results of `lanes_drain_calls` and `claim_lanes`.
+    /// Reads the results of `lanes_drain_calls`, and of `claim_lanes` or `claim_batches`.
     pub(super) fn of(drained: &[Row], rows: &[Row]) -> Result<Self, Error> {
         let drained = drained.first();
         let left_alone = drained.map_or(Ok(0), |row| row.try_get("left_alone"))?;
         let first_call_at = drained.map_or(Ok(None), |row| row.try_get("first_call_at"))?;
 
         let claimed = rows.first();
-        let lanes = claimed.map_or(Ok(0), |row| row.try_get("looked_at"))?;
+        let has_more = claimed.map_or(Ok(false), |row| row.try_get("has_more"))?;
         let next_turn_us = claimed.map_or(Ok(None), |row| row.try_get("next_turn_us"))?;
         let turn_at = claimed.map_or(Ok(None), |row| row.try_get("turn_at"))?;
         let more = claimed.map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
         let more = usize::try_from(more).unwrap_or(0);
 
-        Ok(Self { lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
+        Ok(Self { has_more, more, next_turn_us, left_alone, turn_at, first_call_at })
     }
 }
 
@@ -58,8 +58,16 @@ pub(crate) struct InLane {
     pub(crate) id: i64,
     /// For an ordered lane, the reaction to a permanent failure.
     pub(crate) on_failure: Option<postrider_core::OnFailure>,
-    /// Whether jobs of other keys run in this ordered lane at the same time.
-    pub(crate) is_crowded: bool,
+    /// The hash of the job's key, if its lease may have several jobs of that key: a *run*.
+    pub(crate) run: Option<i32>,
+}
+
+/// A subscription that has lanes.
+pub(crate) struct WithLanes {
+    pub(crate) id: i32,
+    pub(crate) is_batched: bool,
+    /// The last job that may still be in a lane of an earlier definition.
+    pub(crate) change_up_to: Option<i64>,
 }
 
 /// Identifies a lane by subscription, tenant and key. Parts that the subscription's `lane_by` does
@@ -98,16 +106,17 @@ pub(crate) struct Released {
 }
 
 impl Store {
-    /// The `subscriptions` that have lanes, each with the last job that may still be in a lane of
-    /// an earlier definition.
-    pub(crate) async fn with_lanes(
-        &self,
-        subscriptions: &[i32],
-    ) -> Result<Vec<(i32, Option<i64>)>, Error> {
+    /// The `subscriptions` that have lanes.
+    pub(crate) async fn with_lanes(&self, subscriptions: &[i32]) -> Result<Vec<WithLanes>, Error> {
         let rows = self.query(sql::LanesKnown { subscriptions: &subscriptions }).await?;
-        rows.iter()
-            .map(|row| Ok((row.try_get("id")?, row.try_get("lanes_change_up_to")?)))
-            .collect()
+        let read = |row: &Row| {
+            Ok(WithLanes {
+                id: row.try_get("id")?,
+                is_batched: row.try_get("is_batched")?,
+                change_up_to: row.try_get("lanes_change_up_to")?,
+            })
+        };
+        rows.iter().map(read).collect()
     }
 
     /// Moves a subscription's jobs up to id `up_to` into their newly defined lanes. Returns whether
@@ -292,5 +301,5 @@ impl Store {
 pub(super) fn in_lane(row: &Row) -> Result<InLane, Error> {
     let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
     let on_failure = on_failure.map(str::parse).transpose()?;
-    Ok(InLane { id: row.try_get("lane_id")?, on_failure, is_crowded: row.try_get("is_crowded")? })
+    Ok(InLane { id: row.try_get("lane_id")?, on_failure, run: None })
 }

@@ -43,6 +43,8 @@ pub(crate) struct ClaimedLease {
     pub(super) is_in_lanes: bool,
     /// Whether the jobs may be in batches.
     is_batched: bool,
+    /// Whether a key may have several of the jobs.
+    pub(super) has_runs: bool,
     /// Whether the jobs are expected to have arguments, and no events.
     is_kind: bool,
     /// For ordered lanes, the reaction to a permanent failure.
@@ -73,7 +75,9 @@ impl ClaimedLease {
         let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
         let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
         let on_failure = on_failure.map(str::parse).transpose()?;
-        Ok(Some(Self { is_in_lanes: true, on_failure, ..lease }))
+        let has_runs = row.try_get("has_runs")?;
+        let has_more = row.try_get("has_more")?;
+        Ok(Some(Self { is_in_lanes: true, on_failure, has_runs, has_more, ..lease }))
     }
 
     fn lease_of(row: Option<&Row>) -> Result<Option<Self>, Error> {
@@ -87,6 +91,7 @@ impl ClaimedLease {
             policy,
             is_in_lanes: false,
             is_batched,
+            has_runs: false,
             is_kind: false,
             on_failure: None,
             first_due_at: None,
@@ -160,7 +165,7 @@ impl Store {
             } else if let Some(mut job) = claimed(row, &lease.policy, &mut large)? {
                 if lease.is_in_lanes {
                     let id = row.try_get("lane_id")?;
-                    job.lane = Some(InLane { id, on_failure: lease.on_failure, is_crowded: false });
+                    job.lane = Some(InLane { id, on_failure: lease.on_failure, run: None });
                     job.key = row.try_get("job_key")?;
                 }
                 jobs.push(job);

@@ -3,7 +3,7 @@
 //! The rows are read first, and then only the events that are needed: not those of jobs beyond the
 //! claim's limit, and not those that this process has just read for another subscription.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -15,8 +15,7 @@ use super::event::{event_gone, event_with};
 use super::job_settle::Whereabouts;
 use super::lease::{ClaimedLease, as_it_was, claimed_with, has};
 use super::{BatchRow, ClaimRequest, ClaimedJob, InLane, JobPayload, JobToReschedule, Store};
-use crate::Error;
-use crate::sql;
+use crate::{Error, JobLease, sql};
 
 /// The most events that are kept for other subscriptions. Their payloads are small.
 const RECENT_MAX: usize = 8_000;
@@ -62,6 +61,8 @@ struct Member {
     /// The position of its row.
     row: usize,
     key: EventKey,
+    /// The hash of its ordering key, if the lease has runs.
+    run: Option<i32>,
     /// `None` unless it has been read.
     event: Option<Result<Event, Error>>,
 }
@@ -73,43 +74,47 @@ impl Store {
         claimed: &ClaimedLease,
         request: &ClaimRequest<'_>,
     ) -> Result<Vec<ClaimedJob>, Error> {
-        let rows = self.query(sql::LeaseBatches { token: &claimed.token }).await?;
+        let query = sql::LeaseBatches { token: &claimed.token, with_keys: &claimed.has_runs };
+        let rows = self.query(query).await?;
         if rows.is_empty() {
             self.release_leases(&[claimed.token]).await?;
         }
 
         let mut members = members(&rows)?;
+        if claimed.has_runs {
+            // A key's jobs may be in several rows, whose ids do not order them.
+            members.sort_by_key(|member| (member.key.0, member.id));
+        }
         let wanted = members.len().min(request.most + request.surplus);
         self.read_events(claimed.token, &mut members[..wanted], request).await?;
+        forget_behind_unread(&mut members);
+
+        let firsts: Vec<ClaimedJob> =
+            rows.iter().map(|row| first_of(row, claimed)).collect::<Result<_, _>>()?;
+        let batches = batches_of(&members, &firsts);
 
         let mut jobs = Vec::with_capacity(wanted);
         let mut left = Vec::new();
         let mut lanes = Vec::new();
-        let mut jobs_per_lane: HashMap<i64, usize> = HashMap::new();
-        for of_row in members.chunk_by_mut(|one, next| one.row == next.row) {
-            let row = &rows[of_row[0].row];
-            let first = first_of(row, claimed)?;
-            let unread = as_it_was(row)?;
-            let batch = batch_of(of_row, first.lease.job_id, claimed.token);
+        for member in members {
+            let first = &firsts[member.row];
+            let lease = JobLease { job_id: member.id, ..first.lease };
+            let Some(event) = member.event else {
+                left.push(JobToReschedule { lease, ..as_it_was(&rows[member.row])? });
+                lanes.extend(first.lane.map(|lane| lane.id));
+                continue;
+            };
 
-            for member in of_row {
-                let lease = crate::JobLease { job_id: member.id, ..first.lease };
-                let lane = first.lane;
-                let Some(event) = member.event.take() else {
-                    left.push(JobToReschedule { lease, ..unread.clone() });
-                    lanes.extend(lane.map(|lane| lane.id));
-                    continue;
-                };
-                lane.inspect(|lane| *jobs_per_lane.entry(lane.id).or_default() += 1);
-                let origin = first.origin.clone();
-                let policy = Arc::clone(&first.policy);
-                let payload = event.map(JobPayload::Event);
-                jobs.push(ClaimedJob { lease, origin, policy, payload, batch, key: None, ..first });
-            }
-        }
-
-        for lane in jobs.iter_mut().filter_map(|job| job.lane.as_mut()) {
-            lane.is_crowded = jobs_per_lane[&lane.id] > 1;
+            jobs.push(ClaimedJob {
+                lease,
+                origin: first.origin.clone(),
+                policy: Arc::clone(&first.policy),
+                lane: first.lane.map(|lane| InLane { run: member.run, ..lane }),
+                payload: event.map(JobPayload::Event),
+                batch: batches[member.row],
+                key: None,
+                ..*first
+            });
         }
 
         self.add_replay_ids(&mut jobs).await?;
@@ -208,31 +213,57 @@ fn members(rows: &[Row]) -> Result<Vec<Member>, Error> {
         let ids: Vec<i64> = row.try_get("ids")?;
         let seqs: Vec<Option<i64>> = row.try_get("seqs")?;
         let times: Vec<Option<OffsetDateTime>> = row.try_get("times")?;
+        let hashes: Option<Vec<i32>> = row.try_get("key_hashes")?;
+        let mut hashes = hashes.into_iter().flatten();
+
         for ((id, seq), time) in ids.into_iter().zip(seqs).zip(times) {
             // Only a manual edit leaves a job without an event. This key matches no event, so the
             // job fails.
             let key = seq.zip(time).unwrap_or((0, OffsetDateTime::UNIX_EPOCH));
-            members.push(Member { id, row: at, key, event: None });
+            members.push(Member { id, row: at, key, run: hashes.next(), event: None });
         }
     }
     Ok(members)
 }
 
-/// The batch that a row is once its unread jobs have returned to pending. Returns `None` unless
-/// the jobs that were read are its first ones, and more than one.
-fn batch_of(members: &[Member], id: i64, token: i64) -> Option<BatchRow> {
-    let read = members.iter().take_while(|member| member.event.is_some()).count();
-    let is_prefix = members[read..].iter().all(|member| member.event.is_none());
+/// Drops the events of the jobs that come after an unread job of their run, which they must not
+/// overtake.
+fn forget_behind_unread(members: &mut [Member]) {
+    let mut interrupted = HashSet::new();
+    for member in members {
+        let Some(run) = member.run else { continue };
+        if member.event.is_none() {
+            interrupted.insert(run);
+        } else if interrupted.contains(&run) {
+            member.event = None;
+        }
+    }
+}
 
-    let size = i16::try_from(read).ok().filter(|size| is_prefix && *size > 1)?;
-    Some(BatchRow { id, token, size })
+/// Returns what each row is once its unread jobs have returned to pending, given its first job.
+/// That is unknown if the first job is among them, because the others then get a new row.
+fn batches_of(members: &[Member], firsts: &[ClaimedJob]) -> Vec<Option<BatchRow>> {
+    let empty = |first: &ClaimedJob| {
+        Some(BatchRow { id: first.lease.job_id, token: first.lease.token, size: 0 })
+    };
+    let mut batches: Vec<Option<BatchRow>> = firsts.iter().map(empty).collect();
+
+    for member in members {
+        let batch = &mut batches[member.row];
+        match batch {
+            Some(row) if member.event.is_some() => row.size += 1,
+            Some(row) if member.id == row.id => *batch = None,
+            _ => {}
+        }
+    }
+    batches
 }
 
 /// Reads what the jobs of a row have in common.
 fn first_of(row: &Row, claimed: &ClaimedLease) -> Result<ClaimedJob, Error> {
     let lane = row.try_get::<_, Option<i64>>("lane_id")?.filter(|_| claimed.is_in_lanes);
     Ok(ClaimedJob {
-        lane: lane.map(|id| InLane { id, on_failure: claimed.on_failure, is_crowded: false }),
+        lane: lane.map(|id| InLane { id, on_failure: claimed.on_failure, run: None }),
         is_batched: true,
         runs_alone: row.try_get("has_failed")?,
         ..claimed_with(row, &claimed.policy, Err(event_gone()))?

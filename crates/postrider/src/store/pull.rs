@@ -35,6 +35,7 @@ pub(crate) struct Pullable {
     pub(crate) limited_queue: Option<Arc<str>>,
     /// Whether the subscription has lanes.
     pub(crate) has_lanes: bool,
+    pub(crate) is_batched: bool,
     /// The last job that may still be in a lane of an earlier declaration.
     pub(crate) lanes_change_up_to: Option<i64>,
     pub(crate) has_due: bool,
@@ -136,6 +137,7 @@ impl Store {
             job_timeout: timeout_ms.map(|ms| Duration::from_millis(ms.unsigned_abs())),
             limited_queue: has_limit.then(|| queue.into()),
             has_lanes: row.try_get("has_lanes")?,
+            is_batched: row.try_get("is_batched")?,
             lanes_change_up_to: row.try_get("lanes_change_up_to")?,
             has_due: row.try_get("has_due")?,
             worker_name: row.try_get("worker_name")?,
@@ -229,6 +231,22 @@ impl Store {
                 Ok(((row.try_get("session_id")?, lease), state))
             })
             .collect()
+    }
+
+    /// The jobs that were pulled together with some of `jobs`, and follow one of them in its key.
+    pub(crate) async fn pulled_behind(
+        &self,
+        jobs: &[JobLease],
+    ) -> Result<Vec<(Uuid, JobLease)>, Error> {
+        let (job_ids, tokens): (Vec<i64>, Vec<i64>) =
+            jobs.iter().map(|job| (job.job_id, job.token)).unzip();
+        let rows = self.query(sql::PullBehind { job_ids: &job_ids, tokens: &tokens }).await?;
+
+        let read = |row: &tokio_postgres::Row| {
+            let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
+            Ok((row.try_get("session_id")?, lease))
+        };
+        rows.iter().map(read).collect()
     }
 
     /// The ids of all jobs that were pulled under these tokens.

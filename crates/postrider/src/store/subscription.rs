@@ -307,6 +307,7 @@ impl Store {
             settings: &Json(self.seal(&new.name, &new.settings)?),
             custom_sink: &custom_sink,
             batch_max: &new.batch_max(),
+            is_pipelined: &new.is_pipelined(),
             discard_event: &new.discard_event_type(),
         };
 

@@ -3,6 +3,8 @@
 mod handlers;
 mod operating;
 mod order;
+mod order_model;
+mod pipelined;
 
 use std::time::Duration;
 

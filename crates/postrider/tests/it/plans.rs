@@ -27,7 +27,7 @@ const CASES: &[Case] = &[
     (
         "fanout_general",
         "above => 100000, checkpoint => '{100000}', events_max => 200",
-        &["owed_pkey", "event_*_pkey", "job_place_in_lane"],
+        &["owed_pkey", "event_*_pkey"],
     ),
     ("fanout_behind", "keys_max => 1000, events_max => 200", &["fanout_failure_behind"]),
     (
@@ -53,7 +53,14 @@ const CASES: &[Case] = &[
         &["lane_turn", "lane_pkey", "job_due_in_lane", "job_place_in_lane", "job_pkey"],
     ),
     ("batch_split", "ids => '{1,2}', tokens => '{1,1}', together => true", &[]),
-    ("lease_batches", "token => 7", &["job_pkey"]),
+    (
+        "claim_batches",
+        "session => '{S}', subscriptions => '{8,9}', jobs_max => 50, surplus => 0,
+         scan_bound => 'epoch', may_pipeline => '{8}'",
+        &["lane_turn"],
+    ),
+    ("lease_batches", "token => 7, with_keys => true", &["job_pkey"]),
+    ("pull_behind", "job_ids => '{70}', tokens => '{7}'", &["lease_pkey", "job_pkey"]),
     ("pull_jobs_together", "tokens => '{7}'", &["lease_pkey"]),
     ("lease_events", "seqs => '{1,2}', earliest => now(), latest => now()", &["event_*_pkey"]),
     ("lease_jobs", "token => 7, with_policies => true", &["job_pkey", "event_*_pkey"]),

@@ -29,7 +29,7 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 18] = [
+const BESIDE: [&str; 14] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
@@ -38,12 +38,6 @@ const BESIDE: [&str; 18] = [
     "execute on function \"postrider\".complete_many(job_ids bigint[], token bigint)",
     "execute on function \"postrider\".save_step(job_id bigint, token bigint, name text, \
      output jsonb, duration interval)",
-    // Used inside the functions for batches and lanes, which run with the caller's privileges.
-    "execute on function \"postrider\".shares_lanes(subscription_id integer)",
-    "execute on function \"postrider\".split_batch(b postrider.job, chosen bigint[], size integer)",
-    "execute on function \"postrider\".batch_parts(postrider.job_batch, chosen bigint[], \
-     size integer)",
-    "execute on function \"postrider\".key_hashes(postrider.job_batch)",
     // Used inside the replay functions, which run with the caller's privileges.
     "insert on table \"postrider\".replay_job",
     "execute on function \"postrider\".is_stuck(lane_id bigint, at timestamp with time zone)",
@@ -57,6 +51,28 @@ const BESIDE: [&str; 18] = [
      at timestamp with time zone)",
     "execute on function \"postrider\".replay_send(r postrider.replay, most bigint, \
      at timestamp with time zone)",
+];
+
+/// The functions that those for batches and lanes call with the caller's privileges, and those that
+/// only the claims of 0.2.0 call.
+const CALLED_INSIDE: [&str; 17] = [
+    "admit_first_job",
+    "batch_rows",
+    "choose_in_own_lane",
+    "choose_in_shared_lane",
+    "divide_batch",
+    "first_rows",
+    "lanes_to_claim",
+    "lock_claims",
+    "own_lane",
+    "part_labels",
+    "rows_at_once",
+    "running_keys",
+    "set_apart",
+    "set_first_jobs_apart",
+    "shared_lane_head",
+    "shares_lanes",
+    "split_batch",
 ];
 
 /// Whether the current role may not run one of the prepared statements. They come as one text, and
@@ -154,6 +170,9 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
     }
     client.batch_execute(&explains).await.expect("the privileges suffice");
     let mut needed: BTreeSet<Privilege> = BESIDE.map(str::to_owned).into();
+    for name in CALLED_INSIDE {
+        needed.extend(all.iter().filter(|one| one.contains(&format!(".{name}("))).cloned());
+    }
     for privilege in &asked {
         fixture.sql(&format!("reset role; revoke {privilege} from {role}; {as_role}")).await;
         if is_denied(client, &explains).await {

@@ -5,6 +5,11 @@ pub(crate) const OF_LANES: &[(&str, &str, &str)] = &[
     ("subscription", "batch_is_bounded", "update postrider.subscription set batch_max = 1001"),
     (
         "subscription",
+        "pipelining_is_of_ordered_batches",
+        "update postrider.subscription set is_pipelined = true",
+    ),
+    (
+        "subscription",
         "batches_are_of_events_without_limits",
         "update postrider.subscription set batch_max = 2, lane_by = 'key', lane_running_max = 1",
     ),
@@ -69,7 +74,7 @@ pub(crate) const OF_LANES: &[(&str, &str, &str)] = &[
     (
         "lane",
         "running_is_bounded",
-        "update postrider.lane set running = array(select generate_series(1, 1001))",
+        "update postrider.lane set running = array(select generate_series(1, 10001))",
     ),
     ("lane", "limit_is_sane", "update postrider.lane set running_max = 0"),
     ("lane", "a_rate_is_whole", "update postrider.lane set rate_jobs = 5"),

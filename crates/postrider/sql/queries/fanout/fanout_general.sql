@@ -31,24 +31,29 @@ locked as materialized (
   {lock_owed(above => :above, events_max => :events_max)}
 ),
 
--- The locked events whose order matters, with their keys. The count spares reading any event while
--- no subscription is ordered.
+-- Earlier owed events that are not locked here, if any subscription is ordered. Another relay has
+-- locked them, or has fanned them out since this statement's snapshot, or they committed late and
+-- lie below :above.
+earlier_unlocked as materialized (
+  select o.seq, o.occurred_at
+  from {schema}.owed o
+  where (select count(*) from ordered_types) > 0
+    and o.seq > (select seq from watermark) and o.seq < (select max(seq) from locked)
+    and (o.seq in (select seq from locked)) is false
+),
+
+-- The locked events whose order matters, with their keys. Usually none of them could have to wait,
+-- and then no event is read here.
 ordered as materialized (
   select l.seq, e.tenant, e.key, e.type
   from locked l
   cross join lateral (
     select v.type, v.tenant::text as tenant, v.key::text as key
     from {schema}.event_at(l.seq, l.occurred_at) v) e
-  where (select count(*) from ordered_types) > 0 and e.type in (select type from ordered_types)
-),
-
--- Earlier owed events that are not locked here. Another relay has locked them, or has fanned them
--- out since this statement's snapshot, or they committed late and lie below :above.
-earlier_unlocked as materialized (
-  select o.seq, o.occurred_at
-  from {schema}.owed o
-  where o.seq > (select seq from watermark) and o.seq < (select max(seq) from ordered)
-    and not exists (select from locked l where l.seq = o.seq)
+  where (select count(*) from ordered_types) > 0
+    and (exists (select from earlier_unlocked)
+      or (select min(f.seq) from {schema}.fanout_failure f) < (select max(seq) from locked))
+    and e.type in (select type from ordered_types)
 ),
 
 first_unlocked_of_key as materialized (

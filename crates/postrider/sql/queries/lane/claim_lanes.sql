@@ -1,5 +1,6 @@
 -- Claims due jobs in lanes for a session, all from one subscription, and puts them under one new
--- lease. `claim_jobs` does this for subscriptions without lanes.
+-- lease. `claim_jobs` does this for subscriptions without lanes, and `claim_batches` for batched
+-- ones with lanes.
 --
 -- Terms:
 -- - A lane is the jobs of a subscription that share its limits, such as those of one tenant. Its
@@ -10,12 +11,9 @@
 --   job is due, unless its hold, its rate or its last service make it later. The turn of a full or
 --   empty lane is null. The earliest turn goes first, so that lanes alternate.
 -- - A prefetch leases several consecutive jobs of an ordered lane, which the worker runs in order.
---   Nothing is prefetched if the lane has a rate or the subscription is batched.
+--   Nothing is prefetched if the lane has a rate.
 -- - A rate allows `rate_jobs` starts per `rate_per_ms`. It is a token bucket, stored as the time at
 --   which the bucket is full again. Each start moves that time on by one job's share.
--- - A batch is one row of `job` that stands for several jobs of a batched subscription. Batches may
---   take a claim over `jobs_max`. If such a subscription has lanes, they are ordered, have no rate,
---   and are shared by many keys. "One at a time" then holds for each key, not for the lane.
 --
 -- Two claims cannot exceed a lane's limit together, because each locks the lane's row before it
 -- counts the running jobs there, and adds its own under that lock.
@@ -31,48 +29,16 @@
 -- Indexes: lane_turn, and job_due_in_lane or job_place_in_lane with a few probes per lane. The
 -- backlog behind a lane's first jobs is never read.
 --
--- Always one row. `lease_token` is null if no job was claimed. `lease_jobs` or `lease_batches`
--- reads the jobs after the commit.
-with
--- One row: the claim's time, and whether this is the one claim in eight that prefers old work, so
--- that low priorities and backfills do not starve.
-moment as materialized (
-  select {now} as at, random() < 0.125 as for_the_aged
-),
-
--- At most one row: the subscription whose first lane has waited longest, with its limits. A
--- subscription is left out while its jobs move to newly defined lanes (`lanes_change_up_to`). It is
--- ordered if it has a policy for failures in a lane.
-pick as materialized (
-  select s.id, s.lane_running_max, s.lane_on_failure is not null as in_order, s.lane_rate_jobs,
-    s.lane_rate_per_ms, earliest.turn_at, min(earliest.turn_at) over () as first_turn_at,
-    s.batch_max is not null as is_batched, earliest.id as first_lane
-  from {schema}.subscription s
-  cross join lateral (
-    select l.id, l.turn_at
-    from {schema}.lane l
-    where l.subscription_id = s.id
-      and l.turn_at >= :scan_bound
-      and l.turn_at <= (select at from moment)
-    order by l.turn_at
-    limit 1) earliest
-  where s.id = any(:subscriptions)
-    and s.lane_by is not null
-    and s.lanes_change_up_to is null
-    and s.paused_at is null
-    and s.deleted_at is null
-    and (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is null
-    and exists (select from {schema}.session o where o.id = :session and o.ended_at is null)
-  -- A backfill sends a new subscription the past events, as jobs that are due before it existed.
-  -- Such a lane yields to other subscriptions in seven claims of eight; false sorts first.
-  order by earliest.turn_at < s.created_at and not (select for_the_aged from moment),
-    earliest.turn_at
-  limit 1
-),
+-- Always one row. `lease_token` is null if no job was claimed. `lease_jobs` reads the jobs after
+-- the commit.
+with {pick_lanes(
+  session => :session,
+  subscriptions => :subscriptions,
+  scan_bound => :scan_bound,
+  which => s.batch_max is null)},
 
 -- Locks the lanes of that subscription whose turn has come, earliest first. A claim never waits, so
--- it skips locked lanes. `address` finds the locked version. For a batched subscription,
--- `lanes_to_claim` estimates how many lanes yield `jobs_max` jobs.
+-- it skips locked lanes. `address` finds the locked version.
 turn as materialized (
   select l.id, l.version, l.ctid as address
   from {schema}.lane l
@@ -81,16 +47,11 @@ turn as materialized (
     -- Starts the scan at the first lane, because no turn precedes its turn in this snapshot.
     and l.turn_at >= (select turn_at from pick)
   order by l.turn_at
-  limit (
-    select case
-      when p.is_batched then {schema}.lanes_to_claim(p.first_lane, :jobs_max)
-      else :jobs_max
-    end
-    from pick p)
+  limit :jobs_max
   for no key update skip locked
 ),
 
--- Each of those lanes with its limits, and `capacity`: how many rows of `job` it may start.
+-- Each of those lanes with its limits, and `capacity`: how many jobs it may start.
 -- `has_no_settings` means that it has no hold and no limits of its own.
 -- The lock returned the lane's newest version, but its jobs are read from this statement's
 -- snapshot. A lane whose `version` differs between the two is left for the next claim.
@@ -99,14 +60,9 @@ served as materialized (
     n.rate_jobs, n.rate_per, n.full_at,
     case
       -- An ordered lane without a rate starts nothing while a job of it is leased. Otherwise it
-      -- prefetches or, if batched, starts its first rows as far as they have no key in common.
+      -- prefetches.
       when p.in_order and n.rate_jobs is null
-        then case
-          when l.running <> '{}' then 0
-          when p.is_batched
-            then {schema}.rows_at_once(l.id, :jobs_max / (select count(*) from turn))
-          else :prefetch_depth
-        end
+        then case when l.running <> '{}' then 0 else :prefetch_depth end
       -- Any other lane starts the least of its free slots, its fair share of the claim (at least
       -- one job), and the tokens in its bucket. Without a rate the last is null, and drops out.
       else greatest(
@@ -219,16 +175,9 @@ claimed as materialized (
 ),
 
 -- Creates the lease, if any job starts. Leases expire by the real clock, not by `moment`.
--- `claimed_jobs` lists every job of the batches. As a side effect, it turns off the trigger that
--- splits an updated batch. That happens before `start_jobs`, which needs the token.
 leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at, lane_ids)
-  select :session,
-    case
-      when (select is_batched from pick) then {schema}.claimed_jobs(array_agg(c.id))
-      else array_agg(c.id)
-    end,
-    now(), array_agg(distinct c.lane_id)
+  select :session, array_agg(c.id), now(), array_agg(distinct c.lane_id)
   from claimed c
   having count(*) > 0
   returning token
@@ -247,12 +196,7 @@ start_jobs as (
 
 -- For each lane with candidates: the jobs that started, and when the next of the others is due.
 seen as materialized (
-  select c.lane_id,
-    case
-      when (select is_batched from pick)
-        then {schema}.claimed_jobs(array_agg(k.id) filter (where k.id is not null))
-      else array_agg(k.id) filter (where k.id is not null)
-    end as started,
+  select c.lane_id, array_agg(k.id) filter (where k.id is not null) as started,
     -- In an ordered lane, an unclaimed head sets the next due time. Sorting to find the head
     -- would take a third of the claim's time.
     coalesce(
@@ -293,8 +237,7 @@ moved as (
   set running = l.running || r.started,
     version = l.version + 1,
     -- `lane.in_order` only turns on a CHECK on the length of `running`, which bounds a prefetch.
-    -- It stays false for a batched lane, which is ordered too but leases more jobs.
-    in_order = (select in_order and not is_batched from pick),
+    in_order = (select in_order from pick),
     is_full = r.running_before + r.count >= r.running_max,
     -- An empty lane gets a last turn when its bucket is full, at which it can be deleted.
     next_due_at = coalesce(
@@ -318,28 +261,18 @@ moved as (
   where l.ctid = r.address and not r.is_over
 )
 
--- `looked_at` counts the lanes that had their turn, and `more` those with further due jobs.
+-- `has_more` says that lanes had their turn, and `more` counts those with further due jobs.
 -- `turn_at` is the earliest due turn of any of the subscriptions. If no lane had its turn,
 -- `next_turn_us` is the time until the next one. These are hints for when to claim again. The rest
 -- is the lease and the subscription's policy.
-select (select count(*) from turn) as looked_at, (select first_turn_at from pick) as turn_at,
+select exists (select from turn) as has_more, (select first_turn_at from pick) as turn_at,
   (select count(*) from candidate where is_due and rank = capacity + 1) as more,
   case
     when not exists (select from turn)
-      then (
-        select (extract(epoch from min(n.turn_at) - (select at from moment)) * 1000000)::bigint
-        from unnest(:subscriptions) w(id)
-        cross join lateral (
-          select l.turn_at
-          from {schema}.lane l
-          where l.subscription_id = w.id
-            and l.turn_at > (select at from moment)
-            and l.turn_at < 'infinity'
-          order by l.turn_at
-          limit 1) n)
+      then ({next_turn_us(subscriptions => :subscriptions, after => (select at from moment))})
   end as next_turn_us,
   h.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.lane_on_failure,
-  s.batch_max is not null as is_batched
+  false as is_batched, false as has_runs
 from moment
 left join leased h on true
 left join {schema}.subscription s on s.id = (select id from pick)

@@ -1,5 +1,6 @@
 -- Holds ordered lanes whose first jobs (their heads) failed permanently. Runs between the settle
--- and `lanes_free`, in their transaction. A head that was settled elsewhere has no effect.
+-- and `lanes_free`, in their transaction. A head that was settled elsewhere has no effect. One that
+-- ran in a shared lane holds only its key.
 --
 -- Parameters:
 --   :lanes   bigint[]  lanes that the caller has locked
@@ -8,7 +9,7 @@
 --                      or 'blocked' (the lane waits while the job is retried)
 --   :errors  text[]    the error of each
 --
--- Indexes: lane_pkey, the primary keys of job, job_history and event. Returns nothing.
+-- Indexes: lane_pkey, the primary keys of job, job_history and event. Its rows mean nothing.
 with
 -- The heads that are in the state that their cause implies.
 failed as materialized (
@@ -16,13 +17,13 @@ failed as materialized (
   from unnest(:lanes::bigint[], :heads::bigint[], :causes::text[], :errors::text[])
     f(lane_id, job_id, held, error)
   cross join lateral (
-    select j.tenant, j.key, j.event_seq, j.event_occurred_at
+    select j.subscription_id, j.tenant, j.key, j.event_seq, j.event_occurred_at
     from {schema}.job j
     where j.id = f.job_id
       and f.held = 'blocked'
       and j.state = 'pending'
     union all
-    select h.tenant, h.key, h.event_seq, h.event_occurred_at
+    select h.subscription_id, h.tenant, h.key, h.event_seq, h.event_occurred_at
     from {schema}.job_history h
     where h.id = f.job_id
       and f.held = 'parked'
@@ -32,21 +33,28 @@ failed as materialized (
 
 -- Adds the lane's key. A delivery has its event's key, and an enqueued job its own or none.
 named as materialized (
-  select f.lane_id, f.job_id, f.held, f.error, f.tenant,
+  select f.lane_id, f.job_id, f.held::{schema}.lane_held, f.error, f.subscription_id, f.tenant,
+    f.lane_id = {schema}.shared_lane(f.subscription_id) as is_shared,
     coalesce(
       f.key, (select e.key::text from {schema}.event_at(f.event_seq, f.event_occurred_at) e),
       '') as key
   from failed f
+),
+
+held as (
+  update {schema}.lane l
+  set held = n.held,
+    held_reason = n.error,
+    held_job_id = n.job_id,
+    tenant = n.tenant,
+    key = n.key,
+    held_at = case when l.held_job_id = n.job_id then l.held_at else now() end,
+    held_until = case n.held when 'parked' then timestamptz 'infinity' end,
+    version = l.version + 1
+  from named n
+  where l.id = any(:lanes) and l.id = n.lane_id and not n.is_shared
 )
 
-update {schema}.lane l
-set held = n.held::{schema}.lane_held,
-  held_reason = n.error,
-  held_job_id = n.job_id,
-  tenant = n.tenant,
-  key = n.key,
-  held_at = case when l.held_job_id = n.job_id then l.held_at else now() end,
-  held_until = case n.held when 'parked' then timestamptz 'infinity' end,
-  version = l.version + 1
+select count({schema}.hold_key(n.subscription_id, n.tenant, n.key, n.held, n.error, n.job_id))
 from named n
-where l.id = any(:lanes) and l.id = n.lane_id
+where n.is_shared

@@ -3,6 +3,9 @@
 -- elsewhere. Holds are rechecked too: a blocked lane waits only while its failed job is unfinished,
 -- and a parked lane until an operator retries that job.
 --
+-- A shared lane is never full, and gets a turn at once if jobs wait in it: their keys may be free
+-- now.
+--
 -- Parameters:
 --   :lanes  bigint[]  lanes that the caller has locked with `lanes_lock`
 --
@@ -20,6 +23,7 @@ left_running as materialized (
       when r.has_batch then {schema}.jobs_of_rows(r.rows_running)
       else r.rows_running
     end as still,
+    l.id = {schema}.shared_lane(l.subscription_id) as is_shared,
     case
       when s.lane_on_failure is not null then 1
       else coalesce(l.running_max, s.lane_running_max, 1000)
@@ -37,15 +41,11 @@ left_running as materialized (
   from {schema}.lane l
   left join {schema}.subscription s on s.id = l.subscription_id
   cross join lateral (
-    select coalesce(array_agg(u.id) filter (where j.state = 'running'), '{}') as rows_running,
+    select coalesce(array_agg(j.id) filter (where j.state = 'running'), '{}') as rows_running,
       bool_or(j.state = 'running' and j.batch_size is not null) as has_batch,
       min(j.due_at) filter (where j.state = 'pending') as due_again_at
-    from unnest(l.running) u(id)
-    left join lateral (
-      select j.state, j.due_at, j.batch_size
-      from {schema}.job j
-      where j.id = u.id
-      limit 1) j on true) r
+    from {schema}.job j
+    where j.id = any(l.running)) r
   -- The subquery hides the array's length, or each short array would be planned anew.
   where l.id = any((select :lanes)::bigint[])
 ),
@@ -54,8 +54,12 @@ left_running as materialized (
 -- means that it has no limits of its own and no hold that must be kept.
 result as materialized (
   select f.id, f.address, f.still,
-    cardinality(f.still) >= f.running_max as is_full,
+    cardinality(f.still) >= f.running_max and not f.is_shared as is_full,
     coalesce(
+      case
+        when f.is_shared and num_nonnulls(f.next_due_at, f.due_again_at) > 0
+          then least(f.next_due_at, (select at from moment))
+      end,
       least(f.next_due_at, f.due_again_at, case when f.goes_on then (select at from moment) end),
       case
         when f.still = '{}' and f.bucket_full_at > (select at from moment) then f.bucket_full_at

@@ -2,7 +2,8 @@
 -- reads their events.
 --
 -- Parameters:
---   :token  bigint  the lease
+--   :token      bigint   the lease
+--   :with_keys  boolean  whether to read the hashes of the jobs' keys
 --
 -- Indexes: lease_pkey, job_pkey. A missing job was rescued.
 select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, j.lease_token,
@@ -11,8 +12,9 @@ select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, 
   {schema}.job_idempotency_key(j.idempotency_key, j.origin, j.id, j.created_at) as idempotency_key,
   coalesce((j.batch).ids, array[j.id]) as ids,
   coalesce((j.batch).seqs, array[j.event_seq]) as seqs,
-  coalesce((j.batch).times, array[j.event_occurred_at]) as times
+  coalesce((j.batch).times, array[j.event_occurred_at]) as times,
+  case when :with_keys then {key_hashes(row => j)} end as key_hashes
 from {schema}.job j
 where j.id = any((select l.job_ids from {schema}.lease l where l.token = :token)::bigint[])
   and j.lease_token = :token
-order by j.place, j.id
+order by j.id

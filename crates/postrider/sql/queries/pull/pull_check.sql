@@ -12,6 +12,7 @@ select s.id,
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue,
   s.lane_by is not null as has_lanes,
+  s.batch_max is not null as is_batched,
   s.lanes_change_up_to,
   q.running_max is not null as has_limit,
   (select w.name

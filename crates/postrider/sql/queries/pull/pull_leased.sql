@@ -15,9 +15,6 @@ select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_befo
   j.cancel_requested_at is not null as is_cancelled,
   m.is_batched,
   s.batch_max is not null as takes_batches,
-  s.batch_max is not null
-    and (select cardinality(n.running) > 1 from {schema}.lane n where n.id = j.lane_id)
-      is true as is_crowded,
   s.source = 'enqueue'
     and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
 from {schema}.job j

@@ -80,7 +80,7 @@ pub(crate) async fn claim(
 
     let until_turn = |us: i64| Duration::from_micros(us.max(0).unsigned_abs()).max(TURN_WAIT_MIN);
     let waits = [
-        (!is_drained || lanes.lanes > 0).then_some(Duration::ZERO),
+        (!is_drained || lanes.has_more).then_some(Duration::ZERO),
         (lanes.left_alone > 0).then_some(CALL_AGAIN),
         lanes.next_turn_us.map(until_turn),
     ];

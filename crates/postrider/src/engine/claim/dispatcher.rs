@@ -24,6 +24,12 @@ pub(crate) trait Dispatcher: Send + Sync {
         false
     }
 
+    /// Whether a claim may bring several jobs of a key, if the subscription is pipelined. The
+    /// dispatcher must then know of each that it has completed, before it starts the next.
+    fn may_pipeline(&self) -> bool {
+        true
+    }
+
     /// Takes jobs. Each must be settled exactly once.
     fn dispatch(&self, jobs: Vec<JobWithSlot>);
 }

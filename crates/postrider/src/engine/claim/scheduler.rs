@@ -8,7 +8,7 @@
 //! A wake-up does not say whose jobs are due. If trying would take several claims, or one in lanes,
 //! a single check first tells which of them would come back empty.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -61,6 +61,8 @@ struct ClaimShape {
     slots_id: usize,
     room: Room,
     in_lanes: bool,
+    /// Whether the lanes are those of batched subscriptions.
+    is_batched: bool,
 }
 
 /// Subscriptions that share a claim, which takes jobs from one of them.
@@ -263,7 +265,12 @@ impl Scheduler {
         // Only another subscription could use the same events again.
         request.recent = (dispatchers.len() > 1).then_some(&self.recent);
 
-        if shape.in_lanes {
+        if shape.is_batched {
+            let keeps_order = |id: &i32| dispatchers[id].may_pipeline();
+            request.is_batched = true;
+            request.may_pipeline =
+                shared.subscriptions.iter().copied().filter(keeps_order).collect();
+        } else if shape.in_lanes {
             let (jobs_per_lane, lanes) = shared.capacity.prefetch().limits(slots);
             request.depth = jobs_per_lane;
             request.most = lanes;
@@ -341,7 +348,7 @@ impl ClaimShape {
 /// other subscriptions may have room.
 fn shared_claims(
     dispatchers: &Dispatchers,
-    with_lanes: &HashSet<i32>,
+    with_lanes: &HashMap<i32, bool>,
 ) -> (BTreeMap<ClaimShape, SharedClaim>, Duration) {
     let mut claims = BTreeMap::new();
     let mut again_in = Duration::MAX;
@@ -358,7 +365,9 @@ fn shared_claims(
             }
         };
 
-        let shape = ClaimShape { slots_id, room, in_lanes: with_lanes.contains(id) };
+        let in_lanes = with_lanes.contains_key(id);
+        let is_batched = with_lanes.get(id) == Some(&true);
+        let shape = ClaimShape { slots_id, room, in_lanes, is_batched };
         let new = || SharedClaim { capacity: Arc::clone(capacity), subscriptions: Vec::new() };
         claims.entry(shape).or_insert_with(new).subscriptions.push(*id);
     }

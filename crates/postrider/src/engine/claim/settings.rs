@@ -5,7 +5,7 @@
 //! session takes no slots while it reports its usage, so after a failed reload, limited queues
 //! start no jobs until a retry succeeds.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -25,8 +25,8 @@ const REFRESH_SOON: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(super) struct LiveSettings {
     pub(super) queues: Queues,
-    /// The subscriptions that have lanes.
-    pub(super) with_lanes: HashSet<i32>,
+    /// The subscriptions that have lanes, each with whether it is batched.
+    pub(super) with_lanes: HashMap<i32, bool>,
     /// When to reload; `None` for at once.
     pub(super) refresh_at: Option<Instant>,
     /// Whether it has neither shares to renew nor jobs to move, so only a change needs a reload.
@@ -80,13 +80,13 @@ impl LiveSettings {
         let with_lanes = leases.store.with_lanes(&served).await?;
 
         let mut is_stable = true;
-        for (subscription, change) in &with_lanes {
-            if let Some(up_to) = change {
-                is_stable &= leases.store.change_lanes(*subscription, *up_to).await?;
+        for subscription in &with_lanes {
+            if let Some(up_to) = subscription.change_up_to {
+                is_stable &= leases.store.change_lanes(subscription.id, up_to).await?;
             }
         }
 
-        self.with_lanes = with_lanes.into_iter().map(|(id, _)| id).collect();
+        self.with_lanes = with_lanes.into_iter().map(|one| (one.id, one.is_batched)).collect();
         Ok(is_stable)
     }
 

@@ -17,12 +17,16 @@ use crate::{Error, JobLease, Recorder, Transaction};
 #[derive(Debug, Clone)]
 pub struct Batch {
     pub(super) deliveries: Vec<Delivery>,
+    /// For each delivery, a number that it shares with the others of its key, if there can be any.
+    pub(super) runs: Vec<Option<i32>>,
     pub(super) recorder: Arc<Recorder>,
     pub(super) context: Arc<CallContext>,
 }
 
 impl Batch {
-    /// Returns the deliveries; there is at least one. With order by key, no two have the same key.
+    /// Returns the deliveries; there is at least one. With order by key, no two have the same key,
+    /// unless the subscription is [pipelined](crate::Subscription::pipelined): a key's deliveries
+    /// are then in order.
     #[must_use]
     pub fn deliveries(&self) -> &[Delivery] {
         &self.deliveries
@@ -44,9 +48,27 @@ impl Batch {
         self.end_one(index, Outcome::Snooze(delay));
     }
 
+    /// Returns whether the delivery at `index` must be left alone, because an earlier one of its key
+    /// was failed or snoozed. It is not completed, and comes again after that one. This happens only
+    /// in a [pipelined](crate::Subscription::pipelined) subscription.
+    #[must_use]
+    pub fn is_held_back(&self, index: usize) -> bool {
+        let mut is_held_back = false;
+        self.context.save(|saved| is_held_back = saved.is_unstarted(index));
+        is_held_back
+    }
+
     fn end_one(&self, index: usize, outcome: Outcome) {
-        let index = self.deliveries[index].index;
-        self.context.save(|saved| saved.set_own_end(index, AttemptEnd::Outcome(outcome)));
+        let run = self.runs[index];
+        let behind =
+            (index + 1..self.runs.len()).filter(|at| run.is_some() && self.runs[*at] == run);
+
+        self.context.save(|saved| {
+            if !saved.is_unstarted(index) {
+                saved.set_own_end(index, AttemptEnd::Outcome(outcome));
+            }
+            behind.for_each(|at| saved.set_own_end(at, AttemptEnd::Unstarted));
+        });
     }
 
     /// Resolves when the call should end early; see [`Delivery::stop_requested`].
@@ -54,8 +76,8 @@ impl Batch {
         self.context.stop_requested().await;
     }
 
-    /// Completes the deliveries that were not failed or snoozed inside the handler's `transaction`,
-    /// as [`Delivery::complete`] does for one. Call this last, then commit and return.
+    /// Completes the deliveries that were not failed, snoozed or held back inside the handler's
+    /// `transaction`, as [`Delivery::complete`] does for one. Call this last, then commit and return.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted.

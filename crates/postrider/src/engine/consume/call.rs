@@ -80,6 +80,10 @@ impl CallResult {
         self.own_ends.get(index).is_some_and(Option::is_some)
     }
 
+    pub(super) fn is_unstarted(&self, index: usize) -> bool {
+        matches!(self.own_ends.get(index), Some(Some(AttemptEnd::Unstarted)))
+    }
+
     /// Notes that the handler is about to complete the job at `index` in a transaction.
     pub(super) fn set_completing(&mut self, index: usize) {
         *entry(&mut self.completing, index) = true;

@@ -12,6 +12,7 @@ use postrider_core::{Outcome, Subscription};
 use tokio::sync::oneshot;
 
 use super::consumer::Consumer;
+use super::runs::Followers;
 use super::supervisor::{CallMode, SupervisedJob, Supervisor, SupervisorContext};
 use super::together;
 use crate::engine::claim::{Capacity, Dispatcher, JobWithSlot, Room};
@@ -28,6 +29,8 @@ pub(crate) struct ConcurrentDispatcher {
     capacity: Arc<Capacity>,
     /// The most jobs in one call: 1, except for a batch handler.
     call_max: usize,
+    /// Whether this program declares pipelining. The stored declaration may be a newer program's.
+    is_pipelined: bool,
 }
 
 impl ConcurrentDispatcher {
@@ -41,7 +44,8 @@ impl ConcurrentDispatcher {
         let call_max = batch_max.and_then(|jobs| usize::try_from(jobs).ok()).unwrap_or(1);
 
         let supervisor = Supervisor::new(&declared.name, consumer, session, CallMode::Concurrent);
-        Self { supervisor: Arc::new(supervisor), capacity, call_max }
+        let is_pipelined = declared.is_pipelined();
+        Self { supervisor: Arc::new(supervisor), capacity, call_max, is_pipelined }
     }
 
     /// Divides the jobs of a claim into calls, and starts one task for all of them.
@@ -49,12 +53,17 @@ impl ConcurrentDispatcher {
         let mut calls = VecDeque::with_capacity(jobs.len());
         let mut slots = Vec::new();
         let mut batch = Vec::new();
+        let mut followers = Followers::default();
 
         for JobWithSlot { job, slot, unsettled, .. } in jobs {
             slots.extend(slot);
             let is_alone = job.runs_alone || self.call_max == 1;
             let job = self.supervisor.accept(job, &unsettled, None);
-            if is_alone { calls.push_back(vec![job]) } else { batch.push(job) }
+            if is_alone {
+                calls.extend(followers.admit(job).map(|job| vec![job]));
+            } else {
+                batch.push(job);
+            }
         }
         if !batch.is_empty() {
             calls.push_front(batch);
@@ -62,7 +71,7 @@ impl ConcurrentDispatcher {
 
         let supervisor = Arc::clone(&self.supervisor);
         let capacity = Arc::clone(&self.capacity);
-        tokio::spawn(together::run(supervisor, capacity, calls, slots));
+        tokio::spawn(together::run(supervisor, capacity, calls, followers, slots));
     }
 }
 
@@ -83,6 +92,11 @@ impl Dispatcher for ConcurrentDispatcher {
 
     fn needs_row_per_job(&self) -> bool {
         self.supervisor.needs_row_per_job()
+    }
+
+    /// The engine does not learn whether a handler's own transaction has committed.
+    fn may_pipeline(&self) -> bool {
+        self.is_pipelined && !self.needs_row_per_job()
     }
 
     fn dispatch(&self, jobs: Vec<JobWithSlot>) {

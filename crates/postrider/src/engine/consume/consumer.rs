@@ -37,6 +37,11 @@ pub(crate) trait Consumer: Send + Sync {
         false
     }
 
+    /// Whether a sink keeps the order of a run within one call, also through a refusal.
+    fn takes_runs(&self) -> bool {
+        false
+    }
+
     /// Whether the consumer declares that it completes its jobs in the transaction of their work.
     fn completes_in_transaction(&self) -> bool {
         false
@@ -77,6 +82,8 @@ pub(crate) struct JobInput {
     pub(crate) own_key: Option<Uuid>,
     /// When a fan-out created the job, unless its first attempt was postponed.
     pub(crate) made_at: Option<OffsetDateTime>,
+    /// Equal for the jobs of one key, if a call may have several.
+    pub(crate) run: Option<i32>,
     /// Lets a consumer complete the job in its own transaction.
     pub(crate) lease: JobLease,
 }

@@ -120,6 +120,7 @@ impl FunctionConsumer {
         context: &Arc<CallContext>,
         checkpoints: &Arc<Checkpoints>,
     ) -> Option<HandlerInput> {
+        let runs = jobs.iter().filter(|_| self.takes_batches).map(|job| job.run).collect();
         let mut inputs = jobs.into_iter().enumerate().map(|(index, job)| {
             let steps = Steps {
                 checkpoints: Arc::clone(checkpoints),
@@ -138,6 +139,7 @@ impl FunctionConsumer {
         });
         Some(HandlerInput::Batch(Batch {
             deliveries: deliveries.collect::<Option<_>>()?,
+            runs,
             recorder: Arc::clone(&self.recorder),
             context: Arc::clone(context),
         }))

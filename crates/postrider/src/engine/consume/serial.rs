@@ -2,8 +2,12 @@
 //!
 //! The subscription has slots of its own, so a slow receiver starves no other: enough for the jobs
 //! under way, and for the next claim. While the receiver accepts nothing, claims pause.
+//!
+//! Of a pipelined subscription, a call has the next job of each key, or whole runs if the sink keeps
+//! their order. New claims join the next call, so a long run delays no other key. Runs that wait
+//! count as one job each when the next claim is due, and have further slots.
 
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -12,6 +16,7 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::time::Instant;
 
 use super::consumer::Consumer;
+use super::line::Line;
 use super::supervisor::{CallMode, SupervisedJob, Supervisor, SupervisorContext};
 use crate::engine::claim::{Capacity, Dispatcher, JobWithSlot, QueueSlots, Room};
 use crate::engine::lease::Status;
@@ -24,6 +29,9 @@ const COOLDOWN_MAX: Duration = Duration::from_secs(2);
 /// job at a time, because every attempt adds a row to the log.
 const OUTAGES_BEFORE_PROBING: u32 = 60;
 
+/// The subscription's slots, in claims: two for the jobs that may start, and two for their followers.
+const CLAIMS_MAX: usize = 4;
+
 /// How many jobs a serial consumer takes.
 #[derive(Clone)]
 pub(super) struct SerialLimits {
@@ -33,11 +41,17 @@ pub(super) struct SerialLimits {
     pub(super) permits: Option<Arc<Semaphore>>,
 }
 
+impl SerialLimits {
+    fn followers_max(&self) -> usize {
+        self.per_claim * (CLAIMS_MAX - 2)
+    }
+}
+
 /// Gathers a subscription's jobs into calls. Jobs that it has taken still run after it is dropped.
 #[derive(Clone)]
 pub(super) struct SerialDispatcher {
     runner: Arc<SerialRunner>,
-    waiting: mpsc::UnboundedSender<SupervisedJob>,
+    claims: mpsc::UnboundedSender<Vec<SupervisedJob>>,
     capacity: Arc<Capacity>,
 }
 
@@ -46,6 +60,8 @@ struct SerialRunner {
     supervisor: Supervisor,
     limits: SerialLimits,
     cooldown: Cooldown,
+    /// The number of unsettled jobs that were not the first of their run.
+    followers: AtomicUsize,
 }
 
 impl SerialDispatcher {
@@ -58,18 +74,20 @@ impl SerialDispatcher {
         session: SupervisorContext,
     ) -> Self {
         let supervisor = Supervisor::new(name, consumer, session, CallMode::Serial);
-        let (waiting, jobs) = mpsc::unbounded_channel();
-        let capacity = Capacity::new(limits.per_claim * 2, queue);
+        let (claims, jobs) = mpsc::unbounded_channel();
+        let capacity = Capacity::new(limits.per_claim * CLAIMS_MAX, queue);
 
-        let runner = Arc::new(SerialRunner { supervisor, limits, cooldown: Cooldown::default() });
+        let cooldown = Cooldown::default();
+        let followers = AtomicUsize::new(0);
+        let runner = Arc::new(SerialRunner { supervisor, limits, cooldown, followers });
         tokio::spawn(Arc::clone(&runner).run(jobs));
-        Self { runner, waiting, capacity }
+        Self { runner, claims, capacity }
     }
 
     /// Makes future jobs take their slots from `queue`.
     pub(super) fn move_to(&mut self, queue: Arc<QueueSlots>) {
         if !self.capacity.is_in(&queue) {
-            self.capacity = Capacity::new(self.runner.limits.per_claim * 2, queue);
+            self.capacity = Capacity::new(self.runner.limits.per_claim * CLAIMS_MAX, queue);
         }
     }
 }
@@ -80,11 +98,12 @@ impl Dispatcher for SerialDispatcher {
     }
 
     fn room(&self) -> Room {
-        let SerialRunner { limits, cooldown, .. } = &*self.runner;
+        let SerialRunner { limits, cooldown, followers, .. } = &*self.runner;
         let is_probing = cooldown.outages.load(Ordering::Relaxed) >= OUTAGES_BEFORE_PROBING;
         let jobs = if is_probing { 1 } else { limits.per_claim };
         // A probe waits for the previous one. Otherwise, one claim may be ahead of the sink.
-        let in_use_max = if is_probing { 0 } else { limits.per_claim };
+        let followers = followers.load(Ordering::Relaxed).min(limits.followers_max());
+        let in_use_max = if is_probing { 0 } else { limits.per_claim + followers };
 
         match cooldown.left() {
             Duration::ZERO if self.capacity.in_use() <= in_use_max => Room::OwnSlots(jobs),
@@ -99,19 +118,37 @@ impl Dispatcher for SerialDispatcher {
 
     fn dispatch(&self, jobs: Vec<JobWithSlot>) {
         // Nothing is prefetched, because this dispatcher reports no call as fast.
-        for JobWithSlot { job, slot, unsettled, .. } in jobs {
-            // The task lives as long as this sender.
-            let _ = self.waiting.send(self.runner.supervisor.accept(job, &unsettled, slot));
-        }
+        let accept = |JobWithSlot { job, slot, unsettled, .. }| {
+            self.runner.supervisor.accept(job, &unsettled, slot)
+        };
+        // The task lives as long as this sender.
+        let _ = self.claims.send(jobs.into_iter().map(accept).collect());
     }
 }
 
 impl SerialRunner {
-    async fn run(self: Arc<Self>, mut waiting: mpsc::UnboundedReceiver<SupervisedJob>) {
-        let mut jobs = Vec::new();
-        while waiting.recv_many(&mut jobs, self.limits.per_call).await > 0 {
+    async fn run(self: Arc<Self>, mut claims: mpsc::UnboundedReceiver<Vec<SupervisedJob>>) {
+        let mut line = Line::default();
+
+        loop {
+            if line.is_empty() {
+                let Some(jobs) = claims.recv().await else { return };
+                line.add(jobs);
+            }
+            while let Ok(jobs) = claims.try_recv() {
+                line.add(jobs);
+            }
+
+            if self.followers.swap(line.followed(), Ordering::Relaxed) < line.followed() {
+                self.supervisor.session.signals.wakes.slots.notify_one();
+            }
+
+            let mut jobs = line.next_call(self.limits.per_call, self.supervisor.takes_runs());
             self.call(&mut jobs).await;
-            self.supervisor.send_to_settler(jobs.drain(..));
+
+            let is_crowded = line.followed() > self.limits.followers_max();
+            self.supervisor.send_to_settler(line.end_call(jobs, is_crowded));
+            self.followers.store(line.followed(), Ordering::Relaxed);
         }
     }
 
@@ -133,14 +170,21 @@ impl SerialRunner {
     /// Records whether the receiver accepted anything, and logs the start and end of an outage.
     fn note_ends(&self, jobs: &[SupervisedJob]) {
         let ends = jobs.iter().map(|job| &job.result.end);
-        let ends = ends.filter(|end| !matches!(end, AttemptEnd::Stopped(_)));
+        let ends =
+            ends.filter(|end| !matches!(end, AttemptEnd::Stopped(_) | AttemptEnd::Unstarted));
         let Some(first) = ends.clone().next() else { return };
 
         let is_unreached = |end: &AttemptEnd| matches!(end, AttemptEnd::Unreached(_));
         let has_failed = |end: &AttemptEnd| {
             is_unreached(end) || matches!(end, AttemptEnd::Outcome(Outcome::Retry(_)))
         };
-        self.cooldown.note(!ends.clone().all(has_failed));
+        // A key of a batched subscription holds up only itself. So the refusal of a single key says
+        // nothing about the receiver, nor does that of keys which have failed before.
+        let is_keys_fault = jobs[0].result.terms.is_batched
+            && jobs[0].result.terms.lane.is_some()
+            && !ends.clone().any(is_unreached)
+            && ends.clone().count().min(jobs.iter().filter(|job| job.attempt == 1).count()) < 2;
+        self.cooldown.note(is_keys_fault || !ends.clone().all(has_failed));
 
         let is_outage = ends.clone().all(is_unreached);
         if !self.cooldown.note_outage(is_outage) {

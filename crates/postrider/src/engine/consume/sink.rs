@@ -25,6 +25,7 @@ impl Consumer for SinkConsumer {
         context: Arc<CallContext>,
     ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
+            let has_runs = jobs.iter().any(|job| job.run.is_some());
             let mut events = Vec::with_capacity(jobs.len());
             let mut ends = Vec::with_capacity(jobs.len());
             for job in jobs {
@@ -39,11 +40,17 @@ impl Consumer for SinkConsumer {
 
             let answers = Answers::new(events.len());
             let mut delivery = OpenDelivery { answers, ends, context, settings: &self.settings };
-            if !events.is_empty() {
-                self.sink.deliver(&events, &delivery.answers).await;
+            match (events.is_empty(), has_runs && self.takes_runs()) {
+                (true, _) => {}
+                (false, true) => self.sink.deliver_runs(&events, &delivery.answers).await,
+                (false, false) => self.sink.deliver(&events, &delivery.answers).await,
             }
             delivery.take_result()
         })
+    }
+
+    fn takes_runs(&self) -> bool {
+        self.sink.takes_runs()
     }
 
     fn explain(&self, exit: &CallExit) -> String {

@@ -29,6 +29,7 @@
 //! lanes and of such queues are stopped. The others keep running, so that a database outage does
 //! not waste their work.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
@@ -83,7 +84,7 @@ pub(super) struct SupervisedJob {
     /// What the settler gets.
     pub(super) result: AttemptResult,
     /// The number of the attempt, 1 for the first.
-    attempt: i32,
+    pub(super) attempt: i32,
     span: Span,
     /// The session's count of renewals when the job was accepted. Each renewal reports cancelled
     /// jobs, but the reports up to this count are ignored: they may concern an earlier attempt.
@@ -158,6 +159,11 @@ impl Supervisor {
         completes_in_transaction && !self.consumer.takes_batches()
     }
 
+    /// Whether a call of the sink may have several jobs of a key.
+    pub(super) fn takes_runs(&self) -> bool {
+        self.consumer.takes_runs()
+    }
+
     /// Whether further jobs may start. They may not if the consumer wants no more, or while an
     /// isolated job has reserved the process.
     pub(super) fn takes_jobs(&self) -> bool {
@@ -217,6 +223,7 @@ impl Supervisor {
             replay_id: job.replay_id,
             key: job.key,
             own_key: job.own_key,
+            run: job.lane.and_then(|lane| lane.run),
             lease: job.lease,
             made_at: (job.origin == "fanout").then_some(job.due_at),
         })
@@ -280,7 +287,7 @@ impl Supervisor {
     }
 
     /// Returns the jobs that take part in a call, and their inputs. Those that must not start end
-    /// as stopped.
+    /// as stopped, and the rest of their runs stays unstarted.
     fn start<'a>(
         &self,
         jobs: &'a mut [SupervisedJob],
@@ -288,11 +295,22 @@ impl Supervisor {
     ) -> (Vec<&'a mut SupervisedJob>, Vec<JobInput>) {
         let mut started = Vec::new();
         let mut inputs = Vec::with_capacity(jobs.len());
+        let mut interrupted = HashSet::new();
 
         for job in jobs {
-            let Some(input) = job.input.take() else { continue };
+            let run = job.result.run();
+            if run.is_some_and(|run| interrupted.contains(&run)) {
+                job.result.end = AttemptEnd::Unstarted;
+                continue;
+            }
+
+            let Some(input) = job.input.take() else {
+                interrupted.extend(run);
+                continue;
+            };
             if self.session.status.read(|status| job.must_not_start(status)) {
                 job.result.end = AttemptEnd::Stopped(None);
+                interrupted.extend(run);
                 continue;
             }
 
@@ -443,6 +461,7 @@ impl Supervisor {
     ) -> Vec<FailedAttempt> {
         let job_count = jobs.len();
         let mut failures = Vec::new();
+        let mut interrupted = HashSet::new();
 
         if self.consumer.takes_batches() {
             let batch_error = self.end_batch(call, job_count);
@@ -465,6 +484,17 @@ impl Supervisor {
             if has_returned && call.result.has_failed_to_complete(index) {
                 let error = "the handler returned, but its `complete` had not succeeded";
                 job.result.end = AttemptEnd::Outcome(Outcome::Retry(error.to_owned()));
+            }
+
+            // Whatever the consumer says, no job ends before an earlier one of its run. One that
+            // was stopped keeps its error, with which it next runs alone.
+            if let Some(run) = job.result.run() {
+                let is_stopped = matches!(job.result.end, AttemptEnd::Stopped(_));
+                if interrupted.contains(&run) && !is_stopped {
+                    job.result.end = AttemptEnd::Unstarted;
+                } else if !job.result.end.is_done() {
+                    interrupted.insert(run);
+                }
             }
 
             // A handler that called `complete` has settled the job if its transaction committed.

@@ -12,6 +12,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, interval_at};
 
+use super::runs::Followers;
 use super::supervisor::{SupervisedJob, Supervisor};
 use crate::engine::claim::{Capacity, ReservedSlots};
 use crate::engine::lease::Phase;
@@ -24,10 +25,12 @@ const GATHER: Duration = Duration::from_millis(100);
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Makes one call with each list of jobs in `waiting`, in `slots` and in any others that are free.
+/// Each of the `followers` gets a call after its predecessor.
 pub(super) async fn run(
     supervisor: Arc<Supervisor>,
     capacity: Arc<Capacity>,
     mut waiting: VecDeque<Vec<SupervisedJob>>,
+    mut followers: Followers,
     mut slots: Vec<ReservedSlots>,
 ) {
     let supervisor = &*supervisor;
@@ -50,7 +53,7 @@ pub(super) async fn run(
             });
         }
 
-        let ended_call = tokio::select! {
+        let ended_call: Option<Vec<SupervisedJob>> = tokio::select! {
             biased;
             _ = settle_timer.tick() => None,
             jobs = running.next() => match jobs {
@@ -58,6 +61,11 @@ pub(super) async fn run(
                 jobs => jobs,
             },
         };
+
+        if let Some([job]) = ended_call.as_deref() {
+            let goes_on = job.result.end.is_done() && !job.result.may_be_settled;
+            waiting.extend(followers.follow(job, goes_on, &mut ended).map(|next| vec![next]));
+        }
 
         let may_start = supervisor.session.status.read(|status| {
             status.phase == Phase::Working && !status.is_expired && began.elapsed() < WAIT_MAX
@@ -80,5 +88,6 @@ pub(super) async fn run(
         ended.append(&mut jobs);
     }
 
-    supervisor.send_to_settler(ended.into_iter().chain(waiting.into_iter().flatten()));
+    let unstarted = waiting.into_iter().flatten().chain(followers.into_rest());
+    supervisor.send_to_settler(ended.into_iter().chain(unstarted));
 }

@@ -2,7 +2,7 @@
 //!
 //! Each job stays in exactly one list until it is written.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::value::RawValue;
 
@@ -25,6 +25,8 @@ pub(crate) struct Decisions {
     pub(super) lanes: Vec<i64>,
     /// Whether any of these jobs may be in a batch.
     pub(super) in_batches: bool,
+    /// Whether any of these jobs is part of a run.
+    pub(super) has_runs: bool,
     /// Whether the lanes' slots still need freeing, because the jobs were written singly.
     pub(super) must_free_lanes: bool,
     /// The tokens of the leases that have no job left once these outcomes are written.
@@ -49,6 +51,7 @@ impl Decisions {
     /// Adds a job that has no lane, passes its slot there on, or whose lane is listed already.
     pub(super) fn add_without_freeing_lane(&mut self, result: &AttemptResult, outage: Outage) {
         self.in_batches |= result.terms.is_batched;
+        self.has_runs |= result.run().is_some();
 
         // A completion needs no jitter, whose random number would cost a system call.
         let has_no_delay =
@@ -133,11 +136,13 @@ impl Decisions {
         jobs
     }
 
-    /// Takes the outcomes, each on its own. Lanes are freed together afterwards, except that a
-    /// lane to be blocked or parked is updated with its job.
-    pub(super) fn singles(&mut self) -> Vec<Self> {
+    /// Takes the outcomes, each on its own, in the order of writing. Lanes are freed together
+    /// afterwards, except that a lane to be blocked or parked is updated with its job.
+    pub(super) fn singles(&mut self) -> VecDeque<Self> {
         self.must_free_lanes = !self.lanes.is_empty();
 
+        // The jobs of a run complete in their order.
+        self.completed.sort_by_key(|(lease, _)| lease.job_id);
         let completed = self.completed.drain(..);
         let completed = completed.map(|job| Self { completed: vec![job], ..Self::default() });
         let pending = self.pending.drain(..).map(|job| {

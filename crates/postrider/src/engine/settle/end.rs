@@ -54,6 +54,11 @@ impl AttemptEnd {
         }
     }
 
+    /// Whether the consumer has done the job's work.
+    pub(crate) fn is_done(&self) -> bool {
+        self.outcome() == AttemptOutcome::Completed
+    }
+
     /// Returns the error of an attempt that failed.
     pub(crate) fn failure(&self) -> Option<&str> {
         match self {
@@ -90,6 +95,10 @@ pub(crate) struct ClaimTerms {
     /// Whether the job may be in a batch.
     pub(crate) is_batched: bool,
 }
+
+/// Names the jobs of one key under one lease: its token, and the key's hash.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct RunId(i64, i32);
 
 /// An attempt, with all that is needed to settle its job.
 #[derive(Debug)]
@@ -137,6 +146,11 @@ impl AttemptResult {
             is_batched: job.is_batched,
         };
         Self { batch: job.batch, ..Self::new(job.lease, terms, end) }
+    }
+
+    /// Returns the job's run, if its lease may have other jobs of its key.
+    pub(crate) fn run(&self) -> Option<RunId> {
+        Some(RunId(self.lease.token, self.terms.lane?.run?))
     }
 }
 

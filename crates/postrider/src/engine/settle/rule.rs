@@ -117,11 +117,6 @@ fn failed(terms: &ClaimTerms, error: &str, delay: Option<Duration>, chance: f64)
     let error = storable(error);
     let on_failure = terms.lane.and_then(|lane| lane.on_failure);
 
-    // Only one job can park a lane. Jobs of a batch that ran side by side in the lane therefore
-    // run again one at a time, and the first to fail then parks it.
-    if on_failure == Some(OnFailure::Park) && terms.lane.is_some_and(|lane| lane.is_crowded) {
-        return pending(Duration::ZERO, AttemptOutcome::Released, Some(&error));
-    }
     if on_failure != Some(OnFailure::Block) {
         return NextState::Discarded { error, parks_lane: on_failure == Some(OnFailure::Park) };
     }
@@ -159,7 +154,7 @@ mod tests {
             subscription_id: 1,
             budget: AttemptBudget { step: attempt, left: 3 - attempt },
             policy: Arc::new(ClaimPolicy { max_attempts: 3, backoff, timeout: DAY }),
-            lane: order.map(|order| InLane { id: 1, on_failure: Some(order), is_crowded: false }),
+            lane: order.map(|order| InLane { id: 1, on_failure: Some(order), run: None }),
             is_batched: false,
         };
         match next(&AttemptResult::new(JobLease { job_id: 1, token: 1 }, terms, end), outage, 0.0) {

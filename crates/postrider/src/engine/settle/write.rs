@@ -55,7 +55,7 @@ async fn write_together(
 }
 
 /// Completes, each as one row, the batches whose jobs have all completed. The jobs of other
-/// batches, and of those that were split meanwhile, move to `decisions.completed`.
+/// batches move to `decisions.completed`, and so do all if one was split meanwhile.
 async fn write_whole_batches(
     store: &Store,
     session: Uuid,
@@ -65,7 +65,10 @@ async fn write_whole_batches(
     let is_whole = |row: &BatchRow| usize::try_from(row.size) == Ok(by_batch[row].len());
     let whole: Vec<BatchRow> = by_batch.keys().copied().filter(is_whole).collect();
 
-    let settled = if whole.is_empty() {
+    // A run may span rows. If its later jobs completed in an earlier transaction, a crash would
+    // repeat the others without them.
+    let has_others = whole.len() < by_batch.len() || !decisions.completed.is_empty();
+    let settled = if whole.is_empty() || decisions.has_runs && has_others {
         Ok(HashMap::new())
     } else {
         store.settle_batches(session, &whole, &decisions.lanes).await
@@ -73,17 +76,10 @@ async fn write_whole_batches(
 
     // This loop also runs after an error, so that no job is missing from the next try.
     for (row, jobs) in by_batch {
-        // The statement returns only ids. If a row is here under two tokens, its id does not say
-        // which of them was settled, so the jobs of both are written again.
-        let is_unambiguous = whole.iter().filter(|other| other.id == row.id).eq([&row]);
         let settled_row = settled.as_ref().ok().and_then(|rows| rows.get(&row.id));
-
-        match settled_row.filter(|_| is_unambiguous) {
-            Some(is_lease_released) => {
-                if *is_lease_released {
-                    decisions.emptied_leases.retain(|token| *token != row.token);
-                }
-            }
+        match settled_row.filter(|_| whole.binary_search(&row).is_ok()) {
+            Some(true) => decisions.emptied_leases.retain(|token| *token != row.token),
+            Some(false) => {}
             None => decisions.completed.extend(jobs.into_iter().map(|job| (job, None))),
         }
     }
@@ -163,7 +159,7 @@ async fn write_singly(
 ) -> Result<(), Error> {
     let mut unwritten = decisions.singles();
 
-    while let Some(mut single) = unwritten.pop() {
+    while let Some(mut single) = unwritten.pop_front() {
         let job = single.jobs().next();
         let written = write_one(store, session, &mut single).await;
         decisions.committed.append(&mut single.committed);
@@ -175,7 +171,7 @@ async fn write_singly(
                 decisions.refused.extend(job.map(|job| (job, error)));
             }
             Err(error) => {
-                unwritten.push(single);
+                unwritten.push_front(single);
                 unwritten.into_iter().for_each(|single| decisions.take_back(single));
                 return Err(error);
             }

@@ -71,12 +71,13 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
 
     let discard_event: Option<&str> = row.try_get("discard_event")?;
     let declared = discard_event.into_iter().fold(declared, Subscription::discard_event);
+    let batch_max: Option<i32> = row.try_get("batch_max")?;
+    let declared = batch_max.into_iter().fold(declared, Subscription::batch);
+    let is_pipelined: bool = row.try_get("is_pipelined")?;
+
     Ok(StoredSubscription {
         id: row.try_get("id")?,
-        declared: match row.try_get("batch_max")? {
-            Some(events) => declared.batch(events),
-            None => declared,
-        },
+        declared: if is_pipelined { declared.pipelined() } else { declared },
         globs: globs("globs")?,
         registered: globs("registered_globs")?,
         created_at: row.try_get("created_at")?,

@@ -1,14 +1,16 @@
-//! Order by key in the shared lanes of a batched subscription.
+//! Order by key in a batched subscription.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
-use postrider::admin::{KeyRef, PullRequest, Release};
+use postrider::admin::{KeyRef, PullRequest, Pulled, Release};
 use postrider::{Batch, Delivery, ErrorKind, OnFailure, Outcome, Settings, SinkKind, Subscription};
 
 use super::{batched, declared, fan_out};
 use crate::fixture::Fixture;
+use crate::gate::Gate;
 use crate::support::{Seen, eager};
 
 fn ordered(max_attempts: i32) -> Subscription {
@@ -16,27 +18,19 @@ fn ordered(max_attempts: i32) -> Subscription {
 }
 
 /// Records events with the subjects `KEY:NUMBER`, in this order.
-async fn record(fixture: &Fixture, subjects: impl IntoIterator<Item = String>) {
+pub(super) async fn record(fixture: &Fixture, subjects: impl IntoIterator<Item = String>) {
     let sql =
         "select postrider.record('a.b', s, key => split_part(s, ':', 1)) from unnest($1::text[]) s";
     fixture.client.execute(sql, &[&Vec::from_iter(subjects)]).await.unwrap();
 }
 
 /// Subjects of up to 60 keys, some of them frequent.
-fn mixed(numbers: std::ops::Range<u32>) -> impl Iterator<Item = String> {
+pub(super) fn mixed(numbers: std::ops::Range<u32>) -> impl Iterator<Item = String> {
     numbers.map(|n| format!("k{}:{n}", n * n % 211 % 60))
 }
 
-/// Three keys that share a lane.
-async fn neighbours(fixture: &Fixture) -> [String; 3] {
-    let sql = "select n::text from generate_series(1, 999) n
-        where postrider.lane_of(1, 'key', '', n::text) = postrider.lane_of(1, 'key', '', '1')
-        limit 3";
-    fixture.texts(sql).await.try_into().unwrap()
-}
-
 /// Asserts that `count` events ran, and none after a later one of its key.
-fn assert_in_order(seen: &Seen, count: usize) {
+pub(super) fn assert_in_order(seen: &Seen, count: usize) {
     let mut by_key: BTreeMap<String, Vec<u32>> = BTreeMap::new();
     for run in seen.runs() {
         let (key, number) = run.subject.split_once(':').unwrap();
@@ -65,15 +59,13 @@ async fn each_key_keeps_its_order_across_batches_and_retries() {
     record(&fixture, mixed(0..500)).await;
     fan_out(&fixture).await;
     assert!(fixture.count("select count(*) from postrider.job").await < 300);
-    assert!(fixture.count("select count(distinct lane_id) from postrider.job").await <= 16);
     assert_in_order(&drain(&fixture, ordered(2)).await, 500);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lane_runs_its_first_jobs_at_once_until_a_key_repeats() {
+async fn a_call_gets_the_first_job_of_each_key() {
     let fixture = declared(&[ordered(1)]).await;
-    let [a, b, c] = neighbours(&fixture).await;
-    for (key, number) in [(&a, 1), (&b, 2), (&c, 3), (&b, 4), (&a, 5)] {
+    for (key, number) in [("a", 1), ("b", 2), ("b", 3), ("c", 4), ("a", 5)] {
         record(&fixture, [format!("{key}:{number}")]).await;
         fan_out(&fixture).await;
     }
@@ -87,30 +79,28 @@ async fn a_lane_runs_its_first_jobs_at_once_until_a_key_repeats() {
     let engine = engine.start().await.unwrap();
     fixture.wait_finished().await;
     engine.shutdown().await;
-    assert_eq!(*calls.lock().unwrap(), [vec![1, 2, 3], vec![4, 5]]);
+    assert_eq!(*calls.lock().unwrap(), [vec![1, 2, 4], vec![3, 5]]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_event_that_commits_late_takes_no_other_ahead() {
     let fixture = declared(&[ordered(1)]).await;
-    let [a, b, c] = neighbours(&fixture).await;
     let late = fixture.db.client().await;
-    let open = format!("begin; select postrider.record('a.b', '{a}:1', key => '{a}')");
-    late.batch_execute(&open).await.unwrap();
-    record(&fixture, [format!("{b}:1"), format!("{c}:1")]).await;
+    late.batch_execute("begin; select postrider.record('a.b', 'a:1', key => 'a')").await.unwrap();
+    record(&fixture, ["b:1".into(), "c:1".into()]).await;
     fan_out(&fixture).await;
     late.batch_execute("commit").await.unwrap();
-    record(&fixture, [format!("{b}:2")]).await;
+    record(&fixture, ["b:2".into()]).await;
     fan_out(&fixture).await;
     assert_in_order(&drain(&fixture, ordered(1)).await, 4);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn events_that_fail_side_by_side_each_park_their_lane_and_are_retried_first() {
+async fn events_that_fail_side_by_side_each_park_their_key_and_are_retried_first() {
     static IS_MENDED: [AtomicBool; 2] = [const { AtomicBool::new(false) }; 2];
     let fixture = declared(&[ordered(1)]).await;
     let seen = Seen::default();
-    let keys = neighbours(&fixture).await;
+    let keys = ["a", "b", "c"];
     record(&fixture, (0..6).map(|n| format!("{}:{n}", keys[n % 3])).collect::<Vec<_>>()).await;
     let handler = seen.then(async |delivery: Delivery| {
         match IS_MENDED.get(usize::try_from(delivery.event.seq - 1).unwrap()) {
@@ -124,8 +114,13 @@ async fn events_that_fail_side_by_side_each_park_their_lane_and_are_retried_firs
         let parked =
             format!("select count(*) from postrider.lane where held = 'parked' and key = '{key}'");
         fixture.wait_count(&parked, 1).await;
-        let waiting = admin.held_keys(None).await.unwrap()[0].waiting.at_least;
-        assert_eq!(waiting, [4, 3][at], "the lane's other keys wait too");
+        // Only the second job of each key that is still parked is left.
+        fixture
+            .wait_count(
+                "select count(*) from each_job where state in ('pending', 'running')",
+                [2, 1][at],
+            )
+            .await;
         let unbatched = eager("s", &["a.b"], 1).in_order(OnFailure::Park);
         let refused = admin.declare_subscriptions(&[unbatched]).await.unwrap_err();
         assert_eq!(refused.kind(), ErrorKind::Invalid, "{refused}");
@@ -169,22 +164,119 @@ async fn a_key_that_is_parked_while_batching_is_switched_stays_parked() {
     assert!(admin.pull("s", &request).await.unwrap().is_empty());
     let key = KeyRef { subscription: "s", tenant: "", key: "k" };
     admin.release_key(key, Release::Retry).await.unwrap();
-    let request = PullRequest { wait: std::time::Duration::from_secs(50), ..request };
+    let request = PullRequest { wait: Duration::from_secs(50), ..request };
     assert_eq!(admin.pull("s", &request).await.unwrap()[0].event.subject, "k:1");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lane_stays_full_until_the_last_job_of_its_batch_is_settled() {
+async fn a_key_goes_on_while_the_others_of_its_batch_are_still_leased() {
     let fixture = declared(&[ordered(1).sink(SinkKind::Pull, Settings::default())]).await;
-    record(&fixture, neighbours(&fixture).await).await;
+    record(&fixture, ["a:1", "b:1", "a:2", "b:2"].map(String::from)).await;
     fan_out(&fixture).await;
+
     let admin = fixture.admin().await;
     let pulled = admin.pull("s", &PullRequest::default()).await.unwrap();
-    let lane = "select concat(running, held) from postrider.lane";
-    for (event, running) in pulled.iter().zip(["{2,3}", "{3}"]) {
-        admin.acknowledge(&[event.receipt]).await.unwrap();
-        assert_eq!(fixture.texts(lane).await, [running]);
+    assert_eq!(subjects(&pulled), ["a:1", "b:1"]);
+    assert!(admin.pull("s", &PullRequest::default()).await.unwrap().is_empty());
+
+    admin.acknowledge(&[pulled[1].receipt]).await.unwrap();
+    assert_eq!(subjects(&admin.pull("s", &waiting_pull()).await.unwrap()), ["b:2"]);
+}
+
+/// The subjects of pulled events.
+pub(super) fn subjects(pulled: &[Pulled]) -> Vec<&str> {
+    pulled.iter().map(|pulled| pulled.event.subject.as_str()).collect()
+}
+
+pub(super) fn waiting_pull() -> PullRequest {
+    PullRequest { wait: Duration::from_secs(50), events_max: 100, ..PullRequest::default() }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_that_cannot_go_on_holds_up_only_itself() {
+    for is_pipelined in [false, true] {
+        let subscription = batched(100, 1).in_order(OnFailure::Park);
+        let subscription = if is_pipelined { subscription.pipelined() } else { subscription };
+        let fixture = declared(std::slice::from_ref(&subscription)).await;
+        let key = KeyRef { subscription: "s", tenant: "", key: "paused" };
+        fixture.admin().await.pause_key(key, "for a test").await.unwrap();
+
+        // Each has more jobs in front of the others than a claim looks at.
+        let stuck = ["parked", "snoozed", "slow", "paused"];
+        record(&fixture, (0..1200).map(|n| format!("{}:{n}", stuck[n % 4]))).await;
+        record(&fixture, mixed(0..100)).await;
+        fan_out(&fixture).await;
+
+        let seen = Seen::default();
+        let gate = Gate::closed();
+        let slow = gate.clone();
+        let handler = seen.then(move |delivery: Delivery| {
+            let slow = slow.clone();
+            async move {
+                match delivery.event.key.as_str() {
+                    "parked" => return Outcome::Discard("no".into()),
+                    "snoozed" => return Outcome::Snooze(Duration::from_secs(3600)),
+                    "slow" => slow.pass().await,
+                    _ => {}
+                }
+                Outcome::Done(None)
+            }
+        });
+        let engine = fixture.engine().subscribe(subscription, handler).start().await.unwrap();
+
+        fixture.wait_count("select count(*) from each_job where state = 'completed'", 100).await;
+        let mut ran = seen.subjects("s");
+        ran.retain(|subject| !subject.starts_with('k'));
+        assert_eq!(ran, ["parked:0", "slow:2", "snoozed:1"]);
+        assert_in_order(&seen, 103);
+
+        let held = fixture.admin().await.held_keys(None).await.unwrap();
+        let held = BTreeSet::from_iter(held.iter().map(|key| (&*key.key, key.waiting.at_least)));
+        assert_eq!(held, BTreeSet::from([("parked", 299), ("paused", 300)]));
+        gate.open();
+        engine.shutdown().await;
     }
-    admin.refuse(&[pulled[2].receipt], &Default::default()).await.unwrap();
-    assert_eq!(fixture.texts(lane).await, ["{}parked"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_flood_of_one_key_lets_the_others_pass() {
+    let pulled = ordered(1).sink(SinkKind::Pull, Settings::default());
+    for subscription in [pulled.clone(), pulled.pipelined()] {
+        let fixture = declared(&[subscription]).await;
+        record(&fixture, (0..1000).map(|n| format!("flood:{n}"))).await;
+        record(&fixture, ["other:1".into()]).await;
+        fan_out(&fixture).await;
+
+        // Nothing is acknowledged, so the flood's first jobs stay leased.
+        let admin = fixture.admin().await;
+        let mut got = Vec::new();
+        while !subjects(&got).contains(&"other:1") {
+            got.extend(admin.pull("s", &waiting_pull()).await.unwrap());
+        }
+        assert!(got.len() <= 101, "{:?}", subjects(&got));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_claim_reads_as_much_of_a_large_backlog_as_of_a_small_one() {
+    let fixture = declared(&[ordered(1).batch(2).sink(SinkKind::Pull, Settings::default())]).await;
+    // A plan that is made for the empty table must hold for the backlog.
+    fixture.sql("analyze postrider.job").await;
+
+    let mut rows_read = Vec::new();
+    for numbers in [0..400, 400..4000] {
+        record(&fixture, numbers.map(|n| format!("k{n}:1"))).await;
+        fan_out(&fixture).await;
+
+        let entries =
+            "select pg_stat_get_xact_tuples_returned('postrider.job_place_in_lane'::regclass)";
+        fixture.sql("begin; set local enable_seqscan = off; set local jit = off").await;
+        let before = fixture.count(entries).await;
+        let claim = "select cardinality(job_ids)::bigint
+            from postrider.choose_in_shared_lane(1, '{}', 10, 0, false, now())";
+        assert_eq!(fixture.count(claim).await, 10);
+        rows_read.push(fixture.count(entries).await - before);
+        fixture.sql("rollback").await;
+    }
+    assert!(rows_read[0] > 0 && rows_read[1] <= rows_read[0] + 10, "{rows_read:?}");
 }

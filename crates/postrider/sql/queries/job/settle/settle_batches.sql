@@ -2,32 +2,38 @@
 -- that had no other job. A batch of the same size has the same jobs, because it can only shrink.
 --
 -- Parameters:
---   :ids      bigint[]    the rows of the batches
+--   :ids      bigint[]    the rows of the batches, which may also be single jobs
 --   :tokens   bigint[]    the lease of each
 --   :sizes    smallint[]  the number of jobs that each is expected to have
 --   :session  uuid        the session that ran them
 --
--- Indexes: job_pkey, lease_pkey. One row for each batch, with whether its lease was deleted. A
--- missing batch was split, or its token is stale.
+-- Indexes: job_pkey, lease_pkey. One row for each batch, with whether its lease was deleted. No row
+-- at all if any batch was split or has a stale token: it may have earlier jobs of a key than
+-- another, and a crash must not leave those to be repeated alone.
 with
--- Deletes the batches that are unchanged and still leased.
+-- Locks the batches that are unchanged and still leased, in id order as a split does, to avoid
+-- deadlocks.
+whole as materialized (
+  select j.id
+  from (
+    select unnest((select :ids)) as id, unnest((select :tokens)) as token,
+      unnest((select :sizes)) as size
+    order by 1) w
+  cross join lateral (
+    select j.id
+    from {schema}.job j
+    where j.id = w.id and j.lease_token = w.token and coalesce(j.batch_size, 1) = w.size
+    for update) j
+  -- Checks that the lease is this session's, because after a restore or a failover that lost
+  -- records, another session may get the same id and token.
+  where (select l.session_id from {schema}.lease l where l.token = w.token) = :session
+),
+
 gone as (
   delete from {schema}.job j
-  -- Locks the rows in id order, as a split does, to avoid deadlocks.
-  where j.id = any(array(
-      select o.id
-      from (select unnest((select :ids)) as id order by 1) w
-      cross join lateral (
-        select o.id
-        from {schema}.job o
-        where o.id = w.id and o.lease_token = any(:tokens)
-        for update) o))
+  where j.id = any(array(select id from whole))
+    and (select count(*) from whole) = cardinality(:ids)
     and (select {schema}.keep_batches_whole(true)) is not null
-    and ((j.id, j.lease_token, j.batch_size) in (
-      select unnest((select :ids)), unnest((select :tokens)), unnest((select :sizes)))) is true
-    -- Checks that the lease is this session's, because after a restore or a failover that lost
-    -- records, another session may get the same id and token.
-    and (select l.session_id from {schema}.lease l where l.token = j.lease_token) = :session
   returning j.*, {schema}.count_batch(j.batch_size)
 ),
 
@@ -41,7 +47,7 @@ released as (
   delete from {schema}.lease l
   where l.token = any((select :tokens)::bigint[])
     and cardinality(l.job_ids)
-      = (select sum(g.batch_size) from gone g where g.lease_token = l.token)
+      = (select sum(coalesce(g.batch_size, 1)) from gone g where g.lease_token = l.token)
   returning l.token
 )
 

@@ -167,6 +167,37 @@ impl Admin {
         Ok(Some(neighbours_report(jobs)))
     }
 
+    /// Makes the jobs return unstarted that follow an unfinished one of `leased` in their run. Adds
+    /// those that the client has not named, so that it cannot acknowledge them later.
+    async fn hold_back(
+        &self,
+        leased: &mut Vec<(PulledLease, RetryState)>,
+        ends: &mut Vec<AttemptEnd>,
+    ) -> Result<(), Error> {
+        let unfinished = leased
+            .iter()
+            .zip(&*ends)
+            .filter(|((_, job), end)| job.takes_batches && job.lane.is_some() && !end.is_done());
+        let unfinished = Vec::from_iter(unfinished.map(|(((_, lease), _), _)| *lease));
+        if unfinished.is_empty() {
+            return Ok(());
+        }
+
+        let mut behind: HashSet<PulledLease> =
+            self.store.pulled_behind(&unfinished).await?.into_iter().collect();
+        for ((lease, _), end) in leased.iter().zip(&mut *ends) {
+            if behind.remove(lease) {
+                *end = AttemptEnd::Unstarted;
+            }
+        }
+
+        if !behind.is_empty() {
+            leased.extend(self.store.leased_to_clients(&Vec::from_iter(behind)).await?);
+            ends.resize(leased.len(), AttemptEnd::Unstarted);
+        }
+        Ok(())
+    }
+
     /// Settles the jobs that are still leased under `receipts`. `end` gets the index of each job's
     /// receipt.
     async fn answer(
@@ -176,8 +207,9 @@ impl Admin {
     ) -> Result<Vec<ReceiptStatus>, Error> {
         let leases = leases_of(receipts)?;
         let indexes: HashMap<&PulledLease, usize> = leases.iter().zip(0..).collect();
-        let leased = self.store.leased_to_clients(&leases).await?;
-        let ends = Vec::from_iter(leased.iter().map(|(lease, job)| end(indexes[lease], job)));
+        let mut leased = self.store.leased_to_clients(&leases).await?;
+        let mut ends = Vec::from_iter(leased.iter().map(|(lease, job)| end(indexes[lease], job)));
+        self.hold_back(&mut leased, &mut ends).await?;
 
         // The receipts of one request get the same error, which may quote any of their jobs.
         let has_error = |end: &AttemptEnd| {

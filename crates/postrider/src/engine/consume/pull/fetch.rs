@@ -4,6 +4,7 @@
 //! that may stand in for them, and never a reserved one. Events and jobs have separate calls, so a
 //! client cannot receive work that it does not understand.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use postrider_core::Outcome;
@@ -271,8 +272,12 @@ impl Admin {
         let mut again_in = Duration::MAX;
         if most > 0 {
             let scope = Scope { subscriptions: &[found.id], in_lanes: found.has_lanes };
+            // A worker over HTTP runs its jobs side by side, so it gets one of each key.
+            let keeps_order = found.sink == SinkKind::Pull.as_str() && worker.is_none();
             let request = ClaimRequest {
                 first,
+                is_batched: found.is_batched,
+                may_pipeline: Vec::from_iter(keeps_order.then_some(found.id)),
                 bytes_max: BYTES_MAX,
                 is_repeated: false,
                 ..ClaimRequest::new(session, scope, most)
@@ -310,6 +315,7 @@ impl Admin {
     ) -> Result<LeasedJobs, Error> {
         let mut leased = LeasedJobs::default();
         let mut broken = Decisions::default();
+        let mut interrupted = HashSet::new();
 
         for job in claimed {
             let lease = job.lease;
@@ -317,7 +323,14 @@ impl Admin {
             let is_replay = job.is_replay();
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
             let unstarted = AttemptResult::of(&job, AttemptEnd::Unstarted);
+            let run = unstarted.run();
+            if run.is_some_and(|run| interrupted.contains(&run)) {
+                broken.add(&unstarted, Outage::default());
+                continue;
+            }
+
             let discard = |error: String| {
+                interrupted.extend(run);
                 let end = AttemptEnd::Outcome(Outcome::Discard(error));
                 broken.add(&AttemptResult { end, ..unstarted }, Outage::default());
             };

@@ -1,0 +1,94 @@
+-- Order by key in a batched subscription: where its jobs wait. `key_claims.sql` starts them.
+--
+-- A lane for each key would cost rows for each event again. So fan-outs put all jobs into one
+-- *shared lane*, in batches that may have a key many times. Several claims may run there at once,
+-- each with other keys.
+--
+-- A claim reads only the head of the shared lane. A key that would clog that head is *set apart*:
+-- its jobs move to its *own lane* as they reach the head. That happens to a key which has failed,
+-- must wait, is slow or floods the lane. It lasts while its own lane has a job or a hold.
+--
+-- The order of a key's jobs is that of their events, whichever lanes and rows they are in. A row's
+-- place is never above the seq of its first job, so every job beyond a row has a higher seq than
+-- that row's place. No job starts while:
+--
+-- - another lease has a job of its key,
+-- - its key is set apart, if the job is in the shared lane,
+-- - a pending row of the shared lane is placed before it, if the job is in its own lane.
+
+-- Returns the hashes of the keys of events, for a row that does not store them.
+create or replace function {schema}.key_hashes_of_events(
+  subscription integer, seqs bigint[], times timestamptz[])
+  returns integer[] language plpgsql stable set plan_cache_mode = force_generic_plan as $$
+begin
+  return array(
+    select {schema}.key_hash(subscription, coalesce(e.tenant, ''), e.key)
+    from unnest(seqs, times) with ordinality m(seq, at, nth)
+    left join {schema}.event_at(m.seq, m.at) e on true
+    order by m.nth);
+end
+$$;
+
+-- Moves locked, pending rows to the own lanes of their keys. Each row has jobs of one key only.
+create or replace function {schema}.set_apart(row_ids bigint[], own_lanes bigint[]) returns void
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
+begin
+  perform {schema}.keep_batches_whole(true);
+  with moved as (
+    update {schema}.job j
+      set lane_id = own_lanes[array_position(row_ids, j.id)], place = j.event_seq
+    where j.id = any(row_ids)
+    returning j.subscription_id, j.lane_id, j.due_at)
+  {call_lanes(jobs => moved, due_at => greatest(now(), min(j.due_at) over (partition by j.lane_id)))};
+end
+$$;
+
+-- Holds a key's own lane, for a job that has failed for good in the shared lane, which the caller
+-- has locked. Without an end, a parked key is held until it is released.
+create or replace function {schema}.hold_key(
+  subscription integer, of_tenant text, of_key text, cause {schema}.lane_held, reason text,
+  job_id bigint, since timestamptz default now(), until timestamptz default null)
+  returns bigint language plpgsql as $$
+declare
+  own bigint := {schema}.own_lane(subscription, {schema}.key_hash(subscription, of_tenant, of_key));
+begin
+  insert into {schema}.lane as l
+    (id, subscription_id, tenant, key, held, held_reason, held_job_id, held_at, held_until)
+  values (own, subscription, of_tenant, of_key, cause, reason, job_id, since,
+    case when cause = 'parked' then 'infinity' else until end)
+  on conflict (id) do update
+    set (tenant, key, held, held_reason, held_job_id, held_at, held_until, version) = (
+      excluded.tenant, excluded.key, excluded.held, excluded.held_reason, excluded.held_job_id,
+      excluded.held_at, excluded.held_until, l.version + 1);
+
+  -- A blocking job goes along at once, because the hold ends when its lane sees the job leave.
+  perform {schema}.set_apart(array[j.id], array[own])
+  from (
+    select j.id from {schema}.job j where j.id = job_id and j.state = 'pending' for no key update) j;
+  return own;
+end
+$$;
+
+-- Passes on a hold that a rescue or version 0.2.0 has put on a shared lane. One statement can name
+-- only one key there, so the other jobs that it has discarded are looked up.
+create or replace function {schema}.pass_hold_to_key() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp
+  set enable_seqscan = off set jit = off as $$
+begin
+  update {schema}.lane l
+    set (held, held_reason, held_job_id, held_at, held_until, tenant, key) =
+      (null, null, null, null, null, null, null)
+  where l.id = new.id;
+
+  perform {schema}.hold_key(new.subscription_id, new.tenant, new.key, new.held, new.held_reason,
+    new.held_job_id, new.held_at, new.held_until);
+
+  perform {schema}.hold_key(h.subscription_id, h.tenant,
+    coalesce((select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e), ''),
+    'parked', h.last_error, h.id)
+  from {schema}.job_history h
+  where new.held = 'parked' and h.id = any(new.running) and h.id <> new.held_job_id
+    and h.state = 'discarded';
+  return null;
+end
+$$;
