@@ -226,19 +226,21 @@ export class App {
   batchSubscription<S extends Source, Data = unknown>(
     name: string,
     types: S | readonly S[],
-    options: SubscriptionOptions<Data> & { batch: number },
+    options: SubscriptionOptions<Data> & ({ batch: number } | { pipelined: true }),
     handler: BatchHandler<DataOf<S, Data>>,
   ): void;
   batchSubscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
     const [options, handle] = split<SubscriptionOptions<unknown>, BatchHandler<unknown>>(rest);
-    checkBatch(options.batch);
+    const isPipelined = Boolean(options.pipelined);
+    if (!isPipelined) checkBatch(options.batch);
+
     const { parse, hasSchema, ...subscription } = subscribed(name, types, options);
     const call = async (batch: RunningBatchOf & Received<RunningBatch>) => {
       if (hasSchema) await batch.prepare(parse);
       batch.signal.throwIfAborted();
       if (batch.deliveries.length > 0) await handle(batch);
     };
-    const handler = { call, written: handle };
+    const handler = { call, written: handle, isPipelined };
     this.#add(this.#handled, name, { ...subscription, handler, takesBatch: true });
   }
 
@@ -500,7 +502,7 @@ function subscribed(
   types: Source | readonly Source[],
   options: SubscriptionOptions<unknown>,
 ) {
-  const { data, tenant, filter, coalesce, batch, ...more } = options;
+  const { data, tenant, filter, coalesce, batch, pipelined, ...more } = options;
   const { backfill, completesInTransaction, ...policy } = more;
   checkSchema("data", data);
   if (batch !== undefined) checkBatch(batch);
@@ -513,7 +515,9 @@ function subscribed(
   };
   const hasSchema = data !== undefined || defined.some((type) => type.schema);
   const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
-  const declared = { ...declaration(name, policy), globs, tenant, filter, coalesce, batch };
+  // An older program refuses the field `pipelined`, even if it is false.
+  const settings = { globs, tenant, filter, coalesce, batch, pipelined: pipelined || undefined };
+  const declared = { ...declaration(name, policy), ...settings };
   const section = "subscriptions" as const;
   return { section, declared, backfill, completesInTransaction, parse, hasSchema };
 }

@@ -64,12 +64,20 @@ export class BatchOf<T = unknown> implements Batch<T> {
   readonly all: Batch<T>["deliveries"];
   deliveries: Batch<T>["deliveries"];
   protected isCompleted = false;
+  readonly #isPipelined: boolean;
+  readonly #heldBack = new Set<Delivery<T>>();
 
   static {
     Object.defineProperties(BatchOf.prototype, NO_STEPS);
   }
 
-  constructor(subscription: string, given: readonly DeliveryFields<T>[], signal: AbortSignal) {
+  constructor(
+    subscription: string,
+    given: readonly DeliveryFields<T>[],
+    signal: AbortSignal,
+    isPipelined = false,
+  ) {
+    this.#isPipelined = isPipelined;
     this.subscription = subscription;
     this.signal = signal;
     this.all = given.map((each) => new Member(each, this));
@@ -82,17 +90,41 @@ export class BatchOf<T = unknown> implements Batch<T> {
   }
 
   readonly fail = (delivery: Delivery<T>, error: unknown): void => {
-    if (delivery?.batch !== this)
-      throw invalid("delivery", "must be one of this batch's deliveries");
+    if (this.isHeldBack(delivery)) return;
     if (this.isCompleted && !this.failures.has(delivery)) {
       throw new Error("this delivery is completed: call `fail` before `complete`");
     }
+
     this.failures.set(delivery, error);
+    if (this.#isPipelined) this.#holdBackAfter(delivery);
   };
+
+  readonly isHeldBack = (delivery: Delivery<T>): boolean => {
+    if (delivery?.batch !== this)
+      throw invalid("delivery", "must be one of this batch's deliveries");
+    return this.#heldBack.has(delivery);
+  };
+
+  /** Returns the deliveries that have neither failed nor are held back. */
+  remaining(): Batch<T>["deliveries"] {
+    return this.all.filter((each) => !this.failures.has(each) && !this.#heldBack.has(each));
+  }
 
   /** Parses the payloads, and leaves out the deliveries for which that fails. */
   async prepare(parse: (delivery: Delivery<T>) => Promise<void>): Promise<void> {
     for (const each of this.all) await parse(each).catch((error) => this.fail(each, error));
-    this.deliveries = this.all.filter((each) => !this.failures.has(each));
+    this.deliveries = this.remaining();
+  }
+
+  #holdBackAfter(failed: Delivery<T>): void {
+    const { tenant, key } = failed.event;
+    const all: readonly Delivery<T>[] = this.all;
+
+    for (const each of all.slice(all.indexOf(failed) + 1)) {
+      if (each.event.key !== key || each.event.tenant !== tenant) continue;
+
+      this.#heldBack.add(each);
+      this.failures.delete(each);
+    }
   }
 }

@@ -49,6 +49,8 @@ export interface SubscriptionOptions<Data> extends Policy {
   coalesce?: boolean;
   /** Stores up to this many deliveries as one batch, from 2 to 1,000. */
   batch?: number;
+  /** Claims several events of a key at once. Implies `inOrder: "block"` and `batch: 500`. */
+  pipelined?: boolean;
   /** Where a new subscription starts: `beginning`, an age such as `2d`, or a time. */
   backfill?: string;
 }

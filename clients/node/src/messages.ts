@@ -40,10 +40,11 @@ type Supplied = "headers" | "idempotencyKey" | "stepIdempotencyKey" | "subscript
 /**
  * A job, delivery or batch as an `App` passes it to a handler. The plain types leave the headers
  * and keys optional, because tests build such objects, and older servers send none. They also lack
- * the `WorkflowSteps`.
+ * the `WorkflowSteps`, and leave `isHeldBack` optional.
  */
 export type Received<M> = M extends { deliveries: readonly (infer Member)[] }
-  ? { readonly deliveries: readonly Received<Member>[] } & M
+  ? { readonly deliveries: readonly Received<Member>[] } & M &
+      Required<Pick<M, Extract<keyof M, "isHeldBack">>>
   : M & Required<Pick<M, Extract<keyof M, Supplied>>> & (M extends Steps ? WorkflowSteps : unknown);
 
 /** An attempt to deliver an event to a subscription. */
@@ -63,7 +64,7 @@ export interface Batch<T = unknown> {
   readonly subscription: string;
   /** The database that holds all of its deliveries. Missing over HTTP. */
   readonly database?: Database | undefined;
-  /** Without those whose payload does not fit its definition. */
+  /** Without those whose payload does not fit its definition, and those they hold back. */
   readonly deliveries: readonly (Delivery<T> & { subscription: string })[];
   /** Aborts when the handler must stop. It must then throw. */
   readonly signal: AbortSignal;
@@ -71,6 +72,12 @@ export interface Batch<T = unknown> {
   readonly failures: ReadonlyMap<Delivery<T>, unknown>;
   /** Ends one delivery as if its own handler had thrown `error`, such as a `Discard`. */
   fail(this: void, delivery: Delivery<T>, error: unknown): void;
+  /**
+   * Returns whether to skip a delivery, because an earlier one of its key has failed. It is not
+   * completed, cannot fail, and comes again after that one. This happens only in a `pipelined`
+   * subscription.
+   */
+  isHeldBack?(this: void, delivery: Delivery<T>): boolean;
 }
 
 /** An attempt to run an enqueued job. */

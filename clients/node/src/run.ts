@@ -21,6 +21,8 @@ export interface Handler {
   call(message: never): unknown;
   /** The application's own function. */
   written: object;
+  /** Whether a failure in a batch holds back the later deliveries of its key. */
+  isPipelined?: boolean;
 }
 
 /** What the runs of a session share. */
@@ -78,7 +80,7 @@ export class Run {
     this.#shared = shared;
 
     if (line.type === "batch") {
-      this.batch = new RunningBatchOf(line, this);
+      this.batch = new RunningBatchOf(line, this, this.#handler.isPipelined);
       this.message = this.batch.first;
     } else {
       this.message = line.type === "job" ? new JobOf(line, this) : new DeliveryOf(line, this);

@@ -41,8 +41,8 @@ export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable, 
 export interface RunningBatch<T = unknown> extends Batch<T> {
   readonly database: Database;
   /**
-   * Completes the deliveries that have not failed, in the transaction. Call this last, and commit
-   * before the handler returns.
+   * Completes all but the failed and held-back deliveries, in the transaction. Call this last, and
+   * commit before the handler returns.
    * @throws {StaleError} if the lease was lost. The transaction then cannot commit.
    */
   readonly complete: (tx: Transaction) => Promise<void>;
@@ -97,8 +97,8 @@ export class RunningBatchOf extends BatchOf implements RunningBatch {
   readonly #run: Run;
   readonly #lines: ReadonlyMap<Delivery | undefined, Line>;
 
-  constructor(line: BatchLine, run: Run) {
-    super(line.subscription, line.deliveries, run.controller.signal);
+  constructor(line: BatchLine, run: Run, isPipelined = false) {
+    super(line.subscription, line.deliveries, run.controller.signal, isPipelined);
     this.#run = run;
     this.#lines = new Map(line.deliveries.map((each, index) => [this.all[index], each]));
   }
@@ -116,8 +116,7 @@ export class RunningBatchOf extends BatchOf implements RunningBatch {
   }
 
   readonly complete = async (tx: Transaction): Promise<void> => {
-    const completed = this.all.filter((each) => !this.failures.has(each));
-    const ids = completed.map((each) => this.jobIdOf(each));
+    const ids = this.remaining().map((each) => this.jobIdOf(each));
 
     await this.#run.completeMany(tx, ids);
     this.isCompleted = true;

@@ -27,7 +27,7 @@ export interface EnqueuedJob {
   output: unknown;
 }
 
-/** One call of a handler, or one delivery in the call of a batch handler. */
+/** One call of a handler, or one delivery in the call of a batch handler, unless held back. */
 export interface Run {
   /** The job kind or subscription. */
   name: string;
@@ -75,6 +75,8 @@ export class Testing {
       );
       if (batch) {
         for (const each of batch.all) {
+          if (batch.isHeldBack(each)) continue;
+
           const own = batch.failures.has(each) ? { error: batch.failures.get(each) } : result;
           runs.push({ name, message: each, ...own });
         }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, beforeEach, test } from "node:test";
 import pg from "pg";
 import { z } from "zod";
-import { App, Suspended } from "../src/index.js";
+import { App, Discard, Retry, Suspended } from "../src/index.js";
 import { Testing } from "../src/testing.js";
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
@@ -37,6 +37,30 @@ const ship = app.job("ship", { backoff: [3_600_000] }, async (job) => {
     return "refunded";
   }
 });
+
+const posted = app.event("entry.posted");
+const applying = { data: z.number(), maxAttempts: 2, backoff: [3_600_000] };
+for (const [name, options] of [
+  ["pipelined", { pipelined: true, inOrder: "skip" }],
+  ["unordered", { pipelined: false, batch: 10 }],
+] as const) {
+  app.batchSubscription(name, posted.name, { ...applying, ...options }, async (batch) => {
+    assert.ok(!batch.deliveries.some(batch.isHeldBack));
+
+    const tx = await pool.connect();
+    await tx.query("begin");
+    for (const each of batch.deliveries) {
+      const { subject } = each.event;
+      if (batch.isHeldBack(each)) batch.fail(each, new Discard("has no effect"));
+      else if (subject === "a:2" && each.attempt === 1) batch.fail(each, new Retry("once"));
+      else await tx.query("insert into applied values ($1, $2)", [name, subject]);
+    }
+
+    await batch.complete(tx);
+    await tx.query("commit");
+    tx.release();
+  });
+}
 
 const postrider = new Testing(app);
 beforeEach(() => postrider.reset());
@@ -87,6 +111,46 @@ test("each delivery of a batch is listed", async () => {
   );
   await postrider.advance(4_000_000);
   await assert.rejects(postrider.runDue(), RangeError);
+});
+
+/**
+ * Returns what each batch handler wrote, and the runs of the pipelined one. A subject is
+ * `[TENANT/]KEY:N`. The handlers fail `a:2` once, and the payload of `c:2` does not fit.
+ */
+async function applyRuns(subjects: string) {
+  await pool.query(`drop table if exists applied;
+    create table applied (name text, subject text, n serial)`);
+  for (const subject of subjects.split(" ")) {
+    const [, tenant = "", key = ""] = /(?:(\w)\/)?(\w):/.exec(subject) ?? [];
+    await posted.record(pool, subject, subject === "c:2" ? "text" : 1, { tenant, key });
+  }
+
+  const runs = await postrider.runDue({ throwErrors: false });
+  await postrider.advance(7_200_000);
+  runs.push(...(await postrider.runDue({ throwErrors: false })));
+
+  const applied = "select name, string_agg(subject, ' ' order by n) from applied group by 1";
+  const { rows } = await pool.query<[string, string]>({ text: applied, rowMode: "array" });
+  const ends = runs.flatMap(({ name, message, error }) =>
+    name === "pipelined" && "event" in message ? [message.event.subject + (error ? "!" : "")] : [],
+  );
+  return { ...Object.fromEntries(rows), runs: ends.join(" ") };
+}
+
+test("a pipelined batch applies each key in order and once", async () => {
+  assert.deepEqual(await applyRuns("a:1 b:1 a:2 b:2 t/a:1 a:3 b:3 a:4"), {
+    pipelined: "a:1 b:1 b:2 t/a:1 b:3 a:2 a:3 a:4",
+    runs: "a:1 b:1 a:2! b:2 t/a:1 b:3 a:2 a:3 a:4",
+    unordered: "a:1 b:1 b:2 t/a:1 a:3 b:3 a:4 a:2",
+  });
+});
+
+test("a payload that does not fit holds back its key", async () => {
+  assert.deepEqual(await applyRuns("c:1 c:2 c:3 b:1"), {
+    pipelined: "c:1 b:1 c:3",
+    runs: "c:1 c:2! b:1 c:2! c:3",
+    unordered: "c:1 c:3 b:1",
+  });
 });
 
 test("sleeps and waits end with time and with events", async () => {

@@ -16,6 +16,6 @@ test("an application's tests get a database, which is dropped afterwards", async
     assert.fail(`${error.stdout}${error.stderr}`),
   );
   const [name] = /postrider_test_\w+/.exec(stdout) ?? assert.fail(stdout);
-  assert.match(stdout, /# pass 5\n/);
+  assert.match(stdout, /# pass 7\n/);
   await until(() => rows(`select from pg_database where datname = '${name}'`), []);
 });

@@ -334,6 +334,73 @@ async def test_mistakes_in_a_batch_handler_are_explained(topic: Topic) -> None:
         await topic.has(DONE, DONE)
 
 
+def apply_runs(project: Project, subjects: str, **options: Any) -> tuple[list[str], list[str]]:
+    """Returns what a batch handler wrote, and the runs. A subject is `[TENANT/]KEY:N`.
+
+    The handler fails `a:2` once, and the payload of `c:2` does not fit.
+    """
+    db, app = project.db, App(schema=project.schema)
+    app.event("item.added")
+    table = f"{project.schema}.entry"
+    db.execute(f"create table {table} (n serial, subject text)")
+
+    @app.batch_subscription("apply", "item.added", max_attempts=2, backoff="1h", **options)
+    def apply(batch: Batch[Item]) -> None:
+        assert all(isinstance(each.event.data, Item) for each in batch.deliveries)
+        assert not any(map(batch.is_held_back, batch.deliveries))
+
+        with psycopg.connect(DATABASE_URL) as tx:
+            for each in batch.deliveries:
+                if batch.is_held_back(each):
+                    batch.fail(each, Discard("has no effect"))
+                elif each.event.subject == "a:2" and each.attempt == 1:
+                    batch.fail(each, Retry("once"))
+                else:
+                    tx.execute(f"insert into {table} (subject) values (%s)", [each.event.subject])
+            batch.complete(tx)
+
+    testing, recorder = Testing(app), Recorder(schema=project.schema)
+    testing.reset()
+    with db.transaction():
+        for subject in subjects.split():
+            tenant, _, key = subject.partition(":")[0].rpartition("/")
+            data = {} if subject == "c:2" else {"n": 1}
+            recorder.record(db, "item.added", subject, data, key=key, tenant=tenant)
+
+    runs = testing.run_due(raise_errors=False)
+    testing.advance(7200)
+    runs += testing.run_due(raise_errors=False)
+
+    applied = project.rows(f"select subject from {table} order by n")
+    db.execute(f"drop table {table}")
+
+    ends = [
+        run.message.event.subject + ("!" if run.error else "")
+        for run in runs
+        if isinstance(run.message, Delivery)
+    ]
+    return [subject for (subject,) in applied], ends
+
+
+def test_a_pipelined_batch_applies_each_key_in_order_and_once(project: Project) -> None:
+    applied, runs = apply_runs(project, "a:1 b:1 a:2 b:2 t/a:1 a:3 b:3 a:4", pipelined=True)
+
+    assert applied == ["a:1", "b:1", "b:2", "t/a:1", "b:3", "a:2", "a:3", "a:4"]
+    assert runs == ["a:1", "b:1", "a:2!", "b:2", "t/a:1", "b:3", "a:2", "a:3", "a:4"]
+
+
+def test_a_payload_that_does_not_fit_holds_back_its_key(project: Project) -> None:
+    applied, runs = apply_runs(project, "c:1 c:2 c:3 b:1", pipelined=True, in_order="skip")
+
+    assert applied == ["c:1", "b:1", "c:3"]
+    assert runs == ["c:1", "c:2!", "b:1", "c:2!", "c:3"]
+
+
+def test_an_unordered_batch_holds_nothing_back(project: Project) -> None:
+    applied, _ = apply_runs(project, "a:1 a:2 a:3 c:2 c:3", batch=10, pipelined=False)
+    assert applied == ["a:1", "a:3", "c:3", "a:2"]
+
+
 def test_bad_sizes_are_refused() -> None:
     for size in list[Any]([1, 1001, 2.5, "2", None]):
         with pytest.raises(InvalidError, match="batch: must be between 2 and 1000"):

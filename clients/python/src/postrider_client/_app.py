@@ -181,10 +181,18 @@ class App:
         return self._subscribe(name, types, options, takes_batch=False)
 
     def batch_subscription(
-        self, name: str, *types: EventType[T] | str, batch: int, **options: Unpack[DeliveryOptions]
+        self,
+        name: str,
+        *types: EventType[T] | str,
+        batch: int | None = None,
+        **options: Unpack[DeliveryOptions],
     ) -> Callable[[Callable[[Batch[T]], R]], Callable[[Batch[T]], R]]:
-        """Like `subscription`, but the handler is called once with up to `batch` deliveries."""
-        return self._subscribe(name, types, {**options, "batch": batch}, takes_batch=True)
+        """Like `subscription`, but the handler is called once with up to `batch` deliveries.
+
+        `batch` is required, unless the subscription is `pipelined`.
+        """
+        size: SubscriptionOptions = {} if batch is None else {"batch": batch}
+        return self._subscribe(name, types, {**options, **size}, takes_batch=True)
 
     def _subscribe(
         self,
@@ -195,8 +203,13 @@ class App:
         takes_batch: bool,
     ) -> Callable[[F], F]:
         reject_unknown(options, SubscriptionOptions)
-        if takes_batch or options.get("batch") is not None:
-            check_batch(options["batch"])
+        is_pipelined = bool(options.get("pipelined"))
+        if not is_pipelined:
+            # An older program refuses the field.
+            options.pop("pipelined", None)
+        if (takes_batch and not is_pipelined) or options.get("batch") is not None:
+            check_batch(options.get("batch"))
+
         backfill = options.pop("backfill", None)
         completes = options.pop("completes_in_transaction", False)
         globs = [each if isinstance(each, str) else each.name for each in types]
@@ -213,7 +226,11 @@ class App:
                 event.data = parsers.get(event.type, other)(event.data, "data")
 
             handler = Handler.of(
-                function, prepare, takes_batch=takes_batch, completes_in_transaction=completes
+                function,
+                prepare,
+                takes_batch=takes_batch,
+                is_pipelined=is_pipelined,
+                completes_in_transaction=completes,
             )
             self._handle("subscriptions", declared, handler)
             if backfill:

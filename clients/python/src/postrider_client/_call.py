@@ -79,6 +79,7 @@ class Handler:
     """Parses the payload in place."""
     takes_batch: bool = False
     completes_in_transaction: bool = False
+    is_pipelined: bool = False
 
     @classmethod
     def of(
@@ -88,6 +89,7 @@ class Handler:
         *,
         takes_batch: bool = False,
         completes_in_transaction: bool = False,
+        is_pipelined: bool = False,
     ) -> "Handler":
         # Not an error, because a process that only enqueues never calls the handler.
         if problem := call_problem(function):
@@ -99,7 +101,7 @@ class Handler:
             )
 
         is_async = inspect.iscoroutinefunction(function)
-        return cls(function, is_async, prepare, takes_batch, completes_in_transaction)
+        return cls(function, is_async, prepare, takes_batch, completes_in_transaction, is_pipelined)
 
 
 def name_of(message: Job | Delivery) -> str:

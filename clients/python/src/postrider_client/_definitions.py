@@ -53,12 +53,14 @@ class Policy(TypedDict, total=False):
 
 
 class DeliveryOptions(Policy, total=False):
-    """The options of a subscription, apart from `batch`, which a batch handler requires."""
+    """The options of a subscription, apart from `batch`, which a batch handler takes itself."""
 
     tenant: str
     filter: str
     """A JSON path such as `$.data.amount > 100`."""
     coalesce: bool
+    pipelined: bool
+    """Claims several events of a key at once. Implies `in_order="block"` and `batch=500`."""
     backfill: str
     """Where a new subscription starts: `beginning`, an age such as `2d`, or a time."""
 

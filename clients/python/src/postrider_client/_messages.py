@@ -185,17 +185,23 @@ class Delivery(Message, Generic[T]):
 
 
 class Batch(Generic[T]):
-    """The deliveries for one call of a batch handler. Returning completes all but the failed."""
+    """The deliveries for one call of a batch handler. Returning completes all but the failed.
 
-    def __init__(self, deliveries: Iterable[Delivery[T]]) -> None:
+    If the subscription is `pipelined`, a key's deliveries are in order, and a failure holds back
+    the later ones.
+    """
+
+    def __init__(self, deliveries: Iterable[Delivery[T]], *, pipelined: bool = False) -> None:
         self._all = tuple(deliveries)
         if not self._all:
             raise invalid("deliveries", "a batch needs at least one")
         self._first = self._all[0]
         # By identity, because a replay can make two deliveries equal.
         self._errors: dict[int, Exception | None] = dict.fromkeys(map(id, self._all))
+        self._held_back: set[int] = set()
+        self._is_pipelined = pipelined
         self.deliveries: Sequence[Delivery[T]] = self._all
-        """Without those whose payload does not fit its definition."""
+        """Without those whose payload does not fit its definition, and those they hold back."""
         self.subscription = self._first.subscription
         self.database = self._first.database
         """The database that holds all of its deliveries."""
@@ -211,21 +217,35 @@ class Batch(Generic[T]):
 
     def fail(self, delivery: Delivery[T], error: Exception) -> None:
         """Ends one delivery as if its own handler had raised `error`, such as a `Discard`."""
-        if id(delivery) not in self._errors:
-            raise invalid("delivery", "must be one of this batch's deliveries")
         if not isinstance(error, Exception):
             raise invalid("error", 'must be an exception, such as Retry("reason")')
+        if self.is_held_back(delivery):
+            return
+
         lease = self._first._lease
         if lease and lease.is_used and self._errors[id(delivery)] is None:
             raise RuntimeError("this delivery is completed: call `fail` before `complete`")
+
         self._errors[id(delivery)] = error
+        if self._is_pipelined:
+            self._held_back.update(map(id, self._followers(delivery)))
+
+    def is_held_back(self, delivery: Delivery[T]) -> bool:
+        """Returns whether to skip a delivery, because an earlier one of its key has failed.
+
+        It is not completed, cannot fail, and comes again after that one. This happens only in a
+        `pipelined` subscription.
+        """
+        if id(delivery) not in self._errors:
+            raise invalid("delivery", "must be one of this batch's deliveries")
+        return id(delivery) in self._held_back
 
     def raise_if_interrupted(self) -> None:
         """Ends a handler that runs in a thread, if it must stop."""
         self._first.raise_if_interrupted()
 
     def complete(self, connection: Connection) -> None:
-        """Completes the deliveries that have not failed, in the connection's transaction.
+        """Completes all but the failed and held-back deliveries, in the connection's transaction.
 
         Call this last, and commit before the handler returns. Raises `StaleError` if the lease was
         lost; the transaction then cannot commit.
@@ -239,7 +259,15 @@ class Batch(Generic[T]):
         self._first._held().is_used = True
 
     def _results(self) -> Iterable[tuple[Delivery[T], Exception | None]]:
-        return zip(self._all, self._errors.values(), strict=True)
+        """Leaves out the held-back deliveries, which have no result."""
+        results = zip(self._all, self._errors.values(), strict=True)
+        return [(each, error) for each, error in results if id(each) not in self._held_back]
+
+    def _followers(self, delivery: Delivery[T]) -> list[Delivery[T]]:
+        """Returns the later deliveries with the same tenant and key."""
+        tenant, key = delivery.event.tenant, delivery.event.key
+        later = self._all[list(self._errors).index(id(delivery)) + 1 :]
+        return [each for each in later if each.event.key == key and each.event.tenant == tenant]
 
     def _remaining(self) -> list[Delivery[T]]:
         return [each for each, error in self._results() if error is None]

@@ -205,7 +205,7 @@ class Session:
             case "job" | "delivery" | "batch" if not self._is_over:
                 name = fields["kind" if fields["type"] == "job" else "subscription"]
                 handler = self._work.handlers[name]
-                call = Call(handler, self._given(fields), self._work.hooks, self._watch)
+                call = Call(handler, self._given(fields, handler), self._work.hooks, self._watch)
                 self.running[fields["id"]] = call
                 if handler.is_async:
                     self._unstarted[call] = True
@@ -265,12 +265,14 @@ class Session:
         if not call.has_ended:
             call.interrupt(REASONS["timeout"], is_timeout=True)
 
-    def _given(self, fields: dict[str, Any]) -> Job | Delivery | Batch:
+    def _given(self, fields: dict[str, Any], handler: Handler) -> Job | Delivery | Batch:
         if fields["type"] == "job":
             return self._leased(to_job(fields), fields)
         if fields["type"] == "delivery":
             return self._leased(to_delivery(fields), fields)
-        return Batch(self._leased(to_delivery(each), each) for each in fields["deliveries"])
+
+        deliveries = (self._leased(to_delivery(each), each) for each in fields["deliveries"])
+        return Batch(deliveries, pipelined=handler.is_pipelined)
 
     def _leased(self, message: M, fields: dict[str, Any]) -> M:
         work, database = self._work, fields.get("database")

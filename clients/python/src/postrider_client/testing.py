@@ -42,7 +42,7 @@ class EnqueuedJob(Generic[T]):
 
 @dataclass(frozen=True)
 class Run:
-    """One call of a handler, or one delivery in the call of a batch handler."""
+    """One call of a handler, or one delivery in the call of a batch handler, unless held back."""
 
     name: str
     """The job kind or subscription."""

@@ -150,6 +150,37 @@ class HandlerTests {
 		});
 	}
 
+	@Test
+	void aPipelinedListenerGetsNothingBehindAPayloadThatDoesNotFit() {
+		List<List<Long>> calls = new CopyOnWriteArrayList<>();
+		application().withBean(Pipelined.class, calls).run((context) -> {
+			SQL.queryForList("""
+					select postrider.record('note.numbered', 'note', jsonb_build_object('id', id))
+					from jsonb_array_elements('[1, 2, "three", 4]') id""");
+			testing(context).runDueAllowingFailures();
+
+			assertThat(calls).containsExactly(List.of(1L, 2L), List.of(4L));
+			assertThat(ids("receipt")).containsExactly(1L, 2L, 4L);
+		});
+	}
+
+	static class Pipelined extends Writer {
+
+		private final List<List<Long>> calls;
+
+		Pipelined(List<List<Long>> calls) {
+			this.calls = calls;
+		}
+
+		@PostriderListener(value = "pipelined", pipelined = true, inOrder = Policy.OnFailure.SKIP, maxAttempts = 1)
+		@Transactional
+		void on(List<Numbered> notes) {
+			this.calls.add(notes.stream().map(Numbered::id).toList());
+			notes.forEach(this::write);
+		}
+
+	}
+
 	static class FailingInBatch extends Writer {
 
 		@PostriderListener(value = "failing-batch", maxAttempts = 1)

@@ -141,7 +141,7 @@ final class Call {
 		int bytesMax = Math.min(Failures.BYTES_MAX, BATCH_ERRORS_BYTES_MAX / Math.max(1, batch.failures.size()));
 
 		List<JsonObject> answers = new ArrayList<>();
-		for (RunningDelivery<?> delivery : batch.all) {
+		for (RunningDelivery<?> delivery : batch.withoutHeldBack()) {
 			Throwable failure = batch.failures.get(delivery);
 			if (failure != null) {
 				answers.add(unfinished(delivery.toString(), failure, bytesMax).with("id", delivery.id()));

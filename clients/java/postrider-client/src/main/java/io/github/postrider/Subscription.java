@@ -73,6 +73,19 @@ public final class Subscription<T> {
 		return with("batch", Limits.between("batch", size, 2, 1000));
 	}
 
+	/**
+	 * Claims several events of a key at once, and still delivers them in order. Implies
+	 * {@link Policy.OnFailure#BLOCK} and batches of 500, unless others are set. A batch
+	 * handler must skip what is {@linkplain Batch#isHeldBack held back}.
+	 */
+	public Subscription<T> pipelined() {
+		return with("pipelined", true);
+	}
+
+	boolean isPipelined() {
+		return settings.has("pipelined");
+	}
+
 	/** Sets where a new subscription starts: {@code beginning}, an age or a time. */
 	public Subscription<T> backfill(String since) {
 		return new Subscription<>(name, payload, type, settings, policy, since);

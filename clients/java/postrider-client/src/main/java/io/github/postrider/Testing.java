@@ -59,8 +59,9 @@ public final class Testing {
 		List<Run> runs = Collections.synchronizedList(new ArrayList<>());
 		worker.runDue((call) -> {
 			if (call.attempt instanceof RunningBatch<?> batch) {
-				batch.all.forEach((each) -> runs
-					.add(new Run(each.name(), each, null, batch.failures.getOrDefault(each, call.error))));
+				batch.withoutHeldBack()
+					.forEach((each) -> runs
+						.add(new Run(each.name(), each, null, batch.failures.getOrDefault(each, call.error))));
 			}
 			else if (call.attempt instanceof Message message) {
 				runs.add(new Run(message.name(), message, (call.error == null) ? call.output : null, call.error));
@@ -107,8 +108,9 @@ public final class Testing {
 	}
 
 	/**
-	 * One call of a handler, or one delivery of a batch. A job that sleeps or waits has
-	 * the error {@link Suspended}, and one that will try a step again has the step's.
+	 * One call of a handler, or one delivery of a batch, unless held back. A job that
+	 * sleeps or waits has the error {@link Suspended}, and one that will try a step again
+	 * has the step's.
 	 */
 	public record Run(String name, Message message, @Nullable Object output, @Nullable Throwable error) {
 		public boolean hasFailed() {

@@ -149,12 +149,16 @@ public final class Worker implements AutoCloseable {
 			return this;
 		}
 
-		/** Declares a subscription, and handles it in batches, by default of 100. */
+		/**
+		 * Declares a subscription, and handles it in batches, by default of 100, or of
+		 * 500 if it is pipelined.
+		 */
 		public <T> Builder batchSubscription(Subscription<T> subscription, Handler<Batch<T>> handler) {
-			Subscription<T> batched = subscription.settings.has("batch") ? subscription
-					: subscription.batch(BATCH_DEFAULT);
-			Route<RunningBatch<T>> route = new Route<>(
-					(line, lease) -> new RunningBatch<>(line, lease, subscription.payload), withoutOutput(handler));
+			boolean hasSize = subscription.settings.has("batch") || subscription.isPipelined();
+			Subscription<T> batched = hasSize ? subscription : subscription.batch(BATCH_DEFAULT);
+
+			Route<RunningBatch<T>> route = new Route<>((line, lease) -> new RunningBatch<>(line, lease, subscription),
+					withoutOutput(handler));
 			declarations.addSubscription(batched, true, route);
 			return this;
 		}

@@ -103,6 +103,9 @@ final class HandlerRegistrar {
 		subscription = withText(subscription, listener.filter(), Subscription::filter);
 		subscription = withText(subscription, listener.backfill(), Subscription::backfill);
 		subscription = withNumber(subscription, listener.batch(), Subscription::batch);
+		if (listener.pipelined()) {
+			subscription = subscription.pipelined();
+		}
 
 		if (handler.takesBatches()) {
 			this.worker.batchSubscription(subscription, handler::handle);

@@ -39,6 +39,12 @@ public @interface PostriderListener {
 	/** How many deliveries share a row, and a call of a batch handler. */
 	int batch() default 0;
 
+	/**
+	 * Claims several events of a key at once, and still delivers them in order. Implies
+	 * {@code inOrder = BLOCK} and {@code batch = 500}, unless others are set.
+	 */
+	boolean pipelined() default false;
+
 	/** The queue, whose jobs share a limit of concurrency. */
 	String queue() default "";
 
