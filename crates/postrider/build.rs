@@ -28,6 +28,7 @@ fn compile() -> Result<(), Box<dyn Error>> {
         std::fs::write(file, text)?;
     }
 
+    std::fs::write(out.join("frequent.sql"), compiled.frequent_functions())?;
     std::fs::write(out.join("queries.rs"), query_bindings(&compiled.queries))?;
     std::fs::write(out.join("calls.rs"), call_bindings(&compiled.calls))?;
     Ok(())

@@ -18,11 +18,13 @@ pub fn query_bindings(queries: &[Statement]) -> String {
         let names = list(parameters, |parameter| format!("{:?}", parameter.name));
         let types = list(parameters, |parameter| format!("Type::{}", parameter.driver_type));
         let template = template(query);
+        let function = query.function.as_ref().map(|function| &function.name);
 
         code += &format!(
             "    Statement {{ index: {index}, name: {name:?}, template: {template}, \
              parameters: &[{names}], types: {{ const TYPES: &[Type] = &[{types}]; TYPES }}, \
-             uses_clock: {uses_clock}, partitioned_tables: OnceLock::new() }},\n"
+             uses_clock: {uses_clock}, function: {function:?}, \
+             partitioned_tables: OnceLock::new() }},\n"
         );
     }
     code += "];\n";

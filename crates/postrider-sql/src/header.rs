@@ -84,6 +84,11 @@ impl Parameter {
         let suffix = if element.is_some() { "_ARRAY" } else { "" };
         Ok(Self { name: name.to_owned(), driver_type: format!("{driver_type}{suffix}") })
     }
+
+    /// Returns the name of its type in SQL, such as `int8[]`.
+    pub(crate) fn sql_type(&self) -> String {
+        self.driver_type.replace("_ARRAY", "[]").to_ascii_lowercase()
+    }
 }
 
 impl<'a> Argument<'a> {

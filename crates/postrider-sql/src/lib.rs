@@ -10,6 +10,7 @@
 
 mod bindings;
 mod expand;
+mod frequent;
 mod header;
 mod lexer;
 mod statement;
@@ -132,6 +133,13 @@ impl Compiled {
         let statements = self.queries.iter().chain(&self.calls);
         let statements = statements.map(|statement| (&statement.path, &statement.text));
         statements.chain(&self.functions).map(|(path, text)| (path.as_str(), text.as_str()))
+    }
+
+    /// Returns the SQL that installs the functions of the frequent statements.
+    #[must_use]
+    pub fn frequent_functions(&self) -> String {
+        let functions = self.queries.iter().filter_map(|query| query.function.as_ref());
+        functions.map(|function| function.text.as_str()).collect()
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::expand::Parts;
+use crate::frequent::{self, Function};
 use crate::header::{File, Parameter};
 use crate::lexer::{code_of, is_in_name, leading_name};
 
@@ -23,6 +24,8 @@ pub struct Statement {
     pub(crate) own: Vec<Parameter>,
     pub(crate) of_parts: BTreeMap<String, Vec<Parameter>>,
     pub(crate) uses_clock: bool,
+    /// The function that runs it behind a pooler, if it is frequent.
+    pub(crate) function: Option<Function>,
     /// The names of the parameters that it declares but does not read.
     pub(crate) unused: Vec<String>,
 }
@@ -51,17 +54,31 @@ impl Statement {
             check_call(&references, &parameters)?;
         }
 
+        let name = crate::name_of(path);
+        let is_frequent = is_frequent(path, file.header)?;
+        let function = is_frequent.then(|| Function::of(name, &body, &parameters)).transpose()?;
+
         let names = parameters.iter().map(|parameter| parameter.name.clone());
         Ok(Self {
             path: path.to_owned(),
-            name: crate::name_of(path).to_owned(),
+            name: name.to_owned(),
             text: format!("{}{body}\n", file.header),
             unused: names.filter(|name| !read.contains(name.as_str())).collect(),
             parameters,
             own: file.parameters,
             of_parts: expanded.parameters,
             uses_clock,
+            function,
         })
+    }
+}
+
+/// Whether a header has the mark of a frequent statement.
+fn is_frequent(path: &str, header: &str) -> Result<bool, String> {
+    match header.lines().find(|line| line.starts_with("-- Frequent:")) {
+        None => Ok(false),
+        Some(frequent::MARK) if path.starts_with("queries/") => Ok(true),
+        Some(_) => Err(format!("only a query can be frequent, with the line `{}`", frequent::MARK)),
     }
 }
 

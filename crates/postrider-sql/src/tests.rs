@@ -154,3 +154,32 @@ fn a_binding_lists_its_fields_in_the_order_of_their_numbers() {
         "{code}"
     );
 }
+
+fn function(body: &str) -> frequent::Function {
+    let text = format!("--   :ids  bigint[]\n{}\n{body}", frequent::MARK);
+    statement(&text).unwrap().function.unwrap()
+}
+
+#[test]
+fn only_a_marked_statement_has_a_function_whose_name_follows_its_text() {
+    assert!(statement("select 1").unwrap().function.is_none());
+    assert!(statement("-- Frequent: yes\nselect 1").is_err());
+
+    let one = function("select :ids, {now}");
+    assert!(one.text.contains("(int8[], int8, refcursor)"), "{}", one.text);
+    assert_eq!(one.name, function("select :ids, {now}").name);
+    assert_ne!(one.name, function("select {now}, :ids").name);
+}
+
+#[test]
+fn the_function_of_a_change_without_rows_opens_an_empty_cursor() {
+    for (body, gives_rows) in [
+        ("select :ids from t for update", true),
+        ("with gone as (delete from t) select :ids", true),
+        ("delete from t where id = any(:ids) returning id", true),
+        ("with gone as (delete from t returning id) insert into u select :ids", false),
+        ("update t set ids = :ids -- not returning", false),
+    ] {
+        assert_eq!(!function(body).text.contains("select where false"), gives_rows, "{body}");
+    }
+}

@@ -21,7 +21,7 @@ use tokio_postgres::{CancelToken, Client, GenericClient, SimpleQueryMessage};
 pub use self::fleet::{Fleet, FleetDatabase, FleetList};
 pub(crate) use self::mark::Mark;
 pub(crate) use self::pooling::Pooling;
-pub(crate) use self::settings::{Settings, for_work, send};
+pub(crate) use self::settings::{Planning, Settings, for_work, send};
 use crate::error::Report;
 use crate::{Error, ErrorKind};
 

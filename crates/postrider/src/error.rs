@@ -244,10 +244,14 @@ impl Error {
 
     /// Returns whether a prepared statement is no longer valid, so that the connection must be
     /// replaced. This happens after a schema is restored, or when a pooler loses or mixes up
-    /// prepared statements.
+    /// prepared statements. A frequent statement whose function was dropped is stale too.
     #[cfg(feature = "engine")]
     pub(crate) fn is_stale_statement(&self) -> bool {
-        matches!(self.sqlstate(), Some("0A000" | "26000" | "42P05"))
+        match self.sqlstate() {
+            Some("0A000" | "26000" | "42P05") => true,
+            Some("42883") => self.to_string().contains(".frequent_"),
+            _ => false,
+        }
     }
 
     /// Returns whether the same call may succeed later: the database was unavailable or overloaded,

@@ -305,6 +305,8 @@ const FUNCTIONS: &[&str] = &[
     function!("moved"),
     function!("testing"),
     function!("key_lanes_upgrade"),
+    include_str!(concat!(env!("OUT_DIR"), "/frequent.sql")),
+    include_str!("../sql/migrate/frequent_forget.sql"),
 ];
 
 /// A query that repairs what a move to another server has left behind, and lists the repairs.
@@ -490,10 +492,9 @@ fn record_applied(migration: &Migration<'_>, schema: &Schema) -> String {
 
 /// Renders the SQL that replaces all functions, records their revision and revokes PUBLIC's access.
 fn functions(schema: &Schema) -> String {
-    let finish = include_str!("../sql/migrate/finish.sql")
-        .replace("{revision}", &FUNCTIONS_REVISION.to_string());
-    let texts = FUNCTIONS.iter().copied().chain([finish.as_str()]);
-    texts.map(|text| schema.render(text)).collect()
+    let revision = FUNCTIONS_REVISION.to_string();
+    let texts = FUNCTIONS.iter().copied().chain([include_str!("../sql/migrate/finish.sql")]);
+    texts.map(|text| schema.render(&text.replace("{revision}", &revision))).collect()
 }
 
 /// Renders the statement that creates partitions for today and the next `days_ahead` days.

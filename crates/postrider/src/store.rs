@@ -58,6 +58,7 @@ mod job_step_failure;
 mod job_step_save;
 mod job_timeline;
 mod job_waiting;
+mod kept_plans;
 mod lane;
 mod lease;
 mod lease_batches;
@@ -128,13 +129,15 @@ pub(crate) use job_claim::{
 pub(crate) use job_settle::{JobToEnd, JobToReschedule, Whereabouts};
 pub(crate) use job_step::{FinishedStep, NextRound, Waited, Woken};
 pub(crate) use job_step_failure::{Forgives, StepAttempts};
+use kept_plans::Way;
+pub(crate) use kept_plans::{KeptPlans, PlansKeptBy};
 pub(crate) use lane::{HeldLane, InLane, LaneName};
 pub(crate) use lease_batches::RecentEvents;
 pub(crate) use master_key::NeededKey;
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
 pub(crate) use poll::{Outlook, OutlookRequest, PollRequest, Polled};
-use pool::{Pool, Purpose};
+use pool::{Backends, Pool, Purpose};
 pub(crate) use pool::{Reservation, Room};
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
@@ -184,7 +187,7 @@ pub(crate) enum StatementMode {
     /// cached.
     Prepared,
     /// Behind a pooler in transaction mode: settings are applied per transaction, and statements
-    /// are parsed on every call.
+    /// are parsed on every call, except the frequent ones of an engine ([`kept_plans`]).
     Unnamed,
     /// Behind a pooler in statement mode: no transactions, and therefore no settings.
     Bare,
@@ -215,7 +218,7 @@ const COMMIT: &str = "commit";
 impl Store {
     pub(crate) fn new(database: &Database, schema: &Schema) -> Self {
         Self {
-            pool: Pool::new(database.clone(), false),
+            pool: Pool::new(database.clone(), Backends::Dedicated),
             purpose: Purpose::Work,
             schema: schema.clone(),
             texts: QueryTexts::shared(schema),
@@ -231,16 +234,22 @@ impl Store {
 
     /// Configures a new store for a pooler in transaction mode.
     pub(crate) fn unnamed_statements(self) -> Self {
-        self.behind_pooler(StatementMode::Unnamed)
+        self.behind_pooler(StatementMode::Unnamed, Backends::Shared)
+    }
+
+    /// Configures an engine's new store for a pooler in transaction mode.
+    pub(crate) fn keeping_plans_behind_pooler(self) -> Self {
+        let backends = Backends::KeepingPlans(self.schema.clone());
+        self.behind_pooler(StatementMode::Unnamed, backends)
     }
 
     /// Configures a new store for a pooler in statement mode.
     pub(crate) fn bare_statements(self) -> Self {
-        self.behind_pooler(StatementMode::Bare)
+        self.behind_pooler(StatementMode::Bare, Backends::Shared)
     }
 
-    fn behind_pooler(self, mode: StatementMode) -> Self {
-        Self { pool: Pool::new(self.pool.database.clone(), true), mode, ..self }
+    fn behind_pooler(self, mode: StatementMode, backends: Backends) -> Self {
+        Self { pool: Pool::new(self.pool.database.clone(), backends), mode, ..self }
     }
 
     /// The tag that identifies this process's connections and sessions.
@@ -265,7 +274,7 @@ impl Store {
 
     /// Returns a store for another database, with the same permissions and keys.
     pub(crate) fn sibling(&self, database: &Database) -> Self {
-        Self { pool: Pool::new(database.clone(), self.pool.is_shared), ..self.clone() }
+        Self { pool: Pool::new(database.clone(), self.pool.backends.clone()), ..self.clone() }
     }
 
     /// Returns this database's entry in the list of its fleet.
@@ -338,33 +347,38 @@ impl Store {
         query: Query<'a>,
     ) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
         Box::pin(async move {
-            let ready = self.ready(client, &query).await?;
+            let mut ready = self.ready(client, &query).await?;
+            if matches!(ready.way, Way::Function(_)) && !C::IS_TRANSACTION {
+                ready.way = Way::Text;
+            }
             self.run_ready(client, &ready).await
         })
     }
 
     /// Prepares a statement if necessary, so that running it on `client` takes one round trip.
+    /// It must then run in a transaction.
     async fn ready<'a, C: Connection>(
         &self,
         client: &C,
         query: &'a Query<'a>,
     ) -> Result<Ready<'a>, Error> {
-        let prepared = match self.mode {
+        let way = match self.mode {
             StatementMode::Prepared => {
                 let request = client.prepare(self.texts.of(query.statement), query.statement.types);
-                Some(client.answer(request).await?)
+                Way::Prepared(client.answer(request).await?)
             }
-            StatementMode::Unnamed | StatementMode::Bare => None,
+            StatementMode::Unnamed | StatementMode::Bare => client.plans().way(query.statement),
         };
-        Ok(Ready { query, prepared })
+        Ok(Ready { query, way })
     }
 
     /// The command that begins a transaction with the settings that our statements rely on.
     fn opening(&self) -> &str {
         let shared = self.pool.database.settings_known();
+        let planning = self.pool.backends.planning();
         match (shared.filter(|_| self.mode == StatementMode::Unnamed), self.guard.may_write()) {
-            (Some(settings), true) => settings.opening(),
-            (Some(settings), false) => settings.opening_to_read(),
+            (Some(settings), true) => settings.opening(planning),
+            (Some(settings), false) => settings.opening_to_read(planning),
             (None, true) => BEGIN,
             (None, false) => BEGIN_TO_READ,
         }
@@ -380,11 +394,12 @@ impl Store {
         let clock_shift = self.clock.shift();
 
         let request = async {
-            match &ready.prepared {
-                Some(prepared) => {
+            match &ready.way {
+                Way::Prepared(prepared) => {
                     client.plain().query(prepared, &ready.query.params(&clock_shift)).await
                 }
-                None => {
+                Way::Function(function) => self.call_function(client, function, ready.query).await,
+                Way::Text => {
                     let text = self.texts.of(ready.query.statement);
                     client.plain().query_typed(text, &ready.query.typed(&clock_shift)).await
                 }
@@ -412,8 +427,7 @@ fn is_invalidated<T>(answer: &Result<T, Error>) -> bool {
 /// A statement that is ready to send on a connection.
 struct Ready<'a> {
     query: &'a Query<'a>,
-    /// The statement as that connection has prepared it. Without one, the text is sent.
-    prepared: Option<tokio_postgres::Statement>,
+    way: Way,
 }
 
 impl From<tokio_postgres::Error> for Error {

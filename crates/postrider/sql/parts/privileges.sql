@@ -212,6 +212,11 @@ listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'record_copies', 'execute'),
   ('operator', 'function', 'record_many', 'execute'),
   ('operator', 'function', 'watch_preview', 'execute')
+  union all
+  -- The functions of frequent statements, which run with the caller's privileges.
+  select 'engine', 'function', p.proname::text collate "default", 'execute'
+  from pg_proc p
+  where p.proname ~ '^frequent_' and p.pronamespace = to_regnamespace({schema_literal})
 ),
 
 -- Finds the schema and each listed object in the catalog, and names it in GRANT syntax.

@@ -2,10 +2,11 @@
 -- applications, so every connection overrides them from this one list.
 --
 -- `own` applies the settings to a dedicated connection. `each` applies them to one transaction
--- behind a pooler, where a plain SET would leak to other clients. `isolation` is the role's
--- default, used only for user code in our transactions. `read_only` is `t` if transactions must
--- request write access. A server-wide read-only setting is respected, because the disk may be full
--- or another server may be the primary. Settings unknown to the server are omitted.
+-- behind a pooler, where a plain SET would leak to other clients. An engine adds `for_kept_plans`
+-- there. `isolation` is the role's default, used only for user code in our transactions.
+-- `read_only` is `t` if transactions must request write access. A server-wide read-only setting is
+-- respected, because the disk may be full or another server may be the primary. Settings unknown to
+-- the server are omitted.
 --
 -- Always one row. The first setting keeps a short timeout from cancelling this query.
 set local statement_timeout = 0;
@@ -18,6 +19,8 @@ select string_agg(format('set %s = %L', s.name, s.value), '; ') filter (where s.
           and g.source in (''database'', ''user'', ''database user''))' as own,
   string_agg(format('set local %s = %L', s.name, s.value), '; ') filter (where s.is_each)
     || format(min(durable.template), 'true') as each,
+  string_agg(format('set local %s = %L', s.name, s.value), '; ')
+    filter (where s.name in ('enable_seqscan', 'plan_cache_mode')) as for_kept_plans,
   current_setting('default_transaction_isolation') as isolation,
   bool_or(writes.by_default) as read_only
 from (

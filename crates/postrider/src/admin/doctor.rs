@@ -198,6 +198,9 @@ async fn run_checks(
         connection::wake_up(&database, &store, pooling).await,
         server::notifications(info.notification_queue_usage),
     ];
+    if pooling == Pooling::Transaction {
+        findings.push(connection::plans(&database, &client, schema).await?);
+    }
     findings.extend(server::limits(&connections, &info.role));
     findings.extend(server::horizon(&store.horizon_holders().await?, limits.held));
     findings.push(server::visibility(&info));

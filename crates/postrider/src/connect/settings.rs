@@ -19,6 +19,29 @@ const BEGIN: &str = include_str!("../../sql/session/begin.sql");
 pub(crate) struct Settings {
     /// Applies the settings to a dedicated connection.
     own: String,
+    /// The statements for [`Planning::Anew`].
+    anew: Shared,
+    /// The statements for [`Planning::Kept`].
+    kept: Shared,
+    /// The role's default isolation level.
+    isolation: IsolationLevel,
+    /// Whether transactions must request READ WRITE explicitly.
+    is_read_only: AtomicBool,
+    /// Whether the server has refused a write since `is_read_only` was read.
+    is_stale: AtomicBool,
+}
+
+/// Whether the statements of a transaction on a shared connection keep their plans.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Planning {
+    Anew,
+    /// The planner needs the same settings as on a dedicated connection.
+    Kept,
+}
+
+/// The statements that apply the settings on a shared connection.
+#[derive(Debug)]
+struct Shared {
     /// Applies the settings to one transaction.
     each: String,
     /// Begins a transaction on a shared connection.
@@ -27,12 +50,17 @@ pub(crate) struct Settings {
     opening_to_write: String,
     /// Begins a READ ONLY transaction on a shared connection.
     opening_to_read: String,
-    /// The role's default isolation level.
-    isolation: IsolationLevel,
-    /// Whether transactions must request READ WRITE explicitly.
-    is_read_only: AtomicBool,
-    /// Whether the server has refused a write since `is_read_only` was read.
-    is_stale: AtomicBool,
+}
+
+impl Shared {
+    fn new(each: String) -> Self {
+        Self {
+            opening: format!("{};\n{each}", BEGIN.trim_end()),
+            opening_to_write: format!("{}, read write;\n{each}", BEGIN.trim_end()),
+            opening_to_read: format!("{}, read only;\n{each}", BEGIN.trim_end()),
+            each,
+        }
+    }
 }
 
 impl Settings {
@@ -45,13 +73,10 @@ impl Settings {
         });
         let text = |column: &str| row.and_then(|row| row.get(column)).unwrap_or_default();
 
-        let each = text("each").to_owned();
         Ok(Self {
             own: text("own").to_owned(),
-            opening: format!("{};\n{each}", BEGIN.trim_end()),
-            opening_to_write: format!("{}, read write;\n{each}", BEGIN.trim_end()),
-            opening_to_read: format!("{}, read only;\n{each}", BEGIN.trim_end()),
-            each,
+            anew: Shared::new(text("each").to_owned()),
+            kept: Shared::new(format!("{}; {}", text("each"), text("for_kept_plans"))),
             isolation: match text("isolation") {
                 "serializable" => IsolationLevel::Serializable,
                 "repeatable read" => IsolationLevel::RepeatableRead,
@@ -82,19 +107,27 @@ impl Settings {
         set(client, &self.own).await
     }
 
+    fn shared(&self, planning: Planning) -> &Shared {
+        match planning {
+            Planning::Anew => &self.anew,
+            Planning::Kept => &self.kept,
+        }
+    }
+
     /// Returns the SQL that applies the settings to one transaction on a shared connection.
-    pub(crate) fn each(&self) -> &str {
-        &self.each
+    pub(crate) fn each(&self, planning: Planning) -> &str {
+        &self.shared(planning).each
     }
 
     /// Returns the SQL that begins a transaction and applies the settings in one message.
-    pub(crate) fn opening(&self) -> &str {
-        if self.is_read_only() { &self.opening_to_write } else { &self.opening }
+    pub(crate) fn opening(&self, planning: Planning) -> &str {
+        let shared = self.shared(planning);
+        if self.is_read_only() { &shared.opening_to_write } else { &shared.opening }
     }
 
     /// Like [`Self::opening`], for a transaction that must not write.
-    pub(crate) fn opening_to_read(&self) -> &str {
-        &self.opening_to_read
+    pub(crate) fn opening_to_read(&self, planning: Planning) -> &str {
+        &self.shared(planning).opening_to_read
     }
 
     /// Begins a transaction on a caller's connection, without changing its session settings.
@@ -105,7 +138,7 @@ impl Settings {
         }
         let transaction = builder.start().await?;
 
-        transaction.batch_execute(&self.each).await?;
+        transaction.batch_execute(&self.anew.each).await?;
         Ok(transaction)
     }
 

@@ -25,6 +25,8 @@ pub(crate) struct Statement {
     pub(crate) types: &'static [Type],
     /// Whether its last parameter is the shift of the clock.
     uses_clock: bool,
+    /// The name of the function that runs it behind a pooler, if it is frequent.
+    pub(crate) function: Option<&'static str>,
     partitioned_tables: OnceLock<Vec<&'static str>>,
 }
 

@@ -24,8 +24,8 @@ use tokio_postgres::{CancelToken, Client, GenericClient, Statement};
 
 use super::guard::Guard;
 use super::pool::{Open, Pool, Purpose, silent};
-use super::{COMMIT, Store};
-use crate::connect::{self, Settings};
+use super::{COMMIT, KeptPlans, Store};
+use crate::connect::{self, Planning, Settings};
 use crate::record::call_on;
 use crate::{Error, TransactionError};
 
@@ -50,6 +50,8 @@ struct Checkout {
     open: AtomicUsize,
     /// Whether the connection must not be used again.
     is_broken: AtomicBool,
+    /// The number of cursors that were opened.
+    cursors: AtomicUsize,
     limit: Duration,
     guard: Guard,
 }
@@ -62,6 +64,7 @@ impl PooledConnection {
             purpose: store.purpose,
             open: AtomicUsize::new(0),
             is_broken: AtomicBool::new(false),
+            cursors: AtomicUsize::new(0),
             limit: store.limit,
             guard: store.guard.clone(),
         };
@@ -72,7 +75,7 @@ impl PooledConnection {
     /// statement that follows a lock wait must see the holder's changes.
     pub(crate) async fn begin(&mut self) -> Result<PooledTransaction<'_>, Error> {
         let Self { object, checkout } = self;
-        let object = &mut object.as_mut().expect(PRESENT_UNTIL_DROP).client;
+        let Open { client: object, plans, .. } = object.as_mut().expect(PRESENT_UNTIL_DROP);
         let token = object.cancel_token();
 
         let shared = checkout.shared();
@@ -81,9 +84,9 @@ impl PooledConnection {
         let inner = checkout.answer(token, begun).await?;
 
         if let Some(settings) = shared {
-            connect::send(inner.batch_execute(settings.each()));
+            connect::send(inner.batch_execute(settings.each(checkout.pool.backends.planning())));
         }
-        Ok(PooledTransaction { inner, checkout })
+        Ok(PooledTransaction { inner, plans, checkout })
     }
 
     /// Begins a transaction for user code that may run for `longest`. The connection's state is
@@ -107,7 +110,7 @@ impl PooledConnection {
 
         let transaction = builder.start().await?;
         if let Some(settings) = shared {
-            connect::send(transaction.batch_execute(settings.each()));
+            connect::send(transaction.batch_execute(settings.each(Planning::Anew)));
             let mark = checkout.pool.database.mark().for_transaction();
             connect::send(transaction.batch_execute(&mark));
         }
@@ -156,7 +159,7 @@ impl Checkout {
 
     /// The settings to apply per transaction, if the backend is shared.
     fn shared(&self) -> Option<&Settings> {
-        self.pool.database.settings_known().filter(|_| self.pool.is_shared)
+        self.pool.database.settings_known().filter(|_| self.pool.backends.are_shared())
     }
 
     /// Discards a broken connection. Discards all connections if the server is read-only, so that
@@ -200,6 +203,7 @@ impl Checkout {
 /// A transaction on a connection of the pool. Dropped without a commit, it is rolled back.
 pub(crate) struct PooledTransaction<'a> {
     inner: Transaction<'a>,
+    plans: &'a KeptPlans,
     checkout: &'a Checkout,
 }
 
@@ -230,7 +234,7 @@ impl crate::Transaction for PooledConnection {
             Some(settings) => {
                 // Pipelined in one round trip.
                 let (begun, called, committed) = join!(
-                    client.batch_execute(settings.opening()),
+                    client.batch_execute(settings.opening(Planning::Anew)),
                     call_on(client, sql, params),
                     client.batch_execute(COMMIT)
                 );
@@ -263,12 +267,21 @@ impl crate::Transaction for PooledTransaction<'_> {
 
 /// A pooled connection or its transaction, with a statement cache and a response timeout.
 pub(crate) trait Connection: Sync {
+    /// Whether its statements always run in a transaction.
+    const IS_TRANSACTION: bool;
+
     /// The statement, prepared once for the connection.
     fn prepare(
         &self,
         text: &str,
         types: &[Type],
     ) -> impl Future<Output = Result<Statement, tokio_postgres::Error>> + Send;
+
+    /// How it keeps plans on shared backends.
+    fn plans(&self) -> &KeptPlans;
+
+    /// A number that no cursor of its transaction has.
+    fn next_cursor(&self) -> usize;
 
     /// The underlying driver client.
     fn plain(&self) -> &(impl GenericClient + Sync);
@@ -281,12 +294,22 @@ pub(crate) trait Connection: Sync {
 }
 
 impl Connection for PooledConnection {
+    const IS_TRANSACTION: bool = false;
+
     async fn prepare(
         &self,
         text: &str,
         types: &[Type],
     ) -> Result<Statement, tokio_postgres::Error> {
         self.object().prepare_typed_cached(text, types).await
+    }
+
+    fn plans(&self) -> &KeptPlans {
+        &self.object.as_ref().expect(PRESENT_UNTIL_DROP).plans
+    }
+
+    fn next_cursor(&self) -> usize {
+        self.checkout.cursors.fetch_add(1, Ordering::Relaxed)
     }
 
     fn plain(&self) -> &(impl GenericClient + Sync) {
@@ -303,12 +326,22 @@ impl Connection for PooledConnection {
 }
 
 impl Connection for PooledTransaction<'_> {
+    const IS_TRANSACTION: bool = true;
+
     async fn prepare(
         &self,
         text: &str,
         types: &[Type],
     ) -> Result<Statement, tokio_postgres::Error> {
         self.inner.prepare_typed_cached(text, types).await
+    }
+
+    fn plans(&self) -> &KeptPlans {
+        self.plans
+    }
+
+    fn next_cursor(&self) -> usize {
+        self.checkout.cursors.fetch_add(1, Ordering::Relaxed)
     }
 
     fn plain(&self) -> &(impl GenericClient + Sync) {

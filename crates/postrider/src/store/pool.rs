@@ -25,24 +25,45 @@ use tokio::time::{sleep, timeout};
 pub(super) use self::state::{Open, Purpose};
 use self::state::{State, Ticket, Trouble};
 use super::Store;
-use crate::{Database, Error, ErrorKind};
+use crate::connect::Planning;
+use crate::{Database, Error, ErrorKind, Schema};
 
 /// How long to wait for a connection before reporting the pool as exhausted.
 const POOL_WAIT: Duration = Duration::from_secs(30);
 
+/// Who uses the backends of a pool's connections.
+#[derive(Debug, Clone)]
+pub(super) enum Backends {
+    /// Each connection has its own.
+    Dedicated,
+    /// Other clients use them between transactions, as behind a pooler.
+    Shared,
+    /// They are shared, and keep the plans of this schema's frequent statements.
+    KeepingPlans(Schema),
+}
+
+impl Backends {
+    pub(super) fn are_shared(&self) -> bool {
+        !matches!(self, Self::Dedicated)
+    }
+
+    pub(super) fn planning(&self) -> Planning {
+        if matches!(self, Self::Shared) { Planning::Anew } else { Planning::Kept }
+    }
+}
+
 /// The connections to one database.
 pub(super) struct Pool {
     pub(super) database: Database,
-    /// Whether other clients use the backends between transactions, as behind a pooler.
-    pub(super) is_shared: bool,
+    pub(super) backends: Backends,
     state: Mutex<State>,
 }
 
 impl Pool {
     /// Creates a pool. No connection is opened yet.
-    pub(super) fn new(database: Database, is_shared: bool) -> Arc<Self> {
+    pub(super) fn new(database: Database, backends: Backends) -> Arc<Self> {
         let state = Mutex::new(State::new(database.pool_size_max()));
-        Arc::new(Self { database, is_shared, state })
+        Arc::new(Self { database, backends, state })
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

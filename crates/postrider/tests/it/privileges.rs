@@ -174,6 +174,11 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
         needed.extend(all.iter().filter(|one| one.contains(&format!(".{name}("))).cloned());
     }
     for privilege in &asked {
+        // Behind a pooler, statements run through these.
+        if privilege.contains(".frequent_") {
+            needed.insert(privilege.clone());
+            continue;
+        }
         fixture.sql(&format!("reset role; revoke {privilege} from {role}; {as_role}")).await;
         if is_denied(client, &explains).await {
             needed.insert(privilege.clone());

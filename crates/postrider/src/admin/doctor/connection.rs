@@ -5,11 +5,12 @@
 use std::time::{Duration, Instant};
 
 use tokio::sync::mpsc;
+use tokio_postgres::Client;
 
 use super::Finding;
 use crate::connect::{Notice, Pooling};
-use crate::store::{ServerInfo, Store};
-use crate::{Database, Error};
+use crate::store::{KeptPlans, PlansKeptBy, ServerInfo, Store};
+use crate::{Database, Error, Schema};
 
 /// How long a wake-up may take before it counts as lost.
 const WAKE_UP_TIMEOUT: Duration = Duration::from_secs(3);
@@ -41,6 +42,33 @@ pub(super) fn pooler(pooling: Pooling, info: &ServerInfo, port: u16) -> Finding 
             _ => Finding::ok("pooler", "no pooler that shares sessions was detected"),
         },
     }
+}
+
+/// Finds out how an engine with this login keeps its plans behind a pooler in transaction mode.
+pub(super) async fn plans(
+    database: &Database,
+    client: &Client,
+    schema: &Schema,
+) -> Result<Finding, Error> {
+    let plans = database.in_time(KeptPlans::find(database, client, schema)).await?;
+
+    Ok(match plans.kept_by() {
+        PlansKeptBy::Pooler => {
+            Finding::ok("plans", "frequent statements keep their plans as prepared statements")
+        }
+        PlansKeptBy::Functions => {
+            Finding::ok("plans", "frequent statements keep their plans through functions")
+        }
+        PlansKeptBy::Nothing => {
+            let found = "frequent statements are planned on every call, because their functions \
+                         are missing or this role may not call them";
+            let advice = format!(
+                "connect as an `engine` role, use the program that last migrated, or run: {}",
+                schema.migrate_command()
+            );
+            Finding::warning("plans", found, advice)
+        }
+    })
 }
 
 /// Sends a notification the way a producer does, and measures how long it takes to arrive.

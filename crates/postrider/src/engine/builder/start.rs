@@ -129,7 +129,7 @@ impl EngineBuilder {
         let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
         let mut store = Store::new(&shared, &self.schema).with_keys(self.keys.clone());
         if self.poll_only || self.sessions.is_some() {
-            store = store.unnamed_statements();
+            store = store.keeping_plans_behind_pooler();
         }
 
         if self.checks_database {

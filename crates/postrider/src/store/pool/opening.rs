@@ -14,8 +14,9 @@ use tokio::time::{Instant, sleep_until, timeout};
 use tokio_postgres::Client;
 
 use super::state::{Attempt, State};
-use super::{Pool, silent};
+use super::{Backends, Pool, silent};
 use crate::connect::{HELD_AFTER, TOO_MANY_CONNECTIONS};
+use crate::store::KeptPlans;
 use crate::{Database, Error, ErrorKind};
 
 /// Makes one attempt, and tells the pool how it ended.
@@ -27,20 +28,20 @@ pub(super) async fn run(pool: Weak<Pool>, attempt: Attempt) {
         }
     }
 
-    let Some((database, is_shared)) =
-        pool.upgrade().map(|pool| (pool.database.clone(), pool.is_shared))
+    let Some((database, backends)) =
+        pool.upgrade().map(|pool| (pool.database.clone(), pool.backends.clone()))
     else {
         return;
     };
 
     // The application's password callback may panic, and callers must not wait for ever then.
     let began = Instant::now();
-    let opening = Box::pin(open(&pool, attempt, &database, is_shared));
+    let opening = Box::pin(open(&pool, attempt, &database, &backends));
     let opened = AssertUnwindSafe(opening).catch_unwind().await;
     let opened = opened.unwrap_or_else(|_| Err(panicked()));
 
     change(&pool, |state| match opened {
-        Ok(Some(client)) => state.note_opened(attempt, client),
+        Ok(Some((client, plans))) => state.note_opened(attempt, client, plans),
         Ok(None) => {}
         Err(error) if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) => {
             tracing::debug!("the server has no free connection; waiting for one");
@@ -58,8 +59,8 @@ async fn open(
     pool: &Weak<Pool>,
     attempt: Attempt,
     database: &Database,
-    is_shared: bool,
-) -> Result<Option<ClientWrapper>, Error> {
+    backends: &Backends,
+) -> Result<Option<(ClientWrapper, KeptPlans)>, Error> {
     let (client, driver) = database.connect_with(|_| ()).await?;
     let owner = Weak::clone(pool);
     let driver = tokio::spawn(async move {
@@ -70,18 +71,33 @@ async fn open(
     let client = ClientWrapper::new(client, driver);
 
     let setting_up = async {
-        let is_ready = answers_while_needed(pool, attempt, &client).await?;
-        if is_ready && is_shared {
-            database.settings(&*client).await?.refresh(&client).await?;
-        } else if is_ready {
-            database.set_up(&client).await?;
+        if !answers_while_needed(pool, attempt, &client).await? {
+            return Ok(None);
         }
-        Ok::<_, Error>(is_ready)
+        set_up(database, backends, &client).await.map(Some)
     };
 
     let limit = database.answer_limit_set();
-    let is_ready = timeout(limit, setting_up).await.unwrap_or_else(|_| Err(silent(limit)))?;
-    Ok(is_ready.then_some(client))
+    let plans = timeout(limit, setting_up).await.unwrap_or_else(|_| Err(silent(limit)))?;
+    Ok(plans.map(|plans| (client, plans)))
+}
+
+/// Applies the settings, or on shared backends finds out what each transaction needs.
+async fn set_up(
+    database: &Database,
+    backends: &Backends,
+    client: &Client,
+) -> Result<KeptPlans, Error> {
+    if backends.are_shared() {
+        database.settings(client).await?.refresh(client).await?;
+    } else {
+        database.set_up(client).await?;
+    }
+
+    match backends {
+        Backends::KeepingPlans(schema) => KeptPlans::find(database, client, schema).await,
+        Backends::Dedicated | Backends::Shared => Ok(KeptPlans::default()),
+    }
 }
 
 /// Waits for the answer to an empty statement. Returns `false` if nobody needs it any more.

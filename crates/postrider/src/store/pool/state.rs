@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use super::demand::{Demand, InUse};
 use crate::Error;
 use crate::connect::FullPauses;
+use crate::store::KeptPlans;
 
 /// How many connections beyond the limit the renewals of a reservation may hold. The second serves
 /// while the response on the first is late.
@@ -32,6 +33,7 @@ pub(crate) enum Purpose {
 /// A connection that is set up, and has answered.
 pub(crate) struct Open {
     pub(crate) client: ClientWrapper,
+    pub(crate) plans: KeptPlans,
     uses: u64,
     /// The value of [`State::generation`] when it became ready.
     generation: u64,
@@ -327,13 +329,18 @@ impl State {
         self.trouble = Some(Trouble::Held);
     }
 
-    pub(super) fn note_opened(&mut self, attempt: Attempt, client: ClientWrapper) {
+    pub(super) fn note_opened(
+        &mut self,
+        attempt: Attempt,
+        client: ClientWrapper,
+        plans: KeptPlans,
+    ) {
         self.trouble = None;
         self.pauses = FullPauses::default();
         self.paused_until = None;
 
         if self.end(attempt) {
-            self.put(Open { client, uses: 0, generation: self.generation }, false);
+            self.put(Open { client, plans, uses: 0, generation: self.generation }, false);
         }
     }
 
