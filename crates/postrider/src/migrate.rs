@@ -304,9 +304,10 @@ const FUNCTIONS: &[&str] = &[
     function!("tenant_release"),
     function!("moved"),
     function!("testing"),
-    function!("key_lanes_upgrade"),
     include_str!(concat!(env!("OUT_DIR"), "/frequent.sql")),
     include_str!("../sql/migrate/frequent_forget.sql"),
+    // Last, because fan-outs may wait for it.
+    function!("key_lanes_upgrade"),
 ];
 
 /// A query that repairs what a move to another server has left behind, and lists the repairs.

@@ -10,6 +10,7 @@
 -- an_endpoint_has_a_glob_once, one range per matching glob; endpoint_pkey.
 -- Always one row: the events scanned, the deliveries created, whether an event has more endpoints,
 -- the first event's priority and due time, and the subscription of each completed job.
+-- Frequent: keeps its plan behind a pooler.
 with moment as materialized (
   select {now} as at
 ),

@@ -5,6 +5,7 @@
 --   :ids  bigint[]
 --
 -- Indexes: endpoint_pkey, endpoint_secret_of_endpoint. A deleted endpoint has no row.
+-- Frequent: keeps its plan behind a pooler.
 select n.id, n.tenant, n.url, n.format, n.headers_key_id, n.headers_sealed, n.permanent_statuses,
   n.disabled_reason,
   n.failing_since is not null as is_failing,

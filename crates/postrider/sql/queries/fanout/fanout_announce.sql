@@ -7,6 +7,7 @@
 --   :above    bigint  the watermark
 --
 -- Index: owed_pkey. Always one row.
+-- Frequent: keeps its plan behind a pooler.
 select (select min(o.seq) from {schema}.owed o where o.seq > :above) is not null as is_owed,
   set_config('lock_timeout', '0', true),
   case when pg_notification_queue_usage() < 0.5 then pg_notify({channel}, :payload) end

@@ -21,6 +21,7 @@
 --
 -- Indexes: owed_pkey from the watermark, event_is_one of the day's partition.
 -- Always one row, that of the part `fanout_summary`.
+-- Frequent: keeps its plan behind a pooler.
 with {ordered_types},
 
 watermark as materialized (

@@ -8,6 +8,7 @@
 --   :events_max  integer
 --
 -- Always one row, that of the part `fanout_summary`.
+-- Frequent: keeps its plan behind a pooler.
 with locked as materialized (
   {lock_owed(above => :above, events_max => :events_max)}
 ),

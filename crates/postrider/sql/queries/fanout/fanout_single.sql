@@ -18,6 +18,7 @@
 --
 -- Indexes: owed_pkey, event_is_one of the day's partition, event_type_pkey, a_type_routes_once,
 -- subscription_pkey.
+-- Frequent: keeps its plan behind a pooler.
 with event as materialized (
   select o.address, e.*
   from (

@@ -24,6 +24,7 @@
 --
 -- No row: nothing is due, all due jobs of the chosen subscription and priority are locked, or the
 -- session has ended.
+-- Frequent: keeps its plan behind a pooler.
 with
 -- The heads of the subscriptions that this session may run now.
 heads as materialized (

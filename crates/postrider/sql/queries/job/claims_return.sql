@@ -7,6 +7,7 @@
 --
 -- Indexes: lease_of_session, job_pkey. Always one row: the tokens to release and the number of jobs
 -- made pending.
+-- Frequent: keeps its plan behind a pooler.
 with
 -- The session's leases that the process never heard of.
 lost as materialized (

@@ -13,6 +13,7 @@
 --
 -- Always one row, like that of `claim_lanes`. `has_runs` says whether a key may have several jobs.
 -- `lease_batches` reads the jobs after the commit.
+-- Frequent: keeps its plan behind a pooler.
 with {pick_lanes(
   session => :session,
   subscriptions => :subscriptions,

@@ -31,6 +31,7 @@
 --
 -- Always one row. `lease_token` is null if no job was claimed. `lease_jobs` reads the jobs after
 -- the commit.
+-- Frequent: keeps its plan behind a pooler.
 with {pick_lanes(
   session => :session,
   subscriptions => :subscriptions,

@@ -11,6 +11,7 @@
 -- Indexes: lane_call_due, lane_pkey.
 --
 -- Always one row: the number of calls left, and the due time of the first call found.
+-- Frequent: keeps its plan behind a pooler.
 with
 -- Locks the due calls.
 due as materialized (

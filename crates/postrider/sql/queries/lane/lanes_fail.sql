@@ -10,6 +10,7 @@
 --   :errors  text[]    the error of each
 --
 -- Indexes: lane_pkey, the primary keys of job, job_history and event. Its rows mean nothing.
+-- Frequent: keeps its plan behind a pooler.
 with
 -- The heads that are in the state that their cause implies.
 failed as materialized (

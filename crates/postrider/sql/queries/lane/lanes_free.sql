@@ -10,6 +10,7 @@
 --   :lanes  bigint[]  lanes that the caller has locked with `lanes_lock`
 --
 -- Indexes: lane_pkey, and job_pkey with one probe per listed job. Returns nothing.
+-- Frequent: keeps its plan behind a pooler.
 with moment as materialized (
   select {now} as at
 ),

@@ -6,6 +6,7 @@
 --   :subscriptions  integer[]  those that the process handles
 --
 -- Index: subscription_pkey; the table is small. No row: there is no such subscription.
+-- Frequent: keeps its plan behind a pooler.
 select s.id, s.batch_max is not null as is_batched, s.lanes_change_up_to
 from {schema}.subscription s
 where s.lane_by is not null

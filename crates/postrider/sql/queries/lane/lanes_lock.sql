@@ -4,6 +4,7 @@
 --   :lanes  bigint[]
 --
 -- Index: lane_pkey. Always one row: only a count, because the result is sent under the locks.
+-- Frequent: keeps its plan behind a pooler.
 select count(*) as locked
 from (
   select l.id

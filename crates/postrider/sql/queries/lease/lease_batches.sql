@@ -6,6 +6,7 @@
 --   :with_keys  boolean  whether to read the hashes of the jobs' keys
 --
 -- Indexes: lease_pkey, job_pkey. A missing job was rescued.
+-- Frequent: keeps its plan behind a pooler.
 select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, j.lease_token,
   j.origin::text as origin, j.priority, j.due_at, j.started_at, j.lane_id, j.crashes,
   j.last_error is not null as has_failed,

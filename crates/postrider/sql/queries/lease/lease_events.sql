@@ -6,6 +6,7 @@
 --   :latest    timestamptz  the latest of their times
 --
 -- Index: event_is_one of the day's partition. No row for an event that was deleted by hand.
+-- Frequent: keeps its plan behind a pooler.
 select e.id as event_id, e.seq, e.tenant, e.type, e.subject, e.key, e.occurred_at, e.content_type,
   e.headers,
   case

@@ -6,6 +6,7 @@
 --   :with_policies  boolean  whether to read each job's policy, which a claim has already returned
 --
 -- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. A missing job was rescued.
+-- Frequent: keeps its plan behind a pooler.
 select {lease_job_columns(job => j, event => e, subscription => s)}
 from {schema}.job j
 left join lateral (

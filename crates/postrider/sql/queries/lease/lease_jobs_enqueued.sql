@@ -5,6 +5,7 @@
 --   :token  bigint  the lease
 --
 -- Indexes: lease_pkey, job_pkey. A missing job was rescued.
+-- Frequent: keeps its plan behind a pooler.
 select {lease_job_columns(job => j, event => e, subscription => s)}
 from {schema}.job j
 cross join (select (null::{schema}.event).*) e

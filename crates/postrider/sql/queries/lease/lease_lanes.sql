@@ -9,6 +9,7 @@
 --   :tokens  bigint[]  the leases
 --
 -- Indexes: lease_pkey, job_pkey. Always one row.
+-- Frequent: keeps its plan behind a pooler.
 select
   array(
     select distinct u.id

@@ -9,6 +9,7 @@
 -- Indexes: job_pkey, job_batches, event_is_one of the day's partition.
 --
 -- No row: none of the jobs is leased under the token.
+-- Frequent: keeps its plan behind a pooler.
 select p.id, p.data, p.body, p.arguments
 from (
   select j.id, e.data, e.body, j.arguments, z.size, sum(z.size) over (order by j.id) as total

@@ -6,6 +6,7 @@
 --
 -- Indexes: lease_pkey, and job_pkey with one probe per job. No row for a lease that still has a
 -- job.
+-- Frequent: keeps its plan behind a pooler.
 delete from {schema}.lease l
 where l.token = any((select :tokens)::bigint[])
   and not exists (

@@ -4,6 +4,7 @@
 --   :above  bigint  the watermark
 --
 -- Index: owed_pkey. Always one row.
+-- Frequent: keeps its plan behind a pooler.
 select min(o.seq) is not null as is_owed
 from {schema}.owed o
 where o.seq > (select :above)

@@ -16,6 +16,7 @@
 -- Indexes: queue_pkey, a_session_has_one_share, session_pkey. With a remainder, also job_next (four
 -- probes per subscription), or lane_turn and lane_call_due.
 -- One row per limited or paused queue: the session's slots, and whether the queue has a limit.
+-- Frequent: keeps its plan behind a pooler.
 with clients as materialized (
   -- The id that stands for all pull clients together, and whether the caller is one (`ask`).
   select '00000000-0000-0000-0000-000000000000'::uuid as id,

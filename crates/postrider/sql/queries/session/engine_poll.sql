@@ -10,6 +10,7 @@
 -- Parameters are read through subqueries, which hide their values, so that this is planned once.
 --
 -- Indexes: those of the part `due_work`; session_live; lease_of_session. Always one row.
+-- Frequent: keeps its plan behind a pooler.
 with {due_work(
   sinks => (select :sinks)::text[],
   is_registered => s.id = any((select :subscriptions)::integer[]),

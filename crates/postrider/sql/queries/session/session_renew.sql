@@ -9,6 +9,7 @@
 -- Indexes: session_pkey, job_to_stop, lease_pkey. Starts from the few jobs to stop rather than from
 -- the session's leases, whose dead entries an old snapshot keeps in the index.
 -- No row: the session has ended and its jobs are being rescued.
+-- Frequent: keeps its plan behind a pooler.
 with renewed as (
   update {schema}.session
   set expires_at = clock_timestamp() + :lease_us * interval '1 microsecond'

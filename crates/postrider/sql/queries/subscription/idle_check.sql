@@ -7,6 +7,7 @@
 --
 -- Always one row. `idle_us` has the time until the next job for each of `ids`, and an hour at most.
 -- A subscription that is not listed has a due job, is deleted, or is changing its lanes.
+-- Frequent: keeps its plan behind a pooler.
 with {next_job(
   is_own => s.id = any((select :subscriptions)::integer[]),
   with_others => false)},

@@ -10,6 +10,7 @@
 -- Indexes: job_pkey, lease_pkey. One row for each batch, with whether its lease was deleted. No row
 -- at all if any batch was split or has a stale token: it may have earlier jobs of a key than
 -- another, and a crash must not leave those to be repeated alone.
+-- Frequent: keeps its plan behind a pooler.
 with
 -- Locks the batches that are unchanged and still leased, in id order as a split does, to avoid
 -- deadlocks.

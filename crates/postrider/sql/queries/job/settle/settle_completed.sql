@@ -9,6 +9,7 @@
 --
 -- Indexes: job_pkey, lease_pkey. Returns the ids settled. No row for a job whose token is stale, or
 -- that is in a batch and not its first job.
+-- Frequent: keeps its plan behind a pooler.
 with {delete_completed(
   ids => :ids,
   tokens => :tokens,

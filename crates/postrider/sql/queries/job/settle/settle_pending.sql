@@ -16,6 +16,7 @@
 --   :reports    jsonb[]   the report of each attempt, or null
 --
 -- Index: job_pkey. Returns the ids settled. No row for a job whose token is stale.
+-- Frequent: keeps its plan behind a pooler.
 with result as materialized (
   select *
   from unnest(
