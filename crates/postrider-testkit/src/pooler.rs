@@ -96,6 +96,32 @@ impl Pooler {
         url::with_address(url, &format!("127.0.0.1:{}", self.port))
     }
 
+    /// Whether the installed PgBouncer can track prepared statements.
+    ///
+    /// # Panics
+    ///
+    /// When PgBouncer is not installed.
+    #[must_use]
+    pub fn can_track_statements() -> bool {
+        supports_prepared_statements()
+    }
+
+    /// Changes how many prepared statements it tracks, without closing a connection. The change
+    /// takes effect shortly after the call.
+    ///
+    /// # Panics
+    ///
+    /// When its settings cannot be written.
+    #[cfg(unix)]
+    pub fn track_statements(&self, prepared_statements: u16) {
+        let file = self.directory.join("pgbouncer.ini");
+        let mut file = std::fs::File::options().append(true).open(file).expect("it was written");
+
+        // The last line for a setting counts.
+        writeln!(file, "max_prepared_statements = {prepared_statements}").expect("it is writable");
+        self.child.signal(postrider_harness::Signal::SIGHUP);
+    }
+
     /// Kills the pooler and restarts it at the same address, breaking every connection.
     ///
     /// # Panics

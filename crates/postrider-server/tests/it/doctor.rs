@@ -461,6 +461,9 @@ async fn a_pooler_is_named_by_its_mode_with_what_that_means() {
         let report = examine_at(&pooler.url, &[]).await.json();
         expect(&report, "pooler", level, &[words]);
         expect(&report, "wake-up", wake_up, &[]);
+        if mode == "transaction" {
+            expect(&report, "plans", "ok", &["keep their plans"]);
+        }
     }
 }
 

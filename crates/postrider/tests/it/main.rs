@@ -62,6 +62,7 @@ mod interruptions;
 mod job_context;
 mod job_search;
 mod jobs;
+mod kept_plans;
 mod key_lock;
 mod killed;
 mod lane_failures;
