@@ -186,6 +186,11 @@ pub struct Recipient {
     /// Items of one tenant and key arrive by [`Item::position`], one at a time.
     #[serde(default)]
     pub ordered: bool,
+    /// Replaces [`Self::ordered`] with a weaker promise: a key's items first arrive by their
+    /// positions, none succeeds while an earlier one is refused, and a repeat goes on in order
+    /// through all that had arrived.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub pipelined: bool,
     /// A later item of the same tenant and key may replace an item.
     #[serde(default)]
     pub coalesces: bool,

@@ -1,11 +1,12 @@
 //! Lets one query read the jobs of schemas with and without batches, and tells whether a schema has
-//! steps and moves of tenants.
+//! steps, moves of tenants and pipelining.
 
 use crate::database::fill;
 use crate::{Database, Error};
 
 const HAS_BATCHES: &str = include_str!("../sql/has_batches.sql");
 const HAS_MOVES: &str = include_str!("../sql/has_moves.sql");
+const HAS_PIPELINING: &str = include_str!("../sql/has_pipelining.sql");
 const HAS_STEPS: &str = include_str!("../sql/has_steps.sql");
 const HAS_STEP_KINDS: &str = include_str!("../sql/has_step_kinds.sql");
 const HEARS: &str = include_str!("../sql/hears.sql");
@@ -24,6 +25,7 @@ const SHARED: &str = "subscription_id, state, origin, key, arguments, attempt, c
 pub(crate) struct Layout {
     pub(crate) has_batches: bool,
     pub(crate) has_moves: bool,
+    pub(crate) has_pipelining: bool,
     pub(crate) has_steps: bool,
     has_step_kinds: bool,
 }
@@ -33,15 +35,16 @@ impl Layout {
         Ok(Self {
             has_batches: !database.query(HAS_BATCHES, &[]).await?.is_empty(),
             has_moves: !database.query(HAS_MOVES, &[]).await?.is_empty(),
+            has_pipelining: !database.query(HAS_PIPELINING, &[]).await?.is_empty(),
             has_steps: !database.query(HAS_STEPS, &[]).await?.is_empty(),
             has_step_kinds: !database.query(HAS_STEP_KINDS, &[]).await?.is_empty(),
         })
     }
 
     /// Replaces `{jobs}` and `{history}` with tables that have a row for each job, and
-    /// `{batch_max}` and `{batch_size}` with those columns or null. `{group_events}` becomes a
-    /// table of finished groups, `{steps}` a table of steps with a `kind` and a `selection`, and
-    /// `{hears}` the condition of `hears.sql`.
+    /// `{batch_max}`, `{batch_size}` and `{is_pipelined}` with those columns or null.
+    /// `{group_events}` becomes a table of finished groups, `{steps}` a table of steps with a `kind`
+    /// and a `selection`, and `{hears}` the condition of `hears.sql`.
     pub(crate) fn fill(self, template: &str) -> String {
         let jobs = |table, columns| {
             let query = if self.has_batches { EACH_JOB } else { EACH_ROW };
@@ -52,6 +55,7 @@ impl Layout {
         let values = [
             column("batch_max"),
             column("batch_size"),
+            ("is_pipelined", if self.has_pipelining { "is_pipelined" } else { "null::boolean" }),
             ("group_events", GROUP_EVENTS),
             ("steps", if self.has_step_kinds { "{schema}.job_step" } else { PLAIN_STEPS }),
             ("hears", HEARS),

@@ -7,6 +7,7 @@ mod arrivals;
 mod completion;
 mod limits;
 mod order;
+mod pipelining;
 mod transactions;
 
 use std::time::Duration;

@@ -36,10 +36,14 @@ const CHECKS: [(Rule, &str, &str); 13] = checks![
 ];
 
 /// The further checks of a schema with batches.
-const BATCH_CHECKS: [(Rule, &str, &str); 3] = checks![
+const BATCH_CHECKS: [(Rule, &str, &str); 2] = checks![
     Lost "batch_is_well_formed" "that each batch is well-formed",
-    Order "batch_has_distinct_keys" "the keys of ordered batches",
     Order "batch_keeps_order" "the order of keys in batched subscriptions",
+];
+
+/// The further checks of a schema with pipelining.
+const PIPELINING_CHECKS: [(Rule, &str, &str); 1] = checks![
+    Order "batch_has_its_keys" "the key hashes of ordered batches",
 ];
 
 /// The further checks of a schema with steps and groups.
@@ -107,6 +111,8 @@ impl Database<'_> {
 
         let layout = Layout::of(self).await?;
         let further = BATCH_CHECKS.into_iter().filter(|_| layout.has_batches);
+        let further =
+            further.chain(PIPELINING_CHECKS.into_iter().filter(|_| layout.has_pipelining));
         let further = further.chain(STEP_CHECKS.into_iter().filter(|_| layout.has_steps));
         let further = further.chain(MOVE_CHECKS.into_iter().filter(|_| layout.has_moves));
 

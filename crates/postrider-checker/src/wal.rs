@@ -87,8 +87,10 @@ pub enum Change {
     },
     /// A discarded or cancelled job was retried or purged.
     HistoryDeleted(i64),
-    /// The subscription with this id is batched, so several keys share each of its ordered lanes.
+    /// The subscription with this id is batched, so its lanes do not tell its keys apart.
     Batched(i64),
+    /// The subscription with this id is pipelined, so a lease may have several jobs of a key.
+    Pipelined(i64),
 }
 
 impl Change {

@@ -2,16 +2,17 @@
 //!
 //! A kill or an outage excuses nothing here. A frozen process may still run a delivery that others
 //! have taken over, and a broker may get a whole batch again, but first arrivals stay in order.
+//! Arrivals at a pipelined recipient follow the weaker rule of `pipelining`.
 
 use super::{Judge, Severity};
 use crate::evidence::{Id, Kind, Run, id};
-use crate::{Action, Rule};
+use crate::{Action, Micros, Rule};
 
 /// A run in the sequence of one recipient, replay and key.
-struct Step<'a> {
+pub(super) struct Step<'a> {
     sequence: Id,
-    position: u64,
-    run: &'a Run,
+    pub(super) position: u64,
+    pub(super) run: &'a Run,
 }
 
 impl Judge<'_> {
@@ -20,7 +21,8 @@ impl Judge<'_> {
         let mut steps = Vec::new();
         let mut unplaced = 0;
         for run in &evidence.runs {
-            if run.kind == Kind::Accepted || !evidence.is(run.recipient, |it| it.ordered) {
+            let is_ordered = evidence.is(run.recipient, |it| it.ordered || it.pipelined);
+            if run.kind == Kind::Accepted || !is_ordered {
                 continue;
             }
             match evidence.item(run.item).and_then(|item| Some((item.key, item.position?))) {
@@ -36,7 +38,12 @@ impl Judge<'_> {
 
         steps.sort_unstable_by_key(|step| (step.sequence, step.run.start, step.run.number));
         for sequence in steps.chunk_by(|a, b| a.sequence == b.sequence) {
-            self.check_sequence(sequence);
+            let first = sequence[0].run;
+            if first.is_arrival() && evidence.is(first.recipient, |it| it.pipelined) {
+                self.check_pipelined(sequence);
+            } else {
+                self.check_sequence(sequence);
+            }
         }
     }
 
@@ -46,34 +53,52 @@ impl Judge<'_> {
             self.case(Rule::Order);
             let before = furthest.run;
             let run = step.run;
-            let skew = if before.process == run.process { 0 } else { self.skew };
-            let items = [run.item, before.item];
 
             if step.position >= furthest.position {
-                let overlaps = before.kind == Kind::Succeeded && run.start + skew < before.end;
-                if overlaps
-                    && before.item != run.item
-                    && !self.had_fault(Severity::Freeze, before.start, before.end, &[before])
-                {
-                    let summary = "{to} started {0} while {1} of the same key was running";
-                    self.flag(Rule::Order, &items, run.recipient, summary);
-                }
+                self.check_overlap(before, run);
                 furthest = step;
             } else if self.was_rewound_between(before, run) {
                 furthest = step;
-            } else if run.start - before.start >= skew && !self.may_be_late(run) {
-                let summary = format!(
-                    "{{to}} received {{0}} (position {}) after {{1}} (position {})",
-                    step.position, furthest.position
-                );
-                self.flag(Rule::Order, &items, run.recipient, &summary);
+            } else {
+                self.check_late(step, furthest);
             }
+        }
+    }
+
+    /// Returns by how much the clocks of two runs may differ.
+    pub(super) fn skew_between(&self, before: &Run, run: &Run) -> Micros {
+        if before.process == run.process { 0 } else { self.skew }
+    }
+
+    /// Checks that a run did not start while its predecessor was running.
+    pub(super) fn check_overlap(&mut self, before: &Run, run: &Run) {
+        let skew = self.skew_between(before, run);
+        let overlaps = before.kind == Kind::Succeeded && run.start + skew < before.end;
+        if overlaps
+            && before.item != run.item
+            && !self.had_fault(Severity::Freeze, before.start, before.end, &[before])
+        {
+            let summary = "{to} started {0} while {1} of the same key was running";
+            self.flag(Rule::Order, &[run.item, before.item], run.recipient, summary);
+        }
+    }
+
+    /// Reports a step that came after one with a higher position, unless something excuses it.
+    pub(super) fn check_late(&mut self, step: &Step<'_>, ahead: &Step<'_>) {
+        let run = step.run;
+        let is_certain = run.start - ahead.run.start >= self.skew_between(ahead.run, run);
+        if is_certain && !self.may_be_late(run) {
+            let summary = format!(
+                "{{to}} received {{0}} (position {}) after {{1}} (position {})",
+                step.position, ahead.position
+            );
+            self.flag(Rule::Order, &[run.item, ahead.run.item], run.recipient, &summary);
         }
     }
 
     /// Whether a rewind excuses the order of two runs. It never excuses that of applied effects,
     /// because they are rewound along with the jobs.
-    fn was_rewound_between(&self, before: &Run, run: &Run) -> bool {
+    pub(super) fn was_rewound_between(&self, before: &Run, run: &Run) -> bool {
         let produced_at = self.evidence.produced_at(before.item);
         run.kind != Kind::Applied && self.had_fault(Severity::Rewind, produced_at, run.start, &[])
     }

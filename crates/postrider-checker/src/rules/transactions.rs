@@ -10,9 +10,9 @@ use super::{Subject, Tally};
 use crate::evidence::{Id, id};
 use crate::{Change, JobRow, Rule, Source};
 
-/// The most predecessors that are examined. It exceeds the jobs that one claim takes of an ordered
-/// key.
-const PREDECESSORS_MAX: usize = 32;
+/// The most jobs of a key that are examined on each side of a claimed one. The nearest suffice,
+/// because each job of a longer claim is examined in turn.
+const NEIGHBOURS_MAX: usize = 32;
 
 /// The tables as the log has shown them so far.
 #[derive(Default)]
@@ -25,6 +25,9 @@ pub(super) struct Tables {
     limits: HashMap<i64, i64>,
     /// The subscriptions that are or were batched.
     batched: HashSet<i64>,
+    /// The subscriptions that are or were pipelined or without batches, so that one lease may have
+    /// several jobs of a key.
+    with_runs: HashSet<i64>,
     /// The sequence, position and id of ordered jobs.
     ordered: BTreeSet<(Id, i64, i64)>,
     /// The lane and id of running jobs.
@@ -35,9 +38,11 @@ pub(super) struct Tables {
 
 struct Job {
     lane: Option<i64>,
+    /// Its place in its lane, or its event's seq in a batched subscription.
     position: Option<i64>,
     key: Option<Id>,
-    /// Names the jobs that must run in order: those of its lane, or of its key in a shared lane.
+    /// Names the jobs that must run in order: those of its lane, or of its key in a batched
+    /// subscription, where they may be in two lanes.
     sequence: Option<Id>,
     token: Option<i64>,
     /// The transaction that inserted the job, if it was seen and was not a retry.
@@ -99,6 +104,7 @@ impl Tables {
 
         for row in claims {
             self.check_order(row, tally);
+            self.check_one_lease(row, tally);
             self.check_limit(row, &written, tally);
         }
 
@@ -123,8 +129,12 @@ impl Tables {
                 Change::Subscription { id, running_max, .. } => {
                     let limit = self.limits.entry(*id).or_default();
                     *limit = running_max.unwrap_or(i64::MAX).max(*limit);
+                    if !changes.contains(&Change::Batched(*id)) {
+                        self.with_runs.insert(*id);
+                    }
                 }
                 Change::Batched(id) => _ = self.batched.insert(*id),
+                Change::Pipelined(id) => _ = self.with_runs.insert(*id),
                 Change::LaneLimit { lane, running_max } => {
                     _ = written.lane_limits.insert(*lane, *running_max);
                 }
@@ -142,14 +152,20 @@ impl Tables {
         written
     }
 
-    fn put(&mut self, row: &JobRow, inserted: Option<u64>, was_claimed: bool, key: Option<Id>) {
-        let sequence = if self.batched.contains(&row.subscription) {
-            row.lane.zip(key).map(|both| id(&both))
+    /// Returns a job's sequence and its position in it.
+    fn locate(&self, row: &JobRow, key: Option<Id>) -> (Option<Id>, Option<i64>) {
+        if self.batched.contains(&row.subscription) {
+            let sequence = row.lane.and(key).map(|key| id(&(row.subscription, key)));
+            (sequence, row.position.and(row.event))
         } else {
-            row.lane.map(i64::cast_unsigned)
-        };
+            (row.lane.map(i64::cast_unsigned), row.position)
+        }
+    }
 
-        let &JobRow { id, lane, position, token, is_fanout, .. } = row;
+    fn put(&mut self, row: &JobRow, inserted: Option<u64>, was_claimed: bool, key: Option<Id>) {
+        let (sequence, position) = self.locate(row, key);
+
+        let &JobRow { id, lane, token, is_fanout, .. } = row;
         self.remove(id);
         self.ordered
             .extend(sequence.zip(position).map(|(sequence, position)| (sequence, position, id)));
@@ -179,7 +195,7 @@ impl Tables {
             return false;
         };
 
-        let stays = (old.lane, old.position) == (row.lane, row.position);
+        let stays = (old.sequence, old.position) == self.locate(row, old.key);
         self.put(row, old.inserted.filter(|_| stays), old.was_claimed && stays, old.key);
         let lease = written.leases.entry(row.id).or_default();
         *lease = row.token.or(old.token).or(*lease);
@@ -227,15 +243,42 @@ impl Tables {
                 })
         };
 
+        let takes_runs =
+            !self.batched.contains(&row.subscription) || self.with_runs.contains(&row.subscription);
+        let is_passed =
+            |other: &Job| if other.token == job.token { !takes_runs } else { was_visible(other) };
+
         let before =
             self.ordered.range((sequence, i64::MIN, i64::MIN)..(sequence, position, row.id));
-        let passed = before.take(PREDECESSORS_MAX).map(|&(_, _, id)| id).find(|id| {
-            self.jobs.get(id).is_some_and(|other| other.token != job.token && was_visible(other))
-        });
+        let mut before = before.rev().take(NEIGHBOURS_MAX).map(|&(_, _, id)| id);
+        let passed = before.find(|id| self.jobs.get(id).is_some_and(is_passed));
         if let Some(passed) = passed {
             let summary =
                 format!("job {} was claimed before job {passed} of its key had finished", row.id);
             flag(tally, Rule::Order, None, &[row.id, passed], summary);
+        }
+    }
+
+    /// Checks that a job which came late does not start beside a later one of its key. In a batched
+    /// subscription, no lane prevents that.
+    fn check_one_lease(&self, row: &JobRow, tally: &mut Tally) {
+        let job = self.jobs.get(&row.id).filter(|_| self.batched.contains(&row.subscription));
+        let Some(job @ &Job { sequence: Some(sequence), position: Some(position), .. }) = job
+        else {
+            return;
+        };
+
+        let runs_elsewhere = |other: &Job| other.token.is_some() && other.token != job.token;
+        let rest =
+            self.ordered.range((sequence, position, row.id)..=(sequence, i64::MAX, i64::MAX));
+        let mut after = rest.skip(1).take(NEIGHBOURS_MAX).map(|&(_, _, id)| id);
+
+        if let Some(later) = after.find(|id| self.jobs.get(id).is_some_and(runs_elsewhere)) {
+            let summary = format!(
+                "job {} was claimed while another lease had job {later} of its key",
+                row.id
+            );
+            flag(tally, Rule::Order, None, &[row.id, later], summary);
         }
     }
 

@@ -117,6 +117,9 @@ impl Decoder {
             },
             ("subscription", "INSERT" | "UPDATE") => {
                 changes.extend(row.number("batch_max").and(id).map(Change::Batched));
+                let is_pipelined = row.text("is_pipelined").is_some_and(|text| text == "true");
+                changes.extend(id.filter(|_| is_pipelined).map(Change::Pipelined));
+
                 let is_ordered = row.text("lane_on_failure").is_some();
                 let running_max = row.number("lane_running_max").filter(|_| !is_ordered);
                 Change::Subscription { id: id?, name: row.text("name")?, running_max }

@@ -82,6 +82,9 @@ impl Witness {
             if !text(&row, 3).is_empty() {
                 changes.push(Change::Batched(number(&row, 0)?));
             }
+            if text(&row, 4) == "t" {
+                changes.push(Change::Pipelined(number(&row, 0)?));
+            }
         }
 
         if !self.is_temporary {

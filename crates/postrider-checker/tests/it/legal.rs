@@ -7,7 +7,7 @@ use postrider_checker::Options;
 use crate::script::{judge, judge_with};
 
 #[track_caller]
-fn allows(what: &str, script: &str) {
+pub(crate) fn allows(what: &str, script: &str) {
     let report = judge(script);
     assert!(report.is_clean(), "{what}:\n{report}");
 }

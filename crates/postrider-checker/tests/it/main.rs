@@ -3,5 +3,6 @@
 
 mod files;
 mod legal;
+mod pipelined;
 mod script;
 mod spoilt;

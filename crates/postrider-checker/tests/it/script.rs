@@ -92,7 +92,7 @@ fn facts(step: &str, second: i64) -> Vec<Value> {
         "started" | "succeeded" | "failed" | "received" | "accepted" | "applied" => {
             json!({verb: delivery})
         }
-        "ordered" | "coalesces" | "exactly_once" | "other_producers" => {
+        "ordered" | "pipelined" | "coalesces" | "exactly_once" | "other_producers" => {
             json!({"recipient": {"name": to, verb: true}})
         }
         "one_per" => json!({"limit": {"recipients": ["r", "s"], "per": item, "running_max": 1}}),

@@ -5,7 +5,7 @@ use postrider_checker::Rule::{self, Duplicate, Limit, Lost, Order, Phantom, Repe
 use crate::script::judge;
 
 #[track_caller]
-fn finds(rule: Rule, words: &str, script: &str) {
+pub(crate) fn finds(rule: Rule, words: &str, script: &str) {
     let report = judge(script);
     let [finding] = &report.findings[..] else { panic!("not one finding:\n{report}") };
     assert_eq!(finding.rule, rule, "{report}");
@@ -115,19 +115,6 @@ fn a_job_in_two_rows_is_found() {
         Duplicate,
         "still unfinished",
         "[{'job_inserted': {'id': 1}}]; [{'finished': {'job': 1, 'state': 'completed'}}]",
-    );
-}
-
-#[test]
-fn in_a_shared_lane_a_job_may_pass_other_keys_but_not_its_own() {
-    finds(
-        Order,
-        "job 3 was claimed before job 1",
-        "[{'batched': 0}, {'job_inserted': {'id': 1, 'lane': 1, 'position': 1, 'key': 7}},
-         {'job_inserted': {'id': 2, 'lane': 1, 'position': 1, 'key': 8}},
-         {'job_inserted': {'id': 3, 'lane': 1, 'position': 1, 'key': 7}}];
-         [{'job_updated': {'id': 2, 'token': 5, 'lane': 1, 'position': 1}},
-         {'job_updated': {'id': 3, 'token': 5, 'lane': 1, 'position': 1}}]",
     );
 }
 

@@ -37,14 +37,28 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
         "insert into job_attempt select 6, 1, now(), now(), id, 'lost', 'died' from session",
         &[("stale", "completed job 6 after losing")],
     ),
-    ("update event set key = 'x' where seq > 8", &[("order", "jobs 9 and 10 of one key")]),
+    ("update event set key = 'x' where seq > 8", &[]),
+    ("update job set key_hashes = '{1}' where id = 9", &[("order", "2 jobs, but the key hashes {1}")]),
+    ("update job set key_hashes[2] = null where id = 9", &[("order", "key hashes {1,NULL}")]),
+    ("update job set key_hashes = null", &[]),
     (
         "call pg_temp.start(9); update event set tenant = 'other' where seq = 9",
         &[("order", "job 10 is running together with job 8")],
     ),
+    ("call pg_temp.start(9); update subscription set is_pipelined = true where id = 102", &[]),
     (
-        "update job set place = 0 where id = 9; update event set key = 'x' where seq = 9",
-        &[("order", "job 8 is running before job 10")],
+        "insert into lease (session_id, job_ids, claimed_at) select id, '{9,10}', now() from session;
+         call pg_temp.start(9); update event set key = 'x' where seq = 9;
+         update subscription set is_pipelined = true where id = 102",
+        &[("order", "jobs 8 and 10 of one key are running under two leases")],
+    ),
+    // Neither a lower place nor another lane puts a job ahead of an earlier event.
+    ("update job set place = 0 where id = 9", &[]),
+    (
+        "call pg_temp.start(9); update event set key = 'x' where seq = 9;
+         update job set state = 'pending', lease_token = null, started_at = null,
+           lane_id = own_lane(102, 0) where id = 7",
+        &[("order", "job 10 is running before job 8")],
     ),
 ];
 
@@ -55,6 +69,28 @@ async fn each_kind_of_damage_to_a_batch_is_found() {
         program.client.batch_execute(&format!("{SOUND}{damage}")).await.expect(damage);
         expect(&program.run(&["check", "--json"]).await.json(), expected);
     }
+}
+
+#[tokio::test]
+async fn a_run_may_finish_after_pipelining_is_switched_off() {
+    let program = Program::migrated().await;
+    let run = "update subscription set is_pipelined = true where id = 102; call pg_temp.start(9)";
+    program.client.batch_execute(&format!("{SOUND}{run}")).await.unwrap();
+    program.client.batch_execute("update subscription set is_pipelined = null").await.unwrap();
+
+    expect(&program.run(&["check", "--json"]).await.json(), &[]);
+}
+
+#[tokio::test]
+async fn a_schema_without_pipelining_is_still_checked() {
+    let program = Program::migrated().await;
+    let damage = "call pg_temp.start(9); update event set key = 'x' where seq = 9;
+        alter table job rename key_hashes to unknown;
+        alter table subscription rename is_pipelined to unknown";
+    program.client.batch_execute(&format!("{SOUND}{damage}")).await.unwrap();
+
+    let report = program.run(&["check", "--json"]).await.json();
+    expect(&report, &[("order", "job 10 is running together with job 8")]);
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 -- Sound batches. Events and jobs have matching numbers, and the items are named `e1` and so on.
--- `mail` has 1 to 3 pending and 4 to 6 completed. In one lane of `ledger`, 7 and 8 are running, and
--- 9 and 10 of the same two keys are pending.
+-- `mail` has 1 to 3 pending and 4 to 6 completed. In the shared lane of `ledger`, 7 and 8 are
+-- running, and 9 and 10 of the same two keys are pending.
 set search_path = postrider;
 truncate subscription, event, fanout, job, job_history, job_attempt, lane, lane_call, session cascade;
 insert into subscription (id, name, globs, declared_globs, backoff, created_routing_version, lane_by,
@@ -16,19 +16,20 @@ create or replace function pg_temp.batch(variadic ids bigint[]) returns job_batc
   return (ids, ids, array_fill(now(), array[cardinality(ids)]))::job_batch;
 insert into session select gen_random_uuid(), 'worker', '1', true, now(), now() + interval '1 day';
 insert into lease (session_id, job_ids, claimed_at) select id, '{7,8,9,10}', now() from session;
-insert into lane (id, subscription_id, running) values (1, 102, '{7,8,9,10}');
+insert into lane (id, subscription_id, running) values (shared_lane(102), 102, '{7,8,9,10}');
 insert into job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id, origin, priority,
-  tenant, lane_id, place, batch_size, batch)
-select (b).ids[1], (b).ids[1], now(), now(), now(), subscription, 'fanout', 2, '', lane, lane, cardinality((b).ids), b
-from (values (pg_temp.batch(1, 2, 3), 101, null), (pg_temp.batch(7, 8), 102, 1), (pg_temp.batch(9, 10), 102, 1)
-) j(b, subscription, lane);
+  tenant, batch_size, batch)
+select (b).ids[1], (b).ids[1], now(), now(), now(), subscription, 'fanout', 2, '', cardinality((b).ids), b
+from (values (pg_temp.batch(1, 2, 3), 101), (pg_temp.batch(7, 8), 102), (pg_temp.batch(9, 10), 102)
+) j(b, subscription);
 insert into job_history (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
   subscription_id, attempt, extra_attempts, state, origin, priority, tenant, batch_size, batch)
 select 4, 4, now(), now(), now(), now(), id, 101, 1, 0, 'completed', 'fanout', 2, '', 3, pg_temp.batch(4, 5, 6)
 from session;
 select keep_batches_whole(true);
+update job set lane_id = shared_lane(102), place = id, key_hashes = '{1,0}' where subscription_id = 102;
 create or replace procedure pg_temp.start(row_id bigint) language sql as $$
-  update job set state = 'running', lease_token = (select token from lease), started_at = now(), attempt = 1
+  update job set state = 'running', lease_token = (select max(token) from lease), started_at = now(), attempt = 1
   where id = row_id
 $$;
 call pg_temp.start(7);
