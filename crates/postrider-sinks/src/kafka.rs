@@ -3,6 +3,7 @@
 //! A record is delivered once all in-sync replicas have it. The producer is idempotent, so its
 //! internal retries neither duplicate nor reorder records. Events for a missing or unavailable
 //! topic are retried. An oversized record is discarded without affecting the rest of its batch.
+//! `runs` explains how a pipelined subscription sends many records of a key at once.
 
 mod clients;
 mod debezium;
@@ -11,6 +12,7 @@ mod layout;
 mod msk;
 mod oauth;
 mod records;
+mod runs;
 pub(crate) mod server;
 mod sink;
 mod token;

@@ -29,6 +29,9 @@ pub(super) enum Grouping {
     Together,
     /// Each record goes alone, so that a refusal concerns only that record.
     Alone,
+    /// Records go together, and the first refusal stops the producer. No record times out, because
+    /// the producer would go on with the next.
+    Gapless,
 }
 
 pub(super) struct Clients {
@@ -63,10 +66,10 @@ impl Clients {
         })
     }
 
-    /// Returns clients with the same login and tokens, whose producer sends each record alone.
-    pub(super) fn ungrouped(&self) -> Self {
+    /// Returns clients with the same login and tokens, whose producer groups records differently.
+    pub(super) fn with(&self, grouping: Grouping) -> Self {
         Self {
-            grouping: Grouping::Alone,
+            grouping,
             settings: self.settings.clone(),
             certificate: self.certificate.clone(),
             tokens: self.tokens.clone(),
@@ -88,9 +91,13 @@ impl Clients {
         }
 
         let mut config = server::config(&self.settings)?;
-        if self.grouping == Grouping::Alone {
-            config.set("batch.num.messages", "1").set("max.in.flight", "1");
-        }
+        match self.grouping {
+            Grouping::Together => &mut config,
+            Grouping::Alone => config.set("batch.num.messages", "1").set("max.in.flight", "1"),
+            Grouping::Gapless => {
+                config.set("enable.gapless.guarantee", "true").set("message.timeout.ms", "0")
+            }
+        };
 
         let client = Arc::new(self.open(config).await?);
         let mut cached = lock(&self.cache);

@@ -27,10 +27,7 @@ const METADATA_AGE_MS_MAX: u64 = 180_000;
 /// Builds the producer configuration from a subscription's settings.
 pub(super) fn config(settings: &Settings) -> Result<ClientConfig, Invalid> {
     let mut config = connection_config(settings)?;
-    let timeout_ms = match settings.number(TIMEOUT_MS.name) {
-        0 => RESPONSE_TIMEOUT_MS,
-        given => given,
-    };
+    let timeout_ms = timeout_ms(settings);
 
     config
         // A connection that the broker closes is reported only in the log, at this level.
@@ -55,6 +52,22 @@ pub(super) fn config(settings: &Settings) -> Result<ClientConfig, Invalid> {
         .set("compression.type", settings.text("compression"))
         .set("message.max.bytes", settings.text("record_bytes_max"));
     Ok(config)
+}
+
+/// Returns how long to wait for an acknowledgement.
+pub(super) fn timeout_ms(settings: &Settings) -> u64 {
+    match settings.number(TIMEOUT_MS.name) {
+        0 => RESPONSE_TIMEOUT_MS,
+        given => given,
+    }
+}
+
+/// Returns whether the host or the user is one of Azure Event Hubs.
+pub(super) fn is_event_hubs(brokers: &[BrokerUrl]) -> bool {
+    brokers.iter().any(|BrokerUrl { url, login, .. }| {
+        url.host_str().is_some_and(|host| host.to_ascii_lowercase().contains(".servicebus."))
+            || login.as_ref().is_some_and(|(user, _)| user == "$ConnectionString")
+    })
 }
 
 /// Parses the bootstrap brokers.

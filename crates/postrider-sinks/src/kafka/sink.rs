@@ -7,6 +7,8 @@
 //! An oversized record costs the others at most one resend. That goes through a second client,
 //! because the first would group the record with those of concurrent batches again.
 
+mod pipeline;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -20,7 +22,7 @@ use tokio::sync::mpsc;
 use super::clients::{Clients, Grouping};
 use super::layout::{Content, Layout};
 use super::records::{KafkaClient, Report};
-use super::topic;
+use super::{server, topic};
 
 /// The timeout for a check. The client reports login and certificate errors only when it expires,
 /// so it must be shorter than the admin API's ten-second timeout.
@@ -35,6 +37,11 @@ pub(super) struct Kafka {
     clients: Clients,
     /// The clients for records that were refused as too large. They connect on first use.
     resending: Clients,
+    /// The clients for several records of a key. They connect on first use.
+    gapless: Clients,
+    /// Whether the brokers are known to refuse a gap in a producer's sequence numbers.
+    refuses_gaps: bool,
+    timeout: Duration,
 }
 
 /// Guards records in flight, and drops the client if their attempt is cancelled.
@@ -48,6 +55,7 @@ struct InFlight<'a> {
 /// The result of publishing a set of events.
 #[derive(Default)]
 struct Published {
+    stored: Vec<usize>,
     /// Events rejected as too large, possibly only because they shared a request.
     rejected: Vec<usize>,
     /// The cause of an outage, if any. The affected events have no outcome yet.
@@ -74,16 +82,25 @@ impl Kafka {
 
         let layout = Layout::of(settings)?;
         let clients = Clients::of(settings)?;
-        Ok(Self { topic: template, layout, resending: clients.ungrouped(), clients })
+        Ok(Self {
+            topic: template,
+            layout,
+            resending: clients.with(Grouping::Alone),
+            gapless: clients.with(Grouping::Gapless),
+            clients,
+            refuses_gaps: !server::is_event_hubs(&server::brokers(settings)?),
+            timeout: Duration::from_millis(server::timeout_ms(settings)),
+        })
     }
 
-    /// Queues an event on the client, or returns the outcome if it cannot be queued.
+    /// Queues an event on the client, or returns the outcome if it cannot be queued. Returns false
+    /// if the client has refused it at once, and `report` has the reason.
     fn send(
         &self,
         kafka: &KafkaClient,
         outgoing: &Outgoing,
         report: Report,
-    ) -> Result<(), Outcome> {
+    ) -> Result<bool, Outcome> {
         let event = &outgoing.event;
         let topic = self.topic.render(event, topic::ESCAPE);
         topic::check(&topic)
@@ -94,7 +111,7 @@ impl Kafka {
             BaseRecord::with_opaque_to(&topic, Box::new(report)).key(&*key).headers(headers);
         record.payload = value.as_deref();
 
-        let Err((error, record)) = kafka.send(record) else { return Ok(()) };
+        let Err((error, record)) = kafka.send(record) else { return Ok(true) };
         match error.rdkafka_error_code() {
             Some(code) if is_too_large(code) => Err(too_large(&topic, code)),
             Some(RDKafkaErrorCode::QueueFull) | None => Err(Outcome::Retry(error.to_string())),
@@ -102,7 +119,7 @@ impl Kafka {
             Some(code) => {
                 let Report { index, to } = *record.delivery_opaque;
                 let _ = to.send((index, Err(code)));
-                Ok(())
+                Ok(false)
             }
         }
     }
@@ -137,7 +154,10 @@ impl Kafka {
         while let Some((index, result)) = reported.recv().await {
             let topic = || self.topic.render(&batch[index].event, topic::ESCAPE);
             match result {
-                Ok(()) => answers.set(index, Outcome::Done(None)),
+                Ok(()) => {
+                    answers.set(index, Outcome::Done(None));
+                    published.stored.push(index);
+                }
                 Err(code) if is_too_large(code) && is_grouped => published.rejected.push(index),
                 Err(code) if is_too_large(code) => answers.set(index, too_large(&topic(), code)),
                 Err(UnknownTopic | UnknownTopicOrPartition) => {
@@ -154,11 +174,7 @@ impl Kafka {
                 }
                 Err(code) => {
                     is_reusable = false;
-                    let last_error = kafka.diagnosis().text();
-                    let text = match last_error.as_str() {
-                        "" => code.to_string(),
-                        last_error => format!("{code}: {last_error}"),
-                    };
+                    let text = explain(kafka, code);
                     if is_outage(code) {
                         published.outage = Some(text);
                     } else {
@@ -176,28 +192,51 @@ impl Kafka {
         published.rejected.sort_unstable();
         Some(published)
     }
+
+    /// Sends the events at `indexes`, and resends singly those that were rejected together. Returns
+    /// those that were stored, or `None` after an outage, which it reports for the whole batch.
+    async fn publish_and_resend(
+        &self,
+        batch: &[Outgoing],
+        indexes: impl Iterator<Item = usize>,
+        answers: &Answers,
+    ) -> Option<Vec<usize>> {
+        let all = self.publish(&self.clients, batch, indexes, answers).await?;
+        let Published { mut stored, rejected, mut outage } = all;
+
+        for index in rejected {
+            let alone = self.publish(&self.resending, batch, index..=index, answers).await?;
+            stored.extend(alone.stored);
+            // Each further record would wait for its own timeout, or overtake this one.
+            if alone.outage.is_some() {
+                outage = alone.outage;
+                break;
+            }
+        }
+
+        let Some(error) = outage else { return Some(stored) };
+        answers.unreachable_all(error);
+        None
+    }
 }
 
 impl Sink for Kafka {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            let all = self.publish(&self.clients, batch, 0..batch.len(), answers).await;
-            let Some(Published { rejected, mut outage }) = all else { return };
-
-            for index in rejected {
-                let alone = self.publish(&self.resending, batch, index..=index, answers).await;
-                let Some(alone) = alone else { return };
-                // Each further record would wait for its own timeout, or overtake this one.
-                if alone.outage.is_some() {
-                    outage = alone.outage;
-                    break;
-                }
-            }
-
-            if let Some(error) = outage {
-                answers.unreachable_all(error);
-            }
+            self.publish_and_resend(batch, 0..batch.len(), answers).await;
         })
+    }
+
+    fn takes_runs(&self) -> bool {
+        self.refuses_gaps
+    }
+
+    fn deliver_runs<'a>(
+        &'a self,
+        batch: &'a [Outgoing],
+        answers: &'a Answers,
+    ) -> BoxFuture<'a, ()> {
+        Box::pin(self.publish_runs(batch, answers))
     }
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
@@ -243,6 +282,14 @@ fn describe_cluster(
             let problem = problem.unwrap_or_default();
             Err(format!("{cluster}: the topic `{topic}`: {problem}").into())
         }
+    }
+}
+
+/// Describes an error, with its cause if the client has reported one.
+fn explain(kafka: &KafkaClient, code: RDKafkaErrorCode) -> String {
+    match kafka.diagnosis().text().as_str() {
+        "" => code.to_string(),
+        cause => format!("{code}: {cause}"),
     }
 }
 

@@ -19,6 +19,11 @@ pub(crate) fn eager(name: &str, sink: SinkKind, settings: Settings) -> Subscript
     Subscription::new(name, ["a.b"]).unwrap().policy(policy).sink(sink, settings)
 }
 
+/// Returns the key of the `n`th event, such that each key has twice the events of the next.
+pub(crate) fn skewed_key(n: i64) -> String {
+    format!("key-{}", n & -n)
+}
+
 /// A migrated database with the external type `a.b`.
 pub(crate) struct Outbox {
     pub(crate) db: TestDatabase,
@@ -85,6 +90,14 @@ impl Outbox {
         self.client.execute(sql, &[&count]).await.unwrap();
     }
 
+    /// Records one event per number in `range` in one transaction, each with its [`skewed_key`].
+    pub(crate) async fn record_skewed(&self, range: std::ops::RangeInclusive<i32>) {
+        let sql =
+            "select count(postrider.record('a.b', 'x', to_jsonb(n), key => 'key-' || (n & -n)))
+            from generate_series($1::integer, $2) n";
+        self.client.execute(sql, &[range.start(), range.end()]).await.unwrap();
+    }
+
     /// Waits until the only value of `sql` is `expected`.
     #[track_caller]
     pub(crate) fn wait_count(&self, sql: &str, expected: i64) -> impl Future<Output = ()> {
@@ -116,7 +129,8 @@ impl Outbox {
 
     /// Counts the jobs that finished in `state`.
     pub(crate) async fn ended(&self, state: &str) -> i64 {
-        let sql = "select count(*) from postrider.job_history where state::text = $1";
+        let sql = "select coalesce(sum(coalesce(batch_size, 1)), 0) from postrider.job_history
+            where state::text = $1";
         self.client.query_one(sql, &[&state]).await.unwrap().get(0)
     }
 }

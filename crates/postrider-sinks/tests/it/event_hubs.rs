@@ -29,3 +29,15 @@ fn a_separate_password_needs_a_user_without_one() {
         assert_eq!(postrider_sinks::kafka().open(&settings).err().unwrap().field(), "password");
     }
 }
+
+#[test]
+fn event_hubs_gets_no_runs() {
+    for (url, takes_runs) in [
+        ("kafkas://shop.servicebus.example:9093", false),
+        ("kafkas://$ConnectionString:s3cret@127.0.0.1:1", false),
+        ("kafkas://app:s3cret@127.0.0.1:1", true),
+    ] {
+        let sink = postrider_sinks::kafka().open(&Settings::from([("url", url), ("topic", "a")]));
+        assert_eq!(sink.unwrap().takes_runs(), takes_runs, "{url}");
+    }
+}

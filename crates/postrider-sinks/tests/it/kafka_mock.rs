@@ -1,7 +1,7 @@
 //! Answers that the shared Apache Kafka does not give on demand, from the client's mock cluster.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use postrider_core::{Settings, Sink};
 use rdkafka::consumer::{BaseConsumer, Consumer as _};
@@ -10,7 +10,7 @@ use rdkafka::producer::DefaultProducerContext;
 use rdkafka::types::{RDKafkaApiKey, RDKafkaRespErr};
 use rdkafka::{ClientConfig, Message as _, Offset, TopicPartitionList};
 
-use crate::support::{TIMEOUT, deliver, numbered, unreached};
+use crate::support::{TIMEOUT, answers_to_runs, deliver, numbered, unreached};
 
 /// Starts a cluster that creates topics on first use, and a sink for the topic `orders`.
 fn start() -> (MockCluster<'static, DefaultProducerContext>, Arc<dyn Sink>) {
@@ -71,6 +71,18 @@ async fn an_outage_ends_the_resending_of_a_refused_batch() {
     cluster.broker_round_trip_time(1, Duration::from_millis(500)).unwrap();
 
     assert_eq!(unreached(&*sink, &numbered(5)).await, 5);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_run_does_not_wait_for_each_acknowledgement() {
+    let (cluster, sink) = start();
+    cluster.create_topic("orders", 1, 1).unwrap();
+    let round_trip = Duration::from_millis(200);
+    cluster.broker_round_trip_time(1, round_trip).unwrap();
+
+    let began = Instant::now();
+    assert_eq!(answers_to_runs(&*sink, &numbered(500)).await, vec!["done"; 500]);
+    assert!(began.elapsed() < round_trip * 250, "{:?}", began.elapsed());
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -46,6 +46,7 @@ async fn of_a_refused_batch_only_the_large_records_are_discarded() {
 async fn an_ordered_subscription_keeps_each_key_s_order_through_refused_batches() {
     assert_order_despite_refusals(|subscription| subscription).await;
     assert_order_despite_refusals(|subscription| subscription.batch(500)).await;
+    assert_order_despite_refusals(Subscription::pipelined).await;
 }
 
 async fn assert_order_despite_refusals(configure: fn(Subscription) -> Subscription) {

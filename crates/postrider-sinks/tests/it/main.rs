@@ -20,6 +20,7 @@ mod kafka_gateway;
 mod kafka_logins;
 mod kafka_mock;
 mod kafka_refusals;
+mod kafka_runs;
 mod kafka_tokens;
 mod machine;
 mod mock;

@@ -96,6 +96,18 @@ pub(crate) fn keyed(keys: &[&str]) -> Vec<Outgoing> {
 pub(crate) async fn answers(sink: &dyn Sink, batch: &[Outgoing]) -> Vec<String> {
     let answers = Answers::new(batch.len());
     tokio::time::timeout(TIMEOUT, sink.deliver(batch, &answers)).await.expect("the sink returns");
+    words(&answers)
+}
+
+/// Like [`answers`], for the runs of a pipelined subscription. A held-back event has `None`.
+pub(crate) async fn answers_to_runs(sink: &dyn Sink, batch: &[Outgoing]) -> Vec<String> {
+    let answers = Answers::new(batch.len());
+    let delivery = sink.deliver_runs(batch, &answers);
+    tokio::time::timeout(TIMEOUT, delivery).await.expect("the sink returns");
+    words(&answers)
+}
+
+fn words(answers: &Answers) -> Vec<String> {
     let word = |answer| match answer {
         Some(Answer::Outcome(Outcome::Done(_))) => "done".to_owned(),
         Some(Answer::Outcome(Outcome::Retry(error))) => format!("retry: {error}"),

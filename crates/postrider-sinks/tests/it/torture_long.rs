@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use postrider::{Backoff, OnFailure, Policy, SinkKind, Subscription};
+use postrider::{Backoff, EventType, OnFailure, Policy, SinkKind, Subscription};
 use postrider_testkit::{free_port, wait_until};
 use serde_json::{Value, json};
 
@@ -18,6 +18,9 @@ use crate::kafka_broker::{Topic, java_options};
 use crate::server::Server;
 use crate::support::{TIMEOUT, with};
 
+/// The events of one transaction.
+const BURST: i64 = 50;
+/// The keys that take turns. With skewed keys, one more has every other event.
 const KEYS: i64 = 50;
 /// One in this many events is too large for the topic, so that the broker refuses its batch.
 const LARGE_EVERY: i64 = 331;
@@ -25,9 +28,18 @@ const LARGE_EVERY: i64 = 331;
 const PROGRESS: i64 = 500;
 /// The number of unfinished events at which the writer waits.
 const BACKLOG_MAX: i64 = 500;
-const COMPLETED: &str = "select count(*) from postrider.job_completed";
+/// The deliveries of the subscription that has made fewer.
+const COMPLETED: &str = "select min((
+      select coalesce(sum(coalesce(c.batch_size, 1)), 0) from postrider.job_completed c
+      where c.subscription_id = s.id))
+    from postrider.subscription s where s.name in ('strict', 'pipelined')";
 const FAILED: &str =
     "select count(*) from postrider.job_attempt where error not like '%too large%'";
+
+/// Returns the key of the `n`th event. [`write`] repeats this in SQL.
+fn key_of(n: i64, is_skewed: bool) -> i64 {
+    if is_skewed && n % 2 == 1 { KEYS } else { n % KEYS }
+}
 
 /// Configures a node that is both broker and controller, as the manual advises for durability.
 fn node(id: usize, controllers: [u16; 3], directory: &Path, port: u16) -> Command {
@@ -79,20 +91,23 @@ async fn wait_for_more(outbox: &Outbox, sql: &str, more: i64) {
     outbox.wait_count(&format!("select least(({sql}), {goal})"), goal).await;
 }
 
-/// Records numbered events until `is_over`, and returns their number.
+/// Records numbered events for both subscriptions until `is_over`, and returns the last number.
 async fn write(outbox: &Outbox, is_over: &AtomicBool) -> i64 {
-    let record = "select count(postrider.record('a.b', 'x',
-          jsonb_build_array(n, repeat('x', case when n % $3 = 0 then 60000 else 0 end)),
-          key => (n % $2)::text))
-        from generate_series($1::bigint + 1, $1 + $2::bigint) n";
+    let record = "select count(postrider.record(type, 'x',
+          jsonb_build_array(n, repeat('x', case when n % $4 = 0 then 60000 else 0 end)),
+          key => (case when type = 'a.skewed' and n % 2 = 1 then $3::bigint else n % $3 end)::text))
+        from (
+          select * from generate_series($1::bigint + 1, $1 + $2::bigint) n,
+            unnest(array['a.b', 'a.skewed']) type
+          order by n) events";
 
     let mut written = 0_i64;
     let mut pace = tokio::time::interval(Duration::from_millis(100));
     while !is_over.load(Ordering::Relaxed) {
         pace.tick().await;
         if written - written / LARGE_EVERY - count(outbox, COMPLETED).await < BACKLOG_MAX {
-            outbox.client.execute(record, &[&written, &KEYS, &LARGE_EVERY]).await.unwrap();
-            written += KEYS;
+            outbox.client.execute(record, &[&written, &BURST, &KEYS, &LARGE_EVERY]).await.unwrap();
+            written += BURST;
         }
     }
     written
@@ -135,14 +150,8 @@ async fn inject_faults(outbox: &Outbox, topic: &Topic, brokers: &mut [Server]) {
     wait_for_more(outbox, COMPLETED, PROGRESS).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "long tier: takes long"]
-async fn kafka_s_leaders_fail_and_each_key_s_events_all_arrive_first_in_order() {
-    let controllers = [(); 3].map(|()| free_port());
-    let start = |id| Server::start(move |directory, port| node(id, controllers, directory, port));
-    let mut brokers = join_all((0..3).map(start)).await;
-    let servers = brokers.iter().map(Server::address).collect::<Vec<_>>().join(",");
-    let topic = Topic { name: "orders".to_owned(), servers };
+/// Creates a topic, and describes an ordered subscription with its name.
+async fn subscription_to(topic: &Topic, event_type: &str) -> Subscription {
     topic.create(6, json!({ "max.message.bytes": "50000" })).await;
 
     // With one attempt, a fault that the sink does not report as an outage loses an event.
@@ -150,10 +159,28 @@ async fn kafka_s_leaders_fail_and_each_key_s_events_all_arrive_first_in_order() 
     let policy = Policy { max_attempts: 1, backoff, ..Policy::default() };
     // The sink gives up before the cluster replaces a leader, which takes nine seconds.
     let settings = with(&topic.plain_settings(), &[("timeout_ms", "4000")]);
-    let subscription = Subscription::new("out", ["a.b"]).unwrap().policy(policy);
-    let subscription = subscription.sink(SinkKind::Kafka, settings).in_order(OnFailure::Skip);
+
+    let subscription = Subscription::new(&topic.name, [event_type]).unwrap().policy(policy);
+    subscription.sink(SinkKind::Kafka, settings).in_order(OnFailure::Skip)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: takes long"]
+async fn kafka_s_leaders_fail_and_each_key_s_events_all_arrive_first_in_order() {
+    let controllers = [(); 3].map(|()| free_port());
+    let start = |id| Server::start(move |directory, port| node(id, controllers, directory, port));
+    let mut brokers = join_all((0..3).map(start)).await;
+    let servers = brokers.iter().map(Server::address).collect::<Vec<_>>().join(",");
+    let [topic, skewed] =
+        ["strict", "pipelined"].map(|name| Topic { name: name.into(), servers: servers.clone() });
+
     let outbox = Outbox::new().await;
-    outbox.admin.create_subscription(&subscription).await.unwrap();
+    outbox.admin.declare_types(&[EventType::new("a.skewed").unwrap().external()]).await.unwrap();
+    let strict = subscription_to(&topic, "a.b").await;
+    let pipelined = subscription_to(&skewed, "a.skewed").await.pipelined();
+    for subscription in [strict, pipelined] {
+        outbox.admin.create_subscription(&subscription).await.unwrap();
+    }
 
     let engines = join_all((0..2).map(|_| outbox.engine().start())).await;
     let is_over = AtomicBool::new(false);
@@ -171,24 +198,27 @@ async fn kafka_s_leaders_fail_and_each_key_s_events_all_arrive_first_in_order() 
     for row in outbox.client.query(errors, &[]).await.unwrap() {
         println!("{} times: {:?}", row.get::<_, i64>(1), row.get::<_, Option<&str>>(0));
     }
-    assert_eq!(outbox.ended("discarded").await, written / LARGE_EVERY);
-    assert_first_arrivals(&topic, written).await;
+    assert_eq!(outbox.ended("discarded").await, written / LARGE_EVERY * 2);
+    assert_first_arrivals(&topic, written, false).await;
+    assert_first_arrivals(&skewed, written, true).await;
 }
 
-async fn assert_first_arrivals(topic: &Topic, written: i64) {
+async fn assert_first_arrivals(topic: &Topic, written: i64, is_skewed: bool) {
     let records = topic.records().await;
     let mut seen = BTreeSet::new();
-    let mut arrivals: BTreeMap<&str, Vec<i64>> = BTreeMap::new();
+    let mut arrivals: BTreeMap<i64, Vec<i64>> = BTreeMap::new();
     for record in &records {
         let number = record.json()[0].as_i64().unwrap();
         if seen.insert(number) {
-            arrivals.entry(&record.key).or_default().push(number);
+            arrivals.entry(record.key.parse().unwrap()).or_default().push(number);
         }
     }
     println!("{written} events, and {} repeated records", records.len() - seen.len());
 
-    for key in 0..KEYS {
-        let expected = (1..=written).filter(|n| n % KEYS == key && n % LARGE_EVERY != 0);
-        assert_eq!(arrivals[&*key.to_string()], expected.collect::<Vec<_>>(), "the key {key}");
+    for key in 0..=KEYS {
+        let expected =
+            (1..=written).filter(|n| key_of(*n, is_skewed) == key && n % LARGE_EVERY != 0);
+        let found = arrivals.remove(&key).unwrap_or_default();
+        assert_eq!(found, expected.collect::<Vec<_>>(), "the key {key} of {}", topic.name);
     }
 }

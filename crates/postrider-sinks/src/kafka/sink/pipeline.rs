@@ -1,0 +1,139 @@
+//! Sends the runs of a pipelined subscription, in the rounds that `runs` allows.
+
+use std::time::Duration;
+
+use postrider_core::{Answers, Outcome, Outgoing};
+use rdkafka::error::RDKafkaErrorCode;
+use rdkafka::producer::{Producer as _, PurgeConfig};
+use tokio::sync::mpsc;
+
+use super::{InFlight, Kafka, explain};
+use crate::kafka::records::{KafkaClient, Report, Reported};
+use crate::kafka::runs::Run;
+use crate::kafka::topic;
+
+/// How often a stopped client is made to report the records that it will never send.
+const PURGE_INTERVAL: Duration = Duration::from_millis(20);
+
+impl Kafka {
+    /// Sends a batch that may have a key many times. Events behind a refused one get no result.
+    pub(super) async fn publish_runs(&self, batch: &[Outgoing], answers: &Answers) {
+        let topic = |outgoing: &Outgoing| self.topic.render(&outgoing.event, topic::ESCAPE);
+        let mut runs = Run::all_of(batch, topic);
+
+        let needs_gapless = self.refuses_gaps && runs.len() < batch.len();
+        if needs_gapless && self.publish_stretches(batch, &mut runs, answers).await.is_none() {
+            return;
+        }
+        self.publish_rest(batch, &mut runs, answers).await;
+    }
+
+    /// Sends the runs through the gapless client, as far as nothing is refused, and gives only the
+    /// stored events a result. Returns `None` after an outage, which it reports for the whole batch.
+    async fn publish_stretches(
+        &self,
+        batch: &[Outgoing],
+        runs: &mut [Run],
+        answers: &Answers,
+    ) -> Option<()> {
+        let clients = &self.gapless;
+        let kafka = answers.connected(clients.producer()).await?;
+        let mut in_flight = InFlight { clients, kafka, answers, is_finished: false };
+        let kafka = &in_flight.kafka;
+
+        let mut is_stored = vec![false; batch.len()];
+        let mut is_reusable = true;
+        while !is_stopped(kafka) {
+            let stretches: Vec<_> = runs.iter().map(Run::stretch).collect();
+            if stretches.iter().all(Vec::is_empty) {
+                break;
+            }
+
+            let mut reported = self.send_stretches(kafka, batch, stretches);
+            let all_reported = tokio::time::timeout(self.timeout, async {
+                while let Some((index, result)) = next_report(kafka, &mut reported).await {
+                    is_reusable &= result.is_ok();
+                    if result.is_ok() {
+                        is_stored[index] = true;
+                        answers.set(index, Outcome::Done(None));
+                    }
+                }
+            });
+            if all_reported.await.is_err() {
+                // The guard drops the client, and with it the records.
+                answers.unreachable_all(explain(kafka, RDKafkaErrorCode::MessageTimedOut));
+                return None;
+            }
+
+            for run in &mut *runs {
+                run.end_stretch(&is_stored);
+            }
+        }
+
+        if !is_reusable || is_stopped(kafka) {
+            clients.discard(kafka);
+        }
+        in_flight.is_finished = true;
+        Some(())
+    }
+
+    /// Queues each stretch up to the first event that the client does not take.
+    fn send_stretches(
+        &self,
+        kafka: &KafkaClient,
+        batch: &[Outgoing],
+        stretches: Vec<Vec<usize>>,
+    ) -> mpsc::UnboundedReceiver<Reported> {
+        let (to, reported) = mpsc::unbounded_channel();
+        for stretch in stretches {
+            for index in stretch {
+                let report = Report { index, to: to.clone() };
+                if !matches!(self.send(kafka, &batch[index], report), Ok(true)) {
+                    break;
+                }
+            }
+        }
+        reported
+    }
+
+    /// Sends what remains of the runs, with one event of each at a time.
+    async fn publish_rest(&self, batch: &[Outgoing], runs: &mut [Run], answers: &Answers) {
+        let mut is_stored = vec![false; batch.len()];
+        loop {
+            let firsts: Vec<usize> = runs.iter().filter_map(Run::first).collect();
+            if firsts.is_empty() {
+                return;
+            }
+
+            let stored = self.publish_and_resend(batch, firsts.into_iter(), answers).await;
+            let Some(stored) = stored else { return };
+            for index in stored {
+                is_stored[index] = true;
+            }
+            for run in &mut *runs {
+                run.end_first(&is_stored);
+            }
+        }
+    }
+}
+
+/// Waits for the next report of a gapless client.
+async fn next_report(
+    kafka: &KafkaClient,
+    reported: &mut mpsc::UnboundedReceiver<Reported>,
+) -> Option<Reported> {
+    loop {
+        if let Ok(report) = tokio::time::timeout(PURGE_INTERVAL, reported.recv()).await {
+            return report;
+        }
+        // A request that fails after the client has stopped returns to its queue, for ever.
+        if is_stopped(kafka) {
+            kafka.purge(PurgeConfig::default().queue().non_blocking());
+        }
+    }
+}
+
+/// Returns whether the client sends nothing any more.
+fn is_stopped(kafka: &KafkaClient) -> bool {
+    kafka.client().fatal_error().is_some()
+}
