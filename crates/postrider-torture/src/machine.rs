@@ -15,6 +15,7 @@ pub(crate) struct Program {
     pub(crate) has_worker: bool,
     pub(crate) has_replays: bool,
     pub(crate) has_batches: bool,
+    has_pipelining: bool,
     has_steps: bool,
     has_interpreter: bool,
     /// Whether its workers serve a fleet.
@@ -62,11 +63,17 @@ impl Machine {
             let has_replays = help("replay").await.is_ok();
             let has_sources = help("sources").await.is_ok();
             let repairs = help("erase").await.is_ok_and(|text| text.contains("--all-tenants"));
+
+            let create = ["subscriptions", "create", "--help"];
+            let create = output_of(sandbox.command(&path).args(create)).await;
+            let has_pipelining = create.is_ok_and(|text| text.contains("--pipelined"));
+
             programs.push(Program {
                 path,
                 has_worker,
                 has_replays,
                 has_batches,
+                has_pipelining,
                 has_steps,
                 has_interpreter,
                 has_fleet,
@@ -80,6 +87,11 @@ impl Machine {
 
         let postgres = postrider_embedded::find_or_download().await?;
         Ok(Self { programs, own, workers: Vec::new(), postgres, sinks })
+    }
+
+    /// Returns whether every program knows pipelined subscriptions.
+    pub(crate) fn has_pipelining(&self) -> bool {
+        self.programs.iter().all(|program| program.has_pipelining)
     }
 
     /// Returns what a load lacks here, if anything.

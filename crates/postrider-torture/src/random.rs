@@ -23,6 +23,12 @@ impl Random {
         low + (self.next() % (u64::from(high - low) + 1)) as u32
     }
 
+    /// Returns a number from 1 to 32, which is 1 in a third of all calls and 2 in a sixth.
+    pub(crate) fn skewed(&mut self) -> u32 {
+        let high = 1 << self.between(0, 5);
+        self.between(1, high)
+    }
+
     pub(crate) fn one_in(&mut self, chances: u32) -> bool {
         self.between(1, chances) == 1
     }

@@ -95,7 +95,7 @@ impl World {
             plan: plan.clone(),
             machine: machine.clone(),
             journal: Journal::create(output)?,
-            recipients: recipients::of(plan),
+            recipients: recipients::of(plan, machine),
             listed: RefCell::default(),
             ledger: Ledger::default(),
             starts: Starts::default(),

@@ -13,6 +13,7 @@ use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::Mutex;
 
 use super::neighbours::{self, GUILTY, HEALTHY};
+use super::recipients::Recipient;
 use super::{observations, programs, twins};
 use crate::journal::SECOND;
 use crate::kinds::{Load, Point, Target};
@@ -29,6 +30,51 @@ const COMMAND: &str = r#"printf '{"call":%s,"subscription":"command","event":"%s
 sleep 2
 kill -0 $PPID 2>/dev/null || { sleep 10; echo '{"orphan":true}'; exit; }
 printf '{"call":%s,"end":"done"}\n' $$"#;
+
+/// The refused deliveries in the open calls of one process's pipelined batch handlers.
+///
+/// The engine holds back what follows a refusal in its key, whatever the handler says. A worker only
+/// repeats the driver's decisions, so the driver must refuse those deliveries too.
+#[derive(Default)]
+struct Refusals {
+    /// The recipient and key of each, by its call number.
+    keys: BTreeMap<u64, String>,
+}
+
+impl Refusals {
+    /// Returns the outcome of the attempt that `line` starts, which is `decided` unless it follows
+    /// a refusal.
+    fn hold_back(
+        &mut self,
+        world: &World,
+        call: u64,
+        line: &Value,
+        decided: &'static str,
+    ) -> &'static str {
+        let name = line["subscription"].as_str().unwrap_or_default();
+        let is_pipelined = |known: &Recipient| known.name == name && known.is_pipelined();
+        if line["together"].is_null() || !world.recipients.iter().any(is_pipelined) {
+            return decided;
+        }
+
+        // Only the lines of a fleet have a key.
+        let account = world.ledger.account_of(line["event"].as_str().unwrap_or_default());
+        let key = format!("{name} {account:?} {} {}", line["tenant"], line["key"]);
+        if self.keys.values().any(|refused| *refused == key) {
+            world.journal.count("held back", name, 1);
+            return "retry";
+        }
+
+        if matches!(decided, "retry" | "snooze") {
+            self.keys.insert(call, key);
+        }
+        decided
+    }
+
+    fn end(&mut self, call: u64) {
+        self.keys.remove(&call);
+    }
+}
 
 /// Returns the command line of a worker or a `tail`.
 pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
@@ -82,6 +128,7 @@ pub(crate) async fn serve(
     let mut lines = BufReader::new(output).lines();
     let mut running = BTreeMap::new();
     let mut observed = BTreeMap::new();
+    let mut refusals = Refusals::default();
 
     while let Some(line) = lines.next_line().await? {
         let line: Value = serde_json::from_str(&line)?;
@@ -89,6 +136,7 @@ pub(crate) async fn serve(
         let Some(call) = line["call"].as_u64() else { continue };
 
         if let Some(end) = line["end"].as_str() {
+            refusals.end(call);
             if let Some(attempt) = observed.remove(&call).filter(|_| end == "done") {
                 observations::succeed(&world, attempt);
             }
@@ -109,6 +157,7 @@ pub(crate) async fn serve(
         } else {
             (random.between(0, 30), "done")
         };
+        let outcome = refusals.hold_back(&world, call, &line, outcome);
         observed.extend(observations::start(&world, target, &line).map(|attempt| (call, attempt)));
 
         // The history is that of the main database. Steps and healthy jobs are judged by their
@@ -187,6 +236,16 @@ fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static
         HEALTHY => return (random.between(200, 2500), "done"),
         "limited" | "queued" => random.between(20, 150),
         "transactional" => 0,
+        // Fast enough for the busiest key, and failing in the middle of most long runs.
+        _ if recipient.contains("pipelined") => {
+            return match random.between(1, 400) {
+                1..=6 => (0, "retry"),
+                7..=8 => (0, "snooze"),
+                9 => (0, "fail-call"),
+                10 => (random.between(100, 1000), "done"),
+                _ => (random.between(0, 5), "done"),
+            };
+        }
         // Slow and failing, so that a move finds jobs in every state.
         _ if recipient.starts_with("twin") => {
             return (random.between(0, 100), if random.one_in(8) { "retry" } else { "done" });

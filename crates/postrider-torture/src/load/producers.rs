@@ -2,6 +2,7 @@
 //! table.
 
 use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 use tokio_postgres::Client;
 
-use super::recipients::{BURST, LARGE, ORDERS, RARE, WATCHED};
+use super::recipients::{BURST, LARGE, ORDERS, RARE, SKEWED, WATCHED};
 use crate::journal::{SECOND, Span};
 use crate::kinds::{Kind, Load, Target};
 use crate::postgres::{self, MAIN, rows, value};
@@ -40,9 +41,16 @@ pub(crate) struct Ledger {
     in_doubt: RefCell<Vec<(u64, bool)>>,
     /// Whether a rewind may already have taken the copy that it will return to.
     pub(crate) is_rewinding: Cell<bool>,
+    /// The account of each event with skewed keys, by its id. Workers do not report keys.
+    skewed_accounts: RefCell<HashMap<String, u32>>,
 }
 
 impl Ledger {
+    /// Returns the account of an event with skewed keys.
+    pub(super) fn account_of(&self, event: &str) -> Option<u32> {
+        self.skewed_accounts.borrow().get(event).copied()
+    }
+
     fn next(&self) -> u64 {
         self.last.replace(self.last.get() + 1)
     }
@@ -77,6 +85,9 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     if world.plan.has(Load::Batches) {
         // As many events again as the plan's rate, within what the slowest recipient can drain.
         streams.push((Some(BURST), Duration::from_secs(100) / world.plan.rate.clamp(20, 100)));
+    }
+    if world.recipients.iter().any(|recipient| recipient.types.contains(&SKEWED)) {
+        streams.push((Some(SKEWED), Duration::from_secs(30) / world.plan.rate.clamp(20, 100)));
     }
 
     let start = |(number, (only, interval))| {
@@ -210,6 +221,7 @@ pub(super) async fn write_once_in(
 fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Business {
     let mut items = match only {
         Some(BURST) => return draw_burst(random),
+        Some(SKEWED) => return draw_skewed(random),
         Some(LARGE) => vec![LARGE; 5],
         Some(name) => vec![name],
         None => {
@@ -246,6 +258,14 @@ fn draw_burst(random: &mut Random) -> Business {
     let count = if random.one_in(20) { 600 } else { random.between(10, 140) };
     let accounts = (1..=random.between(count / 8, count)).collect();
     let items = vec![BURST; count as usize];
+    Business { accounts, items, open_ms: 0, afterthought: None, commits: !random.one_in(12) }
+}
+
+/// Draws 30 events on average, most of them for a few keys.
+fn draw_skewed(random: &mut Random) -> Business {
+    let count = if random.one_in(20) { 200 } else { random.between(2, 40) };
+    let accounts = (0..count).map(|_| random.skewed()).collect();
+    let items = vec![SKEWED; count as usize];
     Business { accounts, items, open_ms: 0, afterthought: None, commits: !random.one_in(12) }
 }
 
@@ -292,6 +312,9 @@ fn item(world: &World, account: u32, id: &str, name: &str) -> Item {
     let tenant = if name == WATCHED { String::new() } else { format!("t{}", account % 2) };
     let recipients = world.recipients.iter();
     let to = recipients.filter(|to| to.name == name || to.wants(name, &tenant));
+    if name == SKEWED {
+        world.ledger.skewed_accounts.borrow_mut().insert(id.into(), account);
+    }
 
     Item {
         item: id.into(),

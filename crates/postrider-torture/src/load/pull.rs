@@ -82,8 +82,10 @@ impl Client {
         }
 
         pause(work_ms).await;
-        // Refusing only some events of a batch splits it.
-        let is_partial = !succeeds && self.subscription.starts_with("batched");
+        // Refusing only some events of a batch splits it, and cuts its runs in the middle.
+        let has_batches =
+            ["batched", "pipelined"].iter().any(|it| self.subscription.starts_with(it));
+        let is_partial = !succeeds && has_batches;
         let (done, rest) = events.split_at(if is_partial { events.len() / 2 } else { 0 });
         done.iter().for_each(|pulled| self.write(Fact::Succeeded, pulled));
         let fact = if succeeds { Fact::Succeeded } else { Fact::Failed };

@@ -1,6 +1,7 @@
 //! The subscriptions, job kinds and endpoints of each load, and what is promised to them.
 //!
-//! Flags have the spelling that every release accepts.
+//! Flags have the spelling that every release accepts. Pipelined recipients are left out unless
+//! every program knows that setting.
 
 use postrider_checker::{Fact, Limit, Per};
 
@@ -9,6 +10,7 @@ use super::replays::{BACKFILLED, REPLAYED};
 use super::{fleet, programs, twins};
 use crate::Result;
 use crate::kinds::Load;
+use crate::machine::Machine;
 use crate::plan::Plan;
 use crate::world::World;
 
@@ -25,11 +27,13 @@ pub(super) const LARGE: &str = "file.uploaded";
 pub(super) const WATCHED: &str = "account.changed";
 /// The type of the bursts that form batches.
 pub(super) const BURST: &str = "stock.counted";
+/// The type of the bursts that form runs: a third of its events have one key.
+pub(super) const SKEWED: &str = "price.quoted";
 /// All types.
-pub(super) const TYPES: [&str; 7] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED, BURST];
+pub(super) const TYPES: [&str; 8] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED, BURST, SKEWED];
 
 /// The load, name, types and flags of each recipient. One without types is a job kind.
-const RECIPIENTS: [(Load, &str, &[&str], &str); 46] = [
+const RECIPIENTS: [(Load, &str, &[&str], &str); 52] = [
     (Load::Workers, "plain", &[PLACED, LARGE, WATCHED], ""),
     (Load::Workers, "ordered", &[PAID, LARGE, WATCHED], "--in-order block"),
     (Load::Workers, "limited", &[RARE, LARGE], "--lanes tenant --running 2"),
@@ -61,6 +65,15 @@ const RECIPIENTS: [(Load, &str, &[&str], &str); 46] = [
     (Load::Batches, "batch-handler", &[BURST, LARGE], "--batch 40"),
     (Load::Batches, "batch-handler-ordered", &[BURST, PAID], "--batch 40 --in-order block"),
     (Load::Batches, "batch-handler-transactional", &[BURST], "--batch 25 --queue transactions"),
+    (Load::Batches, "pipelined", &[SKEWED], "--pipelined"),
+    (Load::Batches, "pipelined-pull", &[SKEWED], "--pipelined --batch 60 --sink pull"),
+    (Load::Batches, "batch-handler-pipelined", &[SKEWED], "--pipelined --batch 40"),
+    (
+        Load::Batches,
+        "batch-handler-pipelined-transactional",
+        &[SKEWED],
+        "--pipelined --batch 25 --queue transactions",
+    ),
     (Load::Programs, programs::KIND, &[], "--max-attempts 1000 --queue programs"),
     (Load::Neighbours, HEALTHY, &[], "--max-attempts 1 --timeout-ms 10000"),
     (Load::Neighbours, GUILTY, &[], "--timeout-ms 2000"),
@@ -70,6 +83,8 @@ const RECIPIENTS: [(Load, &str, &[&str], &str); 46] = [
     (Load::Moves, "twin-ordered", &[twins::CHANGED], "--in-order block"),
     (Load::Moves, "twin-batched", &[twins::COUNTED], "--batch 10"),
     (Load::Moves, "batch-handler-twin", &[twins::COUNTED], "--batch 8 --in-order block"),
+    (Load::Moves, "twin-pipelined", &[twins::COUNTED], "--pipelined"),
+    (Load::Moves, "batch-handler-twin-pipelined", &[twins::COUNTED], "--pipelined --batch 8"),
     (Load::Moves, twins::JOBS, &[], "--lanes tenant --running 4"),
     (Load::Moves, twins::ORDERED_JOBS, &[], "--in-order block"),
     (Load::Moves, twins::WAITER, &[], "--max-attempts 1000"),
@@ -95,7 +110,7 @@ pub(crate) struct Recipient {
 }
 
 /// Returns the recipients of a plan.
-pub(crate) fn of(plan: &Plan) -> Vec<Recipient> {
+pub(crate) fn of(plan: &Plan, machine: &Machine) -> Vec<Recipient> {
     let listed = RECIPIENTS.map(|(load, name, types, flags)| Recipient {
         load,
         name: name.into(),
@@ -103,16 +118,28 @@ pub(crate) fn of(plan: &Plan) -> Vec<Recipient> {
         flags,
     });
 
-    // With so few attempts, an outage that used them would discard events.
+    // A broker has one subscription, so the seed chooses its kind of order. With so few attempts,
+    // an outage that used them would discard events.
+    let (types, flags): (&'static [&'static str], _) =
+        if machine.has_pipelining() && plan.seed % 2 == 1 {
+            (&[SHIPPED, SKEWED], "--max-attempts 5 --in-order skip --pipelined")
+        } else {
+            (&[SHIPPED], "--max-attempts 5 --in-order skip")
+        };
     let brokers = plan.brokers.iter().map(|broker| Recipient {
         load: Load::Brokers,
         name: broker.to_string(),
-        types: &[SHIPPED],
-        flags: "--max-attempts 5 --in-order skip",
+        types,
+        flags,
     });
 
     let mut all = Vec::from_iter(listed.into_iter().chain(brokers));
     all.retain(|recipient| plan.has(recipient.load));
+    all.retain(|recipient| {
+        // A `--worker` would declare its subscriptions without the setting.
+        let is_known = machine.workers.is_empty() || !recipient.runs_in_workers();
+        !recipient.is_pipelined() || machine.has_pipelining() && is_known
+    });
 
     // An endpoint's name has its id, which depends on the other loads.
     for (id, endpoint) in (1..).zip(all.iter_mut().filter(|recipient| recipient.is_endpoint())) {
@@ -150,7 +177,11 @@ impl Recipient {
 
     /// Returns whether each key's work must be done in order.
     pub(super) fn is_ordered(&self) -> bool {
-        self.flag("--in-order").is_some()
+        self.flag("--in-order").is_some() || self.is_pipelined()
+    }
+
+    pub(super) fn is_pipelined(&self) -> bool {
+        self.flags.contains("--pipelined")
     }
 
     pub(super) fn runs_in_workers(&self) -> bool {
@@ -183,6 +214,7 @@ pub(super) async fn record_promises(world: &World) -> Result {
         world.journal.record(Fact::Recipient(postrider_checker::Recipient {
             name: name.clone(),
             ordered: recipient.is_ordered(),
+            pipelined: recipient.is_pipelined(),
             coalesces: recipient.flags.contains("--coalesce"),
             exactly_once: recipient.is_transactional() || recipient.load == Load::Sql,
             other_producers: recipient.load == Load::Schedules,

@@ -84,7 +84,8 @@ impl History {
 
     fn plan_events(&mut self, event_type: &str, count: u32) {
         for _ in 0..count {
-            let subject = format!("account:{}", self.random.between(1, 3 + count / 3));
+            let account = if count > 1 { self.random.skewed() } else { self.random.between(1, 3) };
+            let subject = format!("account:{account}");
             let data = self.payload("event");
             self.plan(0, &record(event_type, &subject, &data, ""));
         }
