@@ -43,8 +43,8 @@ impl Layout {
 
     /// Replaces `{jobs}` and `{history}` with tables that have a row for each job, and
     /// `{batch_max}`, `{batch_size}` and `{is_pipelined}` with those columns or null.
-    /// `{group_events}` becomes a table of finished groups, `{steps}` a table of steps with a `kind`
-    /// and a `selection`, and `{hears}` the condition of `hears.sql`.
+    /// `{group_events}` becomes a table of finished groups, `{steps}` a table of steps with a
+    /// `kind` and a `selection`, and `{hears}` the condition of `hears.sql`.
     pub(crate) fn fill(self, template: &str) -> String {
         let jobs = |table, columns| {
             let query = if self.has_batches { EACH_JOB } else { EACH_ROW };

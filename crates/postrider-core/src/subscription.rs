@@ -299,8 +299,8 @@ impl Subscription {
     /// Stores the deliveries in batches of up to `events`, 2 to 1,000, which costs the database
     /// less. Each delivery keeps its own job id and outcome.
     ///
-    /// It can be combined with [`Self::in_order`]. [`Self::check`] rejects other lanes, a rate limit
-    /// and a job kind.
+    /// It can be combined with [`Self::in_order`]. [`Self::check`] rejects other lanes, a rate
+    /// limit and a job kind.
     ///
     /// The value is kept inside the field `globs`, so assigning that field replaces it too.
     ///
@@ -359,9 +359,9 @@ impl Subscription {
     /// Events first arrive in order, and none overtakes one that was refused. Unlike with
     /// [`Self::in_order`] alone, a crash may repeat several events of a key, again in order.
     ///
-    /// It implies [`OnFailure::Block`] and batches of 500, unless the subscription sets others. Call
-    /// it after [`Self::policy`], which replaces the order. Like [`Self::batch`], the value is kept
-    /// inside the field `globs`.
+    /// It implies [`OnFailure::Block`] and batches of 500, unless the subscription sets others.
+    /// Call it after [`Self::policy`], which replaces the order. Like [`Self::batch`], the value is
+    /// kept inside the field `globs`.
     ///
     /// ```
     /// use postrider_core::{OnFailure, Subscription};

@@ -319,7 +319,7 @@ const FUNCTIONS_REVISION: i32 = 48;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x3372_0a3b_8f31_4d4b;
+const FUNCTIONS_HASH: u64 = 0xa5e8_f8ec_d548_12f4;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -33,8 +33,8 @@ printf '{"call":%s,"end":"done"}\n' $$"#;
 
 /// The refused deliveries in the open calls of one process's pipelined batch handlers.
 ///
-/// The engine holds back what follows a refusal in its key, whatever the handler says. A worker only
-/// repeats the driver's decisions, so the driver must refuse those deliveries too.
+/// The engine holds back what follows a refusal in its key, whatever the handler says. A worker
+/// only repeats the driver's decisions, so the driver must refuse those deliveries too.
 #[derive(Default)]
 struct Refusals {
     /// The recipient and key of each, by its call number.

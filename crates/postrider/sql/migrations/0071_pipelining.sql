@@ -23,5 +23,6 @@ create trigger pass_hold_to_key after insert or update of held on {schema}.lane 
   execute function {schema}.pass_hold_to_key();
 
 -- A claim orders a key's jobs by their events, so a retried job needs no special place.
+lock table {schema}.job_history in access exclusive mode;
 drop trigger place_retried on {schema}.job_history;
 drop function {schema}.place_retried_job();

@@ -38,7 +38,10 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
         &[("stale", "completed job 6 after losing")],
     ),
     ("update event set key = 'x' where seq > 8", &[]),
-    ("update job set key_hashes = '{1}' where id = 9", &[("order", "2 jobs, but the key hashes {1}")]),
+    (
+        "update job set key_hashes = '{1}' where id = 9",
+        &[("order", "2 jobs, but the key hashes {1}")],
+    ),
     ("update job set key_hashes[2] = null where id = 9", &[("order", "key hashes {1,NULL}")]),
     ("update job set key_hashes = null", &[]),
     (
@@ -47,7 +50,8 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
     ),
     ("call pg_temp.start(9); update subscription set is_pipelined = true where id = 102", &[]),
     (
-        "insert into lease (session_id, job_ids, claimed_at) select id, '{9,10}', now() from session;
+        "insert into lease (session_id, job_ids, claimed_at)
+           select id, '{9,10}', now() from session;
          call pg_temp.start(9); update event set key = 'x' where seq = 9;
          update subscription set is_pipelined = true where id = 102",
         &[("order", "jobs 8 and 10 of one key are running under two leases")],

@@ -29,7 +29,8 @@ impl Kafka {
     }
 
     /// Sends the runs through the gapless client, as far as nothing is refused, and gives only the
-    /// stored events a result. Returns `None` after an outage, which it reports for the whole batch.
+    /// stored events a result. Returns `None` after an outage, which it reports for the whole
+    /// batch.
     async fn publish_stretches(
         &self,
         batch: &[Outgoing],

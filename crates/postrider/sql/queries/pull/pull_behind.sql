@@ -14,7 +14,8 @@ from (
       order by m.event_seq, m.id
       rows between unbounded preceding and 1 preceding) as is_behind
   from (
-    select l.token, l.session_id, {jobs_in_row(row => j)}, unnest({key_hashes(row => j)}) as key_hash
+    select l.token, l.session_id, {jobs_in_row(row => j)},
+      unnest({key_hashes(row => j)}) as key_hash
     from {schema}.lease l
     cross join lateral (
       select *

@@ -48,9 +48,9 @@ impl Batch {
         self.end_one(index, Outcome::Snooze(delay));
     }
 
-    /// Returns whether the delivery at `index` must be left alone, because an earlier one of its key
-    /// was failed or snoozed. It is not completed, and comes again after that one. This happens only
-    /// in a [pipelined](crate::Subscription::pipelined) subscription.
+    /// Returns whether the delivery at `index` must be left alone, because an earlier one of its
+    /// key was failed or snoozed. It is not completed, and comes again after that one. This happens
+    /// only in a [pipelined](crate::Subscription::pipelined) subscription.
     #[must_use]
     pub fn is_held_back(&self, index: usize) -> bool {
         let mut is_held_back = false;
@@ -77,7 +77,8 @@ impl Batch {
     }
 
     /// Completes the deliveries that were not failed, snoozed or held back inside the handler's
-    /// `transaction`, as [`Delivery::complete`] does for one. Call this last, then commit and return.
+    /// `transaction`, as [`Delivery::complete`] does for one. Call this last, then commit and
+    /// return.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted.

@@ -82,7 +82,8 @@ impl Line {
         jobs
     }
 
-    /// Lets the runs of a call go on, but no old ones if the line `is_crowded`. Returns the jobs that are to be settled now.
+    /// Lets the runs of a call go on, but no old ones if the line `is_crowded`. Returns the jobs
+    /// that are to be settled now.
     pub(super) fn end_call(
         &mut self,
         mut jobs: Vec<SupervisedJob>,

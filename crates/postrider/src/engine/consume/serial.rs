@@ -3,9 +3,9 @@
 //! The subscription has slots of its own, so a slow receiver starves no other: enough for the jobs
 //! under way, and for the next claim. While the receiver accepts nothing, claims pause.
 //!
-//! Of a pipelined subscription, a call has the next job of each key, or whole runs if the sink keeps
-//! their order. New claims join the next call, so a long run delays no other key. Runs that wait
-//! count as one job each when the next claim is due, and have further slots.
+//! Of a pipelined subscription, a call has the next job of each key, or whole runs if the sink
+//! keeps their order. New claims join the next call, so a long run delays no other key. Runs that
+//! wait count as one job each when the next claim is due, and have further slots.
 
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -29,7 +29,8 @@ const COOLDOWN_MAX: Duration = Duration::from_secs(2);
 /// job at a time, because every attempt adds a row to the log.
 const OUTAGES_BEFORE_PROBING: u32 = 60;
 
-/// The subscription's slots, in claims: two for the jobs that may start, and two for their followers.
+/// The subscription's slots, in claims: two for the jobs that may start, and two for their
+/// followers.
 const CLAIMS_MAX: usize = 4;
 
 /// How many jobs a serial consumer takes.

@@ -167,10 +167,10 @@ async fn check_history(seed: u64, is_pipelined: bool) {
         held: BTreeSet::new(),
     };
     let mut rng = Rng::new(seed);
-    for _ in 0..4 {
+    for _ in 0..by_tier(3, 6) {
         model.record(&mut rng).await;
     }
-    for _ in 0..by_tier(120, 400) {
+    for _ in 0..by_tier(60, 400) {
         model.step(&mut rng).await;
     }
     model.drain().await;

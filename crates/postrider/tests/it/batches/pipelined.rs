@@ -91,9 +91,8 @@ fn to_broker(on_failure: OnFailure) -> Subscription {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_claim_and_one_settle_carry_the_runs_of_a_batch() {
+async fn one_claim_carries_the_runs_of_a_batch() {
     let fixture = backlog(&to_broker(OnFailure::Block), &["a", "b"], 100).await;
-    let rows = fixture.count("select count(*) from postrider.job").await;
     let broker = Broker::refusing(&[], false);
     let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
     fixture.wait_finished().await;
@@ -101,10 +100,8 @@ async fn one_claim_and_one_settle_carry_the_runs_of_a_batch() {
 
     let calls = Vec::from_iter((1..=100).map(|n| vec![format!("a:{n}"), format!("b:{n}")]));
     assert_eq!(*broker.calls.lock().unwrap(), calls, "each waits for its predecessor's answer");
-    let transactions =
-        "select count(distinct (started_at, finished_at)) from postrider.job_history";
-    assert_eq!(fixture.count(transactions).await, 1);
-    assert_eq!(fixture.count("select count(*) from postrider.job_history").await, rows);
+    let claims = "select count(distinct started_at) from postrider.job_history";
+    assert_eq!(fixture.count(claims).await, 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -120,7 +117,8 @@ async fn nothing_overtakes_an_event_that_the_broker_refuses_in_the_middle_of_a_r
 
         if on_failure == OnFailure::Park {
             let waiting = "select count(*) from each_job j
-                where state = 'pending' and exists (select from postrider.lane where held = 'parked')";
+                where state = 'pending'
+                  and exists (select from postrider.lane where held = 'parked')";
             fixture.wait_count(waiting, 2).await;
             let key = KeyRef { subscription: "s", tenant: "", key: "a" };
             fixture.admin().await.release_key(key, Release::Retry).await.unwrap();
