@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use postrider::admin::{KeyRef, PullRequest, Pulled, Release};
 use postrider::{Batch, Delivery, ErrorKind, OnFailure, Outcome, Settings, SinkKind, Subscription};
+use postrider_testkit::wait_until;
 
 use super::{batched, declared, fan_out};
-use crate::fixture::Fixture;
+use crate::fixture::{Fixture, PATIENCE};
 use crate::gate::Gate;
 use crate::support::{Seen, eager};
 
@@ -225,14 +226,21 @@ async fn a_key_that_cannot_go_on_holds_up_only_itself() {
         let engine = fixture.engine().subscribe(subscription, handler).start().await.unwrap();
 
         fixture.wait_count("select count(*) from each_job where state = 'completed'", 100).await;
+        seen.wait_for(103).await;
         let mut ran = seen.subjects("s");
         ran.retain(|subject| !subject.starts_with('k'));
         assert_eq!(ran, ["parked:0", "slow:2", "snoozed:1"]);
         assert_in_order(&seen, 103);
 
-        let held = fixture.admin().await.held_keys(None).await.unwrap();
-        let held = BTreeSet::from_iter(held.iter().map(|key| (&*key.key, key.waiting.at_least)));
-        assert_eq!(held, BTreeSet::from([("parked", 299), ("paused", 300)]));
+        let admin = fixture.admin().await;
+        wait_until("the held keys show their jobs", PATIENCE, async || {
+            let held = admin.held_keys(None).await.unwrap();
+            let held = held.iter().map(|key| (&*key.key, key.waiting.at_least));
+            let held = BTreeSet::from_iter(held);
+            let expected = BTreeSet::from([("parked", 299), ("paused", 300)]);
+            (held == expected).then_some(()).ok_or(format!("{held:?}"))
+        })
+        .await;
         gate.open();
         engine.shutdown().await;
     }

@@ -1,5 +1,6 @@
 //! Pipelined subscriptions: a key's run travels under one lease, and nothing overtakes a refusal.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use postrider::admin::{KeyRef, PullRequest, ReceiptStatus, Refusal, Release};
@@ -7,10 +8,11 @@ use postrider::{
     Batch, Delivery, HandlerError, OnFailure, Outcome, Settings, SinkKind, Subscription,
 };
 use postrider_core::{Answers, BoxFuture, Outgoing, Sink, SinkType};
+use postrider_testkit::wait_until;
 
 use super::order::{assert_in_order, mixed, record, subjects, waiting_pull};
 use super::{declared, exceptions, fan_out};
-use crate::fixture::Fixture;
+use crate::fixture::{Fixture, PATIENCE};
 use crate::gate::Gate;
 use crate::support::{Seen, eager};
 
@@ -163,9 +165,18 @@ async fn long_runs_leave_a_sink_room_for_other_keys() {
         format!("select count(*) from each_job where (subject, state) = ('{subject}', 'running')")
     };
     fixture.wait_count(&running("b:500"), 1).await;
-    // The line takes in new claims between calls.
-    gate.let_pass(1);
-    fixture.wait_count(&running("c:1"), 1).await;
+
+    // The line takes in new claims between calls. These calls free too few slots for another claim.
+    let polls = AtomicUsize::new(0);
+    wait_until("the third key is claimed", PATIENCE, async || {
+        let poll = polls.fetch_add(1, Ordering::Relaxed);
+        gate.let_pass(usize::from(poll.is_multiple_of(10) && poll < 2000));
+
+        let is_sent = !broker.sent("c").is_empty();
+        let is_claimed = is_sent || fixture.count(&running("c:1")).await == 1;
+        is_claimed.then_some(()).ok_or("it waits".to_owned())
+    })
+    .await;
 
     gate.open();
     fixture.wait_finished().await;
