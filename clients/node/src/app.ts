@@ -226,13 +226,13 @@ export class App {
   batchSubscription<S extends Source, Data = unknown>(
     name: string,
     types: S | readonly S[],
-    options: SubscriptionOptions<Data> & ({ batch: number } | { pipelined: true }),
+    options: SubscriptionOptions<Data> & { batch: number },
     handler: BatchHandler<DataOf<S, Data>>,
   ): void;
   batchSubscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
     const [options, handle] = split<SubscriptionOptions<unknown>, BatchHandler<unknown>>(rest);
     const isPipelined = Boolean(options.pipelined);
-    if (!isPipelined) checkBatch(options.batch);
+    checkBatch(options.batch);
 
     const { parse, hasSchema, ...subscription } = subscribed(name, types, options);
     const call = async (batch: RunningBatchOf & Received<RunningBatch>) => {

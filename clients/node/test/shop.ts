@@ -41,7 +41,7 @@ const ship = app.job("ship", { backoff: [3_600_000] }, async (job) => {
 const posted = app.event("entry.posted");
 const applying = { data: z.number(), maxAttempts: 2, backoff: [3_600_000] };
 for (const [name, options] of [
-  ["pipelined", { pipelined: true, inOrder: "skip" }],
+  ["pipelined", { pipelined: true, batch: 500, inOrder: "skip" }],
   ["unordered", { pipelined: false, batch: 10 }],
 ] as const) {
   app.batchSubscription(name, posted.name, { ...applying, ...options }, async (batch) => {
