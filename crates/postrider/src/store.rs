@@ -213,7 +213,7 @@ pub(crate) struct Store {
 
 const BEGIN: &str = include_str!("../sql/session/begin.sql");
 const BEGIN_TO_READ: &str = concat!(include_str!("../sql/session/begin.sql"), ", read only");
-const COMMIT: &str = "commit";
+pub(crate) const COMMIT: &str = "commit";
 
 impl Store {
     pub(crate) fn new(database: &Database, schema: &Schema) -> Self {

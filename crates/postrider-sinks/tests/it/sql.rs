@@ -5,7 +5,8 @@ use postrider::{Database, ErrorKind, Schema, Settings, SinkKind, Subscription};
 
 use crate::engine::Outbox;
 
-/// Stores each event, but raises an exception on the first two attempts for the number 7.
+/// Stores each event, but raises an exception on the first two attempts for the number 7. The quiet
+/// variant has no output, so the engine sends its commit before the function returns.
 const FUNCTION: &str = "
     create schema app;
     create table app.ledger (n integer, event jsonb, at bigint generated always as identity);
@@ -18,7 +19,9 @@ const FUNCTION: &str = "
       end if;
       perform pg_advisory_xact_lock_shared(7);
       return event->'data';
-    end $$";
+    end $$;
+    create function app.enter_quietly(event jsonb) returns void language plpgsql as $$
+      begin perform app.enter(event); end $$";
 
 fn to(function: &str) -> Settings {
     Settings::from([("function", function)])
@@ -106,9 +109,42 @@ async fn a_function_gets_every_digit_and_every_byte() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_connection_that_dies_between_effect_and_settle_leaves_neither() {
+async fn a_function_without_an_output_that_fails_or_times_out_takes_effect_once() {
     let outbox = outbox().await;
-    outbox.subscribe("out", SinkKind::Sql, to("app.enter")).await;
+    outbox.subscribe("out", SinkKind::Sql, to("app.enter_quietly")).await;
+    let timeout = "update postrider.subscription set timeout_ms = $1 where name = 'out'";
+    outbox.client.execute(timeout, &[&1000_i64]).await.unwrap();
+    outbox.client.batch_execute("select pg_advisory_lock(7)").await.unwrap();
+    outbox.record(6..=7).await;
+    let engine = outbox.engine().start().await.unwrap();
+
+    // The calls that time out stay in the server, with their commits behind them.
+    let failed = |error: &str| {
+        format!("select least(count(*), 1) from postrider.job_attempt where error ^@ '{error}'")
+    };
+    outbox.wait_count(&failed("the function took longer"), 1).await;
+    outbox.wait_count(&failed("seven is not welcome"), 1).await;
+    outbox.client.execute(timeout, &[&60_000_i64]).await.unwrap();
+    outbox.client.batch_execute("select pg_advisory_unlock(7)").await.unwrap();
+    outbox.wait_finished().await;
+    engine.shutdown().await;
+
+    // This lock waits for the transactions that have written to the ledger.
+    outbox.client.batch_execute("begin; lock table app.ledger; commit").await.unwrap();
+    let mut found = ledger(&outbox).await;
+    found.sort_unstable();
+    assert_eq!(found, [6, 7]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_connection_that_dies_between_effect_and_settle_leaves_neither() {
+    assert_survives_a_dead_connection("app.enter").await;
+    assert_survives_a_dead_connection("app.enter_quietly").await;
+}
+
+async fn assert_survives_a_dead_connection(function: &str) {
+    let outbox = outbox().await;
+    outbox.subscribe("out", SinkKind::Sql, to(function)).await;
     outbox.client.batch_execute("select pg_advisory_lock(7)").await.unwrap();
     outbox.record(1..=3).await;
     let engine = outbox.engine().start().await.unwrap();
@@ -147,13 +183,13 @@ async fn a_function_that_is_missing_for_a_while_uses_up_no_attempt() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_database_that_takes_no_writes_for_a_while_uses_up_no_attempt() {
     // The function writes the first table, and the completion writes the second.
-    for (table, condition) in [
-        ("app.ledger", "disk_full"),
-        ("app.ledger", "read_only_sql_transaction"),
-        ("postrider.job_history", "disk_full"),
+    for (function, table, condition) in [
+        ("app.enter", "app.ledger", "disk_full"),
+        ("app.enter_quietly", "app.ledger", "read_only_sql_transaction"),
+        ("app.enter_quietly", "postrider.job_history", "disk_full"),
     ] {
         let outbox = outbox().await;
-        outbox.subscribe_once("out", SinkKind::Sql, to("app.enter")).await;
+        outbox.subscribe_once("out", SinkKind::Sql, to(function)).await;
         let refuse = format!(
             "create table app.outage as select;
              create function app.refuse() returns trigger language plpgsql as $$

@@ -17,7 +17,7 @@ const NO_NAMES: [&str; 2] = ["22", "42"];
 #[derive(Debug, Clone)]
 pub(crate) struct Callable {
     pub(crate) name: String,
-    gives_output: bool,
+    pub(crate) gives_output: bool,
 }
 
 impl Store {

@@ -33,6 +33,7 @@ mod defaults;
 mod draining;
 mod dual_write;
 mod end_to_end;
+mod engine_transactions;
 mod enqueue;
 mod enqueue_batch;
 mod enqueue_wakes;

@@ -98,6 +98,11 @@ impl CallResult {
         *entry(&mut self.completed, index) = true;
     }
 
+    /// Notes that the server has refused to complete the job at `index`.
+    pub(super) fn unset_completed(&mut self, index: usize) {
+        *entry(&mut self.completed, index) = false;
+    }
+
     pub(super) fn is_completed(&self, index: usize) -> bool {
         self.completed.get(index) == Some(&true)
     }

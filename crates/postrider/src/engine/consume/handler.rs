@@ -18,7 +18,7 @@ use super::delivery::Delivery;
 use super::job::Job;
 use super::pipe::PipedHandler;
 use super::steps::Steps;
-use super::transaction::in_transaction;
+use super::transaction::{complete, in_transaction};
 use crate::engine::settle::AttemptEnd;
 use crate::store::{JobPayload, Store};
 use crate::{JobLease, Recorder};
@@ -98,19 +98,22 @@ impl FunctionConsumer {
         timeout: Duration,
         context: &CallContext,
     ) -> Result<(), HandlerError> {
-        in_transaction(&self.store, timeout, async |transaction| {
+        let work = async |transaction: &PgTransaction<'_>| {
             let output = function(input, transaction).await?;
-
-            let transaction = &mut &*transaction;
             if self.takes_batches {
-                complete_rest(&self.recorder, transaction, leases, context).await?;
-            } else {
-                self.recorder.complete(transaction, leases[0], output.as_deref()).await?;
-                context.save(|saved| saved.set_completed(0));
+                complete_rest(&self.recorder, &mut &*transaction, leases, context).await?;
+            }
+            Ok(output)
+        };
+        let finish = async |transaction: &PgTransaction<'_>, output: Option<Box<RawValue>>| {
+            if !self.takes_batches {
+                complete(&self.recorder, transaction, leases[0], output.as_deref(), context)
+                    .await?;
             }
             Ok(())
-        })
-        .await
+        };
+
+        in_transaction(&self.store, timeout, work, finish).await
     }
 
     /// Returns the argument of the handler's function. `None` if a batch has an enqueued job.

@@ -2,19 +2,22 @@
 //!
 //! The function runs in the transaction that settles the job, so each event takes effect once.
 //! Settling needs the lease, which sinks never see, so the engine makes the call itself instead of
-//! using `Sink::deliver`. Each call has one job.
+//! using `Sink::deliver`. Each call has one job, and takes two round trips, or three if the
+//! function has an output.
 //!
 //! An exception rolls the function's work back and fails the attempt. If the function could not be
 //! called at all, or the database takes no writes, the attempt is not counted.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use postrider_core::{BoxFuture, HandlerError, Outcome, SqlFunction};
 use serde_json::value::RawValue;
+use tokio_postgres::Transaction;
 
 use super::call::{CallContext, CallExit, CallResult};
 use super::consumer::{Consumer, JobInput};
-use super::transaction::in_transaction;
+use super::transaction::{complete, followed_by, in_transaction};
 use crate::engine::settle::{AttemptEnd, Unreached};
 use crate::store::{Callable, Store};
 use crate::{Error, Recorder};
@@ -48,8 +51,11 @@ impl Consumer for SqlConsumer {
             let too_late = outage(format!("the function was not called within {limit} ms"));
             context.save(|saved| saved.end = Some(too_late));
 
-            let mut is_counted = false;
-            let end = match self.call(job, &context, &mut is_counted).await {
+            let is_counted = AtomicBool::new(false);
+            let called = self.call(job, &context, &is_counted).await;
+            let is_counted = is_counted.into_inner();
+
+            let end = match called {
                 Ok(outcome) => AttemptEnd::Outcome(outcome),
                 Err(error) if is_counted => AttemptEnd::Outcome(Outcome::Retry(error.to_string())),
                 Err(error) => outage(error.to_string()),
@@ -83,7 +89,7 @@ impl SqlConsumer {
         &self,
         job: JobInput,
         context: &CallContext,
-        is_counted: &mut bool,
+        is_counted: &AtomicBool,
     ) -> Result<Outcome, HandlerError> {
         let lease = job.lease;
         let timeout = job.policy.timeout;
@@ -100,24 +106,34 @@ impl SqlConsumer {
             None => self.store.find_function(&self.function.name).await?,
         };
 
-        in_transaction(&self.store, timeout, async |transaction| {
-            *is_counted = true;
+        let failed = |error: Error| {
+            let takes_writes = !error.sqlstate().is_some_and(|code| NO_WRITES.contains(&code));
+            is_counted.store(takes_writes, Ordering::Relaxed);
+            HandlerError::retry(error.chain())
+        };
+
+        // The completion must wait for the function only if it stores the function's output.
+        let work = async |transaction: &Transaction<'_>| {
+            is_counted.store(true, Ordering::Relaxed);
             context.save(|saved| saved.end = None);
+            if !callable.gives_output {
+                return Ok(None);
+            }
 
-            let mut failed = |error: Error| {
-                *is_counted = !error.sqlstate().is_some_and(|code| NO_WRITES.contains(&code));
-                HandlerError::retry(error.chain())
+            let output = callable.call(transaction, &event).await.map_err(failed)?;
+            Ok(output.map(RawValue::from_string).transpose()?)
+        };
+        let finish = async |transaction: &Transaction<'_>, output: Option<Box<RawValue>>| {
+            let completion =
+                complete(&self.recorder, transaction, lease, output.as_deref(), context);
+            let completed = if callable.gives_output {
+                completion.await
+            } else {
+                followed_by(callable.call(transaction, &event), completion).await
             };
-
-            let output = callable.call(transaction, &event).await.map_err(&mut failed)?;
-            let output = output.map(RawValue::from_string).transpose()?;
-
-            let transaction = &mut &*transaction;
-            self.recorder.complete(transaction, lease, output.as_deref()).await.map_err(failed)?;
-            context.save(|saved| saved.set_completed(0));
-            Ok(())
-        })
-        .await?;
+            completed.map_err(failed)
+        };
+        in_transaction(&self.store, timeout, work, finish).await?;
 
         *self.cached() = Some(callable);
         Ok(Outcome::Done(None))
