@@ -315,11 +315,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 48;
+const FUNCTIONS_REVISION: i32 = 49;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xa5e8_f8ec_d548_12f4;
+const FUNCTIONS_HASH: u64 = 0xb5f8_5d99_3a99_f230;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -15,6 +15,7 @@ select t.events, greatest(t.last_seq, d.last_seq) as last_seq, d.deferred,
   {jobs} as jobs,
   exists (select from {candidates} c where c.is_special) as has_special,
   exists (select from {candidates} c where c.is_batched) as has_batched,
+  exists (select from {candidates} c where c.is_for_endpoints) as has_webhooks,
   {filter_errors} as filter_errors,
 
   -- Stays silent once the notification queue is half full, because a full one fails the commit.

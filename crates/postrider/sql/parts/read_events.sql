@@ -41,7 +41,7 @@ types as materialized (
 -- Has only the types of these events, so that the join stays small however many are declared.
 candidates as materialized (
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.filter,
-    s.batch_max is not null as is_batched,
+    s.batch_max is not null as is_batched, s.name = 'webhook.fanout' as is_for_endpoints,
     s.coalesces or s.filter is not null or s.lane_by is not null as is_special
   from {schema}.route r
   join {schema}.subscription s on s.id = r.subscription_id

@@ -2,13 +2,14 @@
 //!
 //! Work is found by scanning owed rows, never by a cursor. The bounds in [`watermark`] only save
 //! time: the whole table is still read periodically, and the relay sleeps only after a full scan
-//! that found nothing. [`sleep`] decides how it is woken.
+//! that found nothing. [`sleep`] decides how it is woken, and [`pace`] how soon.
 //!
 //! A failed pass is retried after 2 s, doubling up to 60 s. The retry goes event by event, so that
 //! one bad event blocks no others ([`recovery`]).
 
 #[cfg(feature = "webhook")]
 pub(super) mod endpoints;
+mod pace;
 mod recovery;
 mod single;
 mod sleep;
@@ -22,6 +23,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use self::pace::Pace;
 use self::recovery::{Cause, RetrySearch};
 use self::sleep::{Arrivals, Woken};
 use self::wake_lock::WakeLock;
@@ -33,11 +35,6 @@ use crate::jitter::jittered;
 use crate::store::{Fanned, Store};
 use crate::{Database, Error, EventType};
 
-/// The minimum interval after a pass that was not full. A pass costs the server nearly as much for
-/// one event as for ten, at the writers' expense. An idle relay still reacts immediately.
-const PACE_MIN: Duration = Duration::from_millis(10);
-/// On a busy server the interval grows to four times the duration of a pass, up to this limit.
-const PACE_MAX: Duration = Duration::from_millis(40);
 /// The interval for a follower that was not asked for help. The leader finds the events anyway, and
 /// a follower's scans cost the writers just as much.
 const PACE_FOLLOWER: Duration = Duration::from_millis(200);
@@ -89,8 +86,7 @@ pub(crate) struct Relay {
     /// Events whose attempt has yet to be refunded, for example because the database is down.
     refunds: Vec<i64>,
     retry_search: RetrySearch,
-    /// The earliest start of the next pass, after one that was not full.
-    rests_until: Option<Instant>,
+    pace: Pace,
     /// Successful fan-outs since the last failed pass or round of retries. While some events
     /// succeed, a failure is blamed on its event.
     succeeded: usize,
@@ -126,7 +122,7 @@ impl Relay {
             outage: None,
             refunds: Vec::new(),
             retry_search: RetrySearch::new(),
-            rests_until: None,
+            pace: Pace::default(),
             succeeded: 0,
             last_help: Instant::now(),
             last_announcement: Instant::now(),
@@ -261,7 +257,7 @@ impl Relay {
 
     /// Lets events accumulate after a pass that was not full.
     async fn keep_pace(&mut self) {
-        let Some(until) = self.rests_until.take() else { return };
+        let Some(until) = self.pace.take_rest() else { return };
         tokio::time::sleep_until(until).await;
         if self.signals.wakes.is_listening() && !self.wake_lock.try_lead().await {
             let _ = tokio::time::timeout(PACE_FOLLOWER, self.signals.wakes.relay.notified()).await;
@@ -279,7 +275,7 @@ impl Relay {
             return Ok(true);
         }
 
-        self.rests_until = None;
+        self.pace.take_rest();
         self.watermark.advance(&self.store, self.handover.session(), self.special_for > 0).await?;
         Ok(self.watermark.leaves_some())
     }
@@ -295,19 +291,13 @@ impl Relay {
 
         let claim = self.watermark.claim(self.events_max());
         let started = Instant::now();
-        let mut fanned = self.fan_out(claim).await?;
+        let mut fanned = self.fan_out_and_signal(claim).await?;
         while !fanned.undeclared.is_empty() {
             self.declare_unknown(std::mem::take(&mut fanned.undeclared)).await?;
-            fanned = self.fan_out(claim).await?;
+            fanned = self.fan_out_and_signal(claim).await?;
         }
         self.update_expectations(&fanned);
-
         self.watermark.passed(claim, &fanned, started.elapsed());
-        if fanned.events > 0 {
-            // Signal before any further query, because workers are waiting for the jobs.
-            self.signals.wakes.fanned();
-            self.signals.counters.fanned_out(fanned.events);
-        }
 
         let session = self.handover.session();
         self.watermark.advance(&self.store, session, self.special_for > 0).await?;
@@ -338,9 +328,8 @@ impl Relay {
     /// Paces the next pass and logs this one. After a full pass, asks the followers for help.
     async fn conclude_pass(&mut self, fanned: &Fanned, started: Instant) -> Result<(), Error> {
         let is_full = fanned.events >= i64::from(self.config.events_max);
-        let pace = (started.elapsed() * 4).clamp(PACE_MIN, PACE_MAX);
-        self.rests_until =
-            (fanned.events + fanned.deferred > 0 && !is_full).then_some(started + pace);
+        self.pace.note_pass(started, fanned.events + fanned.deferred, is_full);
+        self.pace.note_fanned_jobs(fanned.jobs);
 
         if fanned.events > 0 {
             self.succeeded += 1;
@@ -357,6 +346,21 @@ impl Relay {
             );
         }
         Ok(())
+    }
+
+    /// Fans out the events of a claim, and wakes those that wait for their jobs.
+    async fn fan_out_and_signal(&mut self, claim: Claim) -> Result<Fanned, Error> {
+        self.signals.wakes.await_echo();
+        let result = self.fan_out(claim).await;
+
+        match &result {
+            Ok(fanned) if fanned.events > 0 => {
+                self.signals.wakes.fanned_here(fanned.has_webhooks);
+                self.signals.counters.fanned_out(fanned.events);
+            }
+            _ => self.signals.wakes.fanned_nothing(),
+        }
+        result
     }
 
     /// Fans out the events of a claim, and leaves their jobs to the workers. The plain statement is

@@ -4,6 +4,7 @@
 //! [`write()`] stores them, each only under the token of its claim. In an engine the [`Settler`]
 //! does this for all consumers; a pull does it in the client's request.
 
+mod chunk;
 mod decisions;
 mod end;
 mod neighbours;

@@ -47,6 +47,8 @@ pub(crate) struct Fanned {
     pub(crate) has_special: bool,
     /// Whether some of the events are for a batched subscription.
     pub(crate) has_batched: bool,
+    /// Whether some of the events may be for webhook endpoints.
+    pub(crate) has_webhooks: bool,
 }
 
 impl Fanned {
@@ -140,6 +142,7 @@ impl Store {
             deferred: row.try_get("deferred")?,
             has_special: row.try_get("has_special")?,
             has_batched: row.try_get("has_batched")?,
+            has_webhooks: row.try_get("has_webhooks")?,
         })
     }
 
@@ -164,6 +167,12 @@ impl Store {
         let rows = first_failure(shared, rows)?;
         committed?;
         Ok(rows)
+    }
+
+    /// Tells the workers that jobs may be due, if a job has drawn `id_min` or a higher id. Returns
+    /// the newest id.
+    pub(crate) async fn announce_jobs(&self, id_min: i64) -> Result<i64, Error> {
+        Ok(self.only_row(sql::JobsAnnounce { id_min: &id_min }).await?.try_get("newest_id")?)
     }
 
     /// Notifies every process of this schema.

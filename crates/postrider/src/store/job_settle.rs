@@ -77,6 +77,15 @@ pub(crate) struct Whereabouts<'a> {
     pub(crate) in_batches: bool,
 }
 
+/// The result of a settle.
+#[derive(Debug, Default)]
+pub(crate) struct Settled<T = HashSet<i64>> {
+    /// The jobs that it has changed.
+    pub(crate) jobs: T,
+    /// Whether any of the freed lanes has a job that is due, or will be.
+    pub(crate) lanes_expect_job: bool,
+}
+
 /// The ids and tokens of the jobs that leave their batches.
 #[derive(Default)]
 struct Splits {
@@ -99,14 +108,13 @@ impl Splits {
 
 impl Store {
     /// Completes jobs, frees their `lanes`, and deletes the leases in `over` that are now empty.
-    /// Returns the ids settled.
     pub(crate) async fn settle_completed(
         &self,
         session: Uuid,
         done: &[(JobLease, Option<Box<RawValue>>)],
         over: &[i64],
         Whereabouts { lanes, in_batches }: Whereabouts<'_>,
-    ) -> Result<HashSet<i64>, Error> {
+    ) -> Result<Settled, Error> {
         // The statements find each job's result by a binary search.
         let mut done = Vec::from_iter(done);
         done.sort_by_key(|(lease, _)| lease.job_id);
@@ -145,23 +153,25 @@ impl Store {
         session: Uuid,
         batches: &[BatchRow],
         lanes: &[i64],
-    ) -> Result<HashMap<i64, bool>, Error> {
+    ) -> Result<Settled<HashMap<i64, bool>>, Error> {
         let (ids, tokens, sizes): (Vec<i64>, Vec<i64>, Vec<i16>) =
             batches.iter().map(|batch| (batch.id, batch.token, batch.size)).collect();
         let query =
             sql::SettleBatches { ids: &ids, tokens: &tokens, sizes: &sizes, session: &session };
 
-        let answers = self.freeing(vec![query.into()], lanes, &[]).await?;
-        answers[0].iter().map(|row| Ok((row.try_get("id")?, row.try_get("is_released")?))).collect()
+        let (answers, lanes_expect_job) = self.freeing(vec![query.into()], lanes, &[]).await?;
+        let read = |row: &Row| Ok((row.try_get("id")?, row.try_get("is_released")?));
+        let jobs = answers[0].iter().map(read).collect::<Result<_, Error>>()?;
+        Ok(Settled { jobs, lanes_expect_job })
     }
 
-    /// Makes running jobs pending again. Returns the ids settled.
+    /// Makes running jobs pending again.
     pub(crate) async fn settle_pending(
         &self,
         session: Uuid,
         back: &[JobToReschedule],
         Whereabouts { lanes, in_batches }: Whereabouts<'_>,
-    ) -> Result<HashSet<i64>, Error> {
+    ) -> Result<Settled, Error> {
         let ids: Vec<i64> = back.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = back.iter().map(|job| job.lease.token).collect();
         let delays: Vec<i64> = back.iter().map(|job| job.delay_us).collect();
@@ -195,13 +205,13 @@ impl Store {
         self.settle(query.into(), splits, lanes, &failed).await
     }
 
-    /// Discards or cancels running jobs. Returns the ids settled.
+    /// Discards or cancels running jobs.
     pub(crate) async fn settle_ended(
         &self,
         session: Uuid,
         ended: &[JobToEnd],
         Whereabouts { lanes, in_batches }: Whereabouts<'_>,
-    ) -> Result<HashSet<i64>, Error> {
+    ) -> Result<Settled, Error> {
         let ids: Vec<i64> = ended.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = ended.iter().map(|job| job.lease.token).collect();
         let states: Vec<&str> = ended.iter().map(|job| job.outcome.as_str()).collect();
@@ -237,7 +247,7 @@ impl Store {
         splits: Splits,
         lanes: &[i64],
         failed: &[FailedHead<'_>],
-    ) -> Result<HashSet<i64>, Error> {
+    ) -> Result<Settled, Error> {
         let mut queries = Vec::new();
         for ((ids, tokens), together) in [(&splits.singly, &false), (&splits.together, &true)] {
             if !ids.is_empty() {
@@ -247,25 +257,26 @@ impl Store {
         let split_count = queries.len();
         queries.push(query);
 
-        let answers = self.freeing(queries, lanes, failed).await?;
+        let (answers, lanes_expect_job) = self.freeing(queries, lanes, failed).await?;
 
         // The statement names only the first job of each batch.
         let mut ids = settled(&answers[split_count])?;
         for row in answers[..split_count].iter().flatten() {
             ids.extend(row.try_get::<_, Vec<i64>>("ids")?);
         }
-        Ok(ids)
+        Ok(Settled { jobs: ids, lanes_expect_job })
     }
 
-    /// Runs statements, and frees the slots in `lanes` in their transaction.
+    /// Runs statements, and frees the slots in `lanes` in their transaction. Also returns whether
+    /// any of those lanes expects a job.
     async fn freeing(
         &self,
         mut queries: Vec<Query<'_>>,
         lanes: &[i64],
         failed: &[FailedHead<'_>],
-    ) -> Result<Vec<Vec<Row>>, Error> {
+    ) -> Result<(Vec<Vec<Row>>, bool), Error> {
         if lanes.is_empty() {
-            return self.alone_or_together(&queries).await;
+            return Ok((self.alone_or_together(&queries).await?, false));
         }
 
         let lanes = Vec::from_iter(BTreeSet::from_iter(lanes));
@@ -281,7 +292,11 @@ impl Store {
             queries.push(note_failures.into());
         }
         queries.push(sql::LanesFree { lanes: &lanes }.into());
-        self.together(&queries).await
+
+        let mut answers = self.together(&queries).await?;
+        let freed = answers.pop().unwrap_or_default();
+        let expects_job = freed.first().map_or(Ok(true), |row| row.try_get("expects_job"))?;
+        Ok((answers, expects_job))
     }
 }
 

@@ -7,6 +7,8 @@ use serde_json::Value;
 
 use crate::enqueue::kind;
 use crate::fixture::{Fixture, PATIENCE};
+use crate::notifications::Ear;
+use crate::statement::Statement;
 
 const LONG: Duration = Duration::from_secs(3600);
 /// The wake lock is held: the leader sleeps.
@@ -82,4 +84,18 @@ async fn enqueueing_notifies_only_while_a_relay_sleeps() {
         found.push(words.recv().await.unwrap());
     }
     assert_eq!(found, ["enqueued", "end"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_leader_announces_silent_jobs_only_if_enough_have_come() {
+    let fixture = Fixture::new().await;
+    fixture.kinds(&["k"]).await;
+    fixture.sql("select postrider.enqueue('k') from generate_series(1, 3)").await;
+    let mut ear = Ear::new(&fixture).await;
+
+    for (arguments, heard) in [("id_min => 4", &[][..]), ("id_min => 3", &["due"])] {
+        let row = Statement::named("jobs_announce").query_one(&fixture.client, arguments).await;
+        assert_eq!(row.get::<_, i64>("newest_id"), 3);
+        assert_eq!(ear.heard().await, heard, "{arguments}");
+    }
 }

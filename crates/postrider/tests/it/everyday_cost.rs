@@ -1,4 +1,4 @@
-//! What an engine asks of its database while it is idle, and while jobs come one at a time.
+//! What an engine asks of its database while it is idle, and while jobs come singly or steadily.
 //!
 //! Housekeeping, a new connection or a poll that is seconds late adds statements. So these tests
 //! wait for undisturbed rounds, of which an engine that asks too much has none.
@@ -113,6 +113,30 @@ async fn a_single_event_takes_three_statements() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_few_pipelined_events_take_one_fan_out_one_claim_and_one_settle() {
+    let pipelined = |log: &StatementLog| {
+        let subscription = Subscription::new("s", ["a.b"]).unwrap().pipelined();
+        let engine = Engine::builder(log.database.clone()).declare(event_type("a.b"));
+        engine.poll_interval(Duration::from_millis(250)).subscribe(subscription, async |_| ())
+    };
+
+    let work = "select postrider.record('a.b', (n % 2)::text) from generate_series(1, 5) n";
+    let ignored = ["owed_any", "watermark_", "failure_claim", "start transaction", "commit"];
+    let expected = [
+        "claim_batches",
+        "fanout_general",
+        "lanes_drain_calls",
+        "lanes_free",
+        "lanes_lock",
+        "lease_batches",
+        "lease_events",
+        "routing_share",
+        "settle_batches",
+    ];
+    assert_takes(pipelined, work, &expected, &ignored).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "full tier: takes seconds"]
 async fn an_idle_leader_and_an_idle_follower_only_poll() {
     let fixture = Fixture::new().await;
@@ -170,6 +194,35 @@ async fn jobs_that_come_densely_make_the_leader_release_the_wake_lock_and_none_i
     .await;
 
     fixture.wait_finished().await;
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn jobs_that_keep_coming_are_announced_without_the_wake_lock_until_they_stop() {
+    let fixture = Fixture::new().await;
+    let log = StatementLog::new(&fixture);
+    let engine = Engine::builder(log.database.clone()).poll_interval(Duration::from_secs(3600));
+    let engine = idle_engine(&fixture, engine.handle(kind("k"), async |_: Job<Value>| ())).await;
+
+    let burst =
+        "do $$ begin for n in 1..50 loop perform postrider.enqueue('k'); commit; end loop; end $$";
+    let mut announcements = 0;
+    wait_until("the leader announces three times in a row", PATIENCE, async || {
+        fixture.sql(burst).await;
+        for sent in log.take() {
+            match sent.as_str() {
+                "jobs_announce" => announcements += 1,
+                // The last line of the statement that takes the wake lock.
+                "from locked" if announcements < 3 => announcements = 0,
+                _ => {}
+            }
+        }
+        (announcements >= 3).then_some(()).ok_or(format!("{announcements} in a row"))
+    })
+    .await;
+
+    fixture.wait_finished().await;
+    held(&fixture, "bell").await;
     engine.shutdown().await;
 }
 

@@ -117,6 +117,7 @@ const CASES: &[Case] = &[
     ("endpoint_recovered", "id => 1, kind_id => 1", &[]),
     ("lease_release", "tokens => '{1,2,3}'", &["job_pkey"]),
     ("unreached_since", "ids => '{1,2,3}'", &["job_pkey"]),
+    ("jobs_announce", "id_min => 1", &[]),
     ("owed_any", "above => 100000", &["owed_pkey"]),
     ("fanout_announce", "payload => 'fanned', above => 100000", &["owed_pkey"]),
     (

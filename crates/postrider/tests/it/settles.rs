@@ -4,7 +4,7 @@ use postrider_testkit::wait_until;
 
 use crate::fixture::PATIENCE;
 use crate::prepared::{CLAIM, CLAIM_IN_LANES, IN_ORDER, LANES, prepared, running};
-use crate::statement::positional;
+use crate::statement::{Statement, positional};
 
 #[tokio::test]
 async fn every_settle_needs_both_the_token_and_the_session_of_the_job() {
@@ -75,6 +75,26 @@ async fn a_lane_keeps_the_slots_of_jobs_that_still_run() {
         execute lanes_free(lanes => array[lane_of(1, 'key', '', 'x')])";
     fixture.execute(settle).await;
     assert_eq!(fixture.texts("select running::text from lane").await, ["{2}"]);
+}
+
+#[tokio::test]
+async fn a_freed_lane_says_whether_a_claim_should_follow() {
+    let claim = CLAIM_IN_LANES.replace("prefetch_depth => 9", "prefetch_depth => 1");
+    let change_lanes = "update subscription set lanes_change_up_to = 1";
+    for (jobs, meanwhile, expects_job) in [(1, "", false), (2, "", true), (1, change_lanes, true)] {
+        let fixture = prepared().await;
+        let enqueue = format!("select enqueue('k', key => 'x') from generate_series(1, {jobs})");
+        fixture.sql(&format!("{IN_ORDER}; {enqueue}")).await;
+        fixture.execute(&claim).await;
+        fixture.sql(meanwhile).await;
+        let settle = "execute settle_completed(ids => '{1}', tokens => '{1}',
+            session => md5('a')::uuid, emptied_tokens => '{}')";
+        fixture.execute(settle).await;
+
+        let lanes = "lanes => array[lane_of(1, 'key', '', 'x')]";
+        let freed = Statement::named("lanes_free").query_one(&fixture.client, lanes).await;
+        assert_eq!(freed.get::<_, bool>("expects_job"), expects_job, "{jobs} jobs; {meanwhile}");
+    }
 }
 
 #[tokio::test]

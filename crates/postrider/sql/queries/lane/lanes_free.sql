@@ -9,7 +9,9 @@
 -- Parameters:
 --   :lanes  bigint[]  lanes that the caller has locked with `lanes_lock`
 --
--- Indexes: lane_pkey, and job_pkey with one probe per listed job. Returns nothing.
+-- Indexes: lane_pkey, and job_pkey with one probe per listed job.
+-- Always one row: whether a claim should follow. That is so if any of the lanes expects a job, or
+-- if its subscription waits for running jobs before it moves to newly defined lanes.
 -- Frequent: keeps its plan behind a pooler.
 with moment as materialized (
   select {now} as at
@@ -37,7 +39,7 @@ left_running as materialized (
           else 'parked'
         end::{schema}.lane_held,
       false) as goes_on,
-    l.held,
+    l.held, s.lanes_change_up_to is not null as is_changing,
     num_nonnulls(l.running_max, l.rate_jobs) as own_limits
   from {schema}.lane l
   left join {schema}.subscription s on s.id = l.subscription_id
@@ -79,25 +81,30 @@ gone as (
     where is_plain
       and still = '{}'
       and next_due_at is null))
+),
+
+kept as (
+  update {schema}.lane l
+  set running = r.still,
+    is_full = r.is_full,
+    next_due_at = r.next_due_at,
+    version = l.version + 1,
+    -- A lane that was full goes behind the waiting lanes. Turns thus only move forward, which the
+    -- scan bounds of claims rely on.
+    served_at = case
+      when l.is_full and not r.is_full then (select at from moment)
+      else l.served_at
+    end,
+    held = case when not r.goes_on then l.held end,
+    held_at = case when not r.goes_on then l.held_at end,
+    held_until = case when not r.goes_on then l.held_until end,
+    held_reason = case when not r.goes_on then l.held_reason end,
+    held_job_id = case when not r.goes_on then l.held_job_id end
+  from result r
+  -- Finds the lane by its address, which is stable because the lane is locked.
+  where l.ctid = r.address
+    and not (r.is_plain and r.still = '{}' and r.next_due_at is null)
 )
 
-update {schema}.lane l
-set running = r.still,
-  is_full = r.is_full,
-  next_due_at = r.next_due_at,
-  version = l.version + 1,
-  -- A lane that was full goes behind the waiting lanes. Turns thus only move forward, which the
-  -- scan bounds of claims rely on.
-  served_at = case
-    when l.is_full and not r.is_full then (select at from moment)
-    else l.served_at
-  end,
-  held = case when not r.goes_on then l.held end,
-  held_at = case when not r.goes_on then l.held_at end,
-  held_until = case when not r.goes_on then l.held_until end,
-  held_reason = case when not r.goes_on then l.held_reason end,
-  held_job_id = case when not r.goes_on then l.held_job_id end
-from result r
--- Finds the lane by its address, which is stable because the lane is locked.
-where l.ctid = r.address
-  and not (r.is_plain and r.still = '{}' and r.next_due_at is null)
+select exists (select from result where next_due_at is not null)
+  or exists (select from left_running where is_changing) as expects_job

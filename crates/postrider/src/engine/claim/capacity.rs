@@ -202,6 +202,11 @@ impl ReservedSlots {
         self.capacity.permits.as_deref().filter(|_| std::mem::take(&mut self.has_gathered))
     }
 
+    /// Whether due jobs may be waiting for these slots.
+    pub(crate) fn is_wanted(&self) -> bool {
+        !self.capacity.is_drained()
+    }
+
     /// Whether the queue has a global limit.
     pub(crate) fn has_global_limit(&self) -> bool {
         self.capacity.queue.has_limit.load(Ordering::Acquire)

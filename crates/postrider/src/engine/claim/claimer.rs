@@ -75,7 +75,8 @@ pub(crate) async fn claim(
     if first_due_at.is_none() && request.is_repeated && !request.scope.in_lanes {
         bounds.record_no_job(from, took, OffsetDateTime::now_utc());
     }
-    bounds.set_drained(is_drained && !request.scope.in_lanes);
+    // A batched subscription has few lanes, so their full scan is as quick as one without lanes.
+    bounds.set_drained(is_drained && (request.is_batched || !request.scope.in_lanes));
     scan_bounds.keep(request.scope, bounds);
 
     let until_turn = |us: i64| Duration::from_micros(us.max(0).unsigned_abs()).max(TURN_WAIT_MIN);

@@ -3,13 +3,15 @@
 //! The leader keeps the wake lock while events and jobs come singly. Each writer then notifies, and
 //! no scan is needed between them. But commits that notify run one at a time. So when notifications
 //! come densely, the leader releases the lock for a moment, and then collects what the silent
-//! writers have committed. A follower only waits for the poll, or for a request to help.
+//! writers have committed. While jobs keep coming, it announces them at intervals instead of taking
+//! the lock again. A follower only waits for the poll, or for a request to help.
 
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::pace::GATHER;
 use super::{BACKOFF_MIN, Relay};
 use crate::jitter::jittered;
 
@@ -38,6 +40,8 @@ pub(super) enum Woken {
 #[derive(Debug, Default)]
 pub(super) struct Arrivals {
     soon_in_a_row: u32,
+    /// Whether the last one announced a job, and not an event.
+    is_of_jobs: bool,
 }
 
 impl Arrivals {
@@ -59,7 +63,12 @@ impl Relay {
         loop {
             self.signals.idle_watermark.send_replace(self.watermark.seq());
             if !self.wake_lock.try_lead().await {
-                let _ = timeout(self.sleep_max(began), self.signals.wakes.relay.notified()).await;
+                let wakes = &self.signals.wakes;
+                let mut wait = self.sleep_max(began);
+                if !wakes.is_listening() {
+                    wait = wait.min(self.pace.sleep_max_unnotified());
+                }
+                let _ = timeout(wait, wakes.relay.notified()).await;
                 return Woken::ForScan;
             }
             if !self.wake_lock.is_acquired() && !self.fall_asleep().await {
@@ -76,6 +85,7 @@ impl Relay {
             };
 
             self.arrivals.record(asleep_at.elapsed(), wakes.commit_time());
+            self.arrivals.is_of_jobs = !is_event;
             if is_event {
                 return Woken::ByEvent;
             }
@@ -103,6 +113,11 @@ impl Relay {
         // Lingering is skipped while a silent writer's transaction is open, because each try for
         // the wake lock is followed by a scan anyway.
         if !self.wake_lock_refused {
+            if self.announce_steady_jobs().await {
+                sleep(GATHER).await;
+                return false;
+            }
+
             sleep(LINGER).await;
             if !self.is_quiet().await {
                 return false;
@@ -138,6 +153,17 @@ impl Relay {
             () = sleep(wait) => {}
         }
         false
+    }
+
+    /// Tells the workers of new jobs if those come steadily, and returns whether they do.
+    async fn announce_steady_jobs(&mut self) -> bool {
+        if !(self.arrivals.are_dense() && self.arrivals.is_of_jobs) {
+            return false;
+        }
+
+        // The scan that follows reports any error.
+        let newest = self.store.announce_jobs(self.pace.steady_job_id()).await;
+        newest.is_ok_and(|newest| self.pace.note_job_id(newest))
     }
 
     /// Tells the workers that jobs may be due, which taking the wake lock would have done.

@@ -29,6 +29,8 @@ pub(crate) struct Decisions {
     pub(super) has_runs: bool,
     /// Whether the lanes' slots still need freeing, because the jobs were written singly.
     pub(super) must_free_lanes: bool,
+    /// Whether a write has found that one of the lanes may have a job for the next claim.
+    pub(super) lanes_expect_job: bool,
     /// The tokens of the leases that have no job left once these outcomes are written.
     pub(super) emptied_leases: Vec<i64>,
     /// The attempts to count once their outcomes are written, each with its job.

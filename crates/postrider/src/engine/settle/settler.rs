@@ -2,8 +2,7 @@
 //!
 //! A stale outcome is logged and dropped. A failed write is retried until it succeeds or the
 //! session ends, however long an outage lasts. An outcome that the database rejects is deferred so
-//! that it blocks no others. Like a claim, a write never waits for a fuller chunk, because waiting
-//! does not raise the rate.
+//! that it blocks no others.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -14,17 +13,15 @@ use postrider_core::Outcome;
 use tokio::sync::mpsc;
 use uuid::Uuid;
 
+use super::chunk::{emptied_leases, gather};
 use super::decisions::Decisions;
 use super::end::{AttemptEnd, AttemptResult, SlotAction};
 use super::rule::Outage;
 use super::write::write;
 use crate::engine::signals::{Part, Signals};
-use crate::model::attempt::AttemptOutcome;
 use crate::store::Store;
 use crate::{Error, ErrorKind};
 
-/// A chunk takes no further outcomes once it has this many.
-const SETTLE_MAX: usize = 500;
 /// The bounds of the backoff after a failed write.
 const AGAIN_MIN: Duration = Duration::from_millis(100);
 const AGAIN_MAX: Duration = Duration::from_secs(5);
@@ -59,11 +56,8 @@ impl Settler {
             let retry = tokio::time::sleep_until(self.retry_deferred_at.into());
             let attempts = tokio::select! {
                 first = results.recv() => {
-                    let Some(mut attempts) = first else { break };
-                    while attempts.len() < SETTLE_MAX && let Ok(more) = results.try_recv() {
-                        attempts.extend(more);
-                    }
-                    attempts
+                    let Some(first) = first else { break };
+                    gather(first, &mut results).await
                 }
                 () = retry, if !self.deferred.is_empty() => std::mem::take(&mut self.deferred),
             };
@@ -84,7 +78,10 @@ impl Settler {
     async fn settle(&mut self, attempts: Vec<AttemptResult>) {
         let mut decisions = self.decide(&attempts).await;
 
-        let unsettled = if self.write_with_retries(&mut decisions, &attempts).await {
+        let is_written = self.write_with_retries(&mut decisions, &attempts).await;
+        let lanes_expect_job = decisions.iter().any(|part| part.lanes_expect_job);
+
+        let unsettled = if is_written {
             self.release_leases(decisions, &attempts).await
         } else {
             let jobs = attempts.len();
@@ -93,7 +90,7 @@ impl Settler {
             UnsettledJobs { stale, refused: Vec::new() }
         };
 
-        self.release_slots(attempts, &unsettled);
+        self.release_slots(attempts, &unsettled, lanes_expect_job);
     }
 
     /// Decides the next states, in two parts that are written in order. Jobs that free a slot of a
@@ -207,11 +204,14 @@ impl Settler {
 
     /// Releases or passes on the slots of a chunk's jobs, and wakes whoever waits for them. A job
     /// whose outcome was rejected keeps its slot, and is deferred.
-    fn release_slots(&mut self, attempts: Vec<AttemptResult>, unsettled: &UnsettledJobs) {
-        // A lane may have its next job ready, and a job that did not complete may be due again.
-        let may_be_due = attempts.iter().any(|attempt| {
-            attempt.terms.lane.is_some() || attempt.end.outcome() != AttemptOutcome::Completed
-        });
+    fn release_slots(
+        &mut self,
+        attempts: Vec<AttemptResult>,
+        unsettled: &UnsettledJobs,
+        lanes_expect_job: bool,
+    ) {
+        // A job that did not complete may be due again.
+        let may_be_due = lanes_expect_job || attempts.iter().any(|attempt| !attempt.end.is_done());
 
         let mut has_freed = false;
         for mut attempt in attempts {
@@ -276,19 +276,4 @@ impl Settler {
         may_have_failed
             && attempt.started_at.is_some_and(|at| self.signals.health.was_away_since(at))
     }
-}
-
-/// Lists the leases whose last unsettled jobs are among `attempts`. The counts cannot change
-/// meanwhile, because only the settler decrements them.
-fn emptied_leases(attempts: &[AttemptResult]) -> impl Iterator<Item = i64> {
-    let mut jobs_left: HashMap<i64, usize> = HashMap::new();
-    for attempt in attempts {
-        let Some(unsettled) = &attempt.resources.unsettled else { continue };
-        let left = jobs_left
-            .entry(attempt.lease.token)
-            .or_insert_with(|| unsettled.load(Ordering::Acquire));
-        *left = left.saturating_sub(1);
-    }
-
-    jobs_left.into_iter().filter(|(_, left)| *left == 0).map(|(token, _)| token)
 }

@@ -3,12 +3,10 @@
 //! A database failure leaves the unwritten outcomes for the next try. A rejected outcome blocks no
 //! others: it is retried with a note instead of the handler's data, and deferred if that fails too.
 
-use std::collections::{HashMap, HashSet};
-
 use uuid::Uuid;
 
 use super::decisions::Decisions;
-use crate::store::{BatchRow, Store};
+use crate::store::{BatchRow, Settled, Store};
 use crate::{Error, ErrorKind, JobLease};
 
 /// The SQLSTATE of a statement that timed out or was cancelled.
@@ -29,6 +27,7 @@ pub(crate) async fn write(
     if decisions.must_free_lanes {
         store.free_lanes(&decisions.lanes).await?;
         decisions.must_free_lanes = false;
+        decisions.lanes_expect_job = true;
     }
     Ok(())
 }
@@ -69,21 +68,23 @@ async fn write_whole_batches(
     // repeat the others without them.
     let has_others = whole.len() < by_batch.len() || !decisions.completed.is_empty();
     let settled = if whole.is_empty() || decisions.has_runs && has_others {
-        Ok(HashMap::new())
+        Ok(Settled::default())
     } else {
         store.settle_batches(session, &whole, &decisions.lanes).await
     };
 
     // This loop also runs after an error, so that no job is missing from the next try.
     for (row, jobs) in by_batch {
-        let settled_row = settled.as_ref().ok().and_then(|rows| rows.get(&row.id));
+        let settled_row = settled.as_ref().ok().and_then(|settled| settled.jobs.get(&row.id));
         match settled_row.filter(|_| whole.binary_search(&row).is_ok()) {
             Some(true) => decisions.emptied_leases.retain(|token| *token != row.token),
             Some(false) => {}
             None => decisions.completed.extend(jobs.into_iter().map(|job| (job, None))),
         }
     }
-    settled.map(drop)
+
+    decisions.lanes_expect_job |= settled?.lanes_expect_job;
+    Ok(())
 }
 
 async fn write_completed(
@@ -97,6 +98,7 @@ async fn write_completed(
     let settled = store
         .settle_completed(session, &decisions.completed, emptied_leases, decisions.whereabouts())
         .await?;
+    decisions.lanes_expect_job |= settled.lanes_expect_job;
 
     for (lease, _) in std::mem::take(&mut decisions.completed) {
         note_if_missing(decisions, &settled, lease, false);
@@ -114,6 +116,7 @@ async fn write_pending(
 ) -> Result<(), Error> {
     let settled =
         store.settle_pending(session, &decisions.pending, decisions.whereabouts()).await?;
+    decisions.lanes_expect_job |= settled.lanes_expect_job;
 
     for job in std::mem::take(&mut decisions.pending) {
         note_if_missing(decisions, &settled, job.lease, job.may_be_settled);
@@ -123,6 +126,7 @@ async fn write_pending(
 
 async fn write_ended(store: &Store, session: Uuid, decisions: &mut Decisions) -> Result<(), Error> {
     let settled = store.settle_ended(session, &decisions.ended, decisions.whereabouts()).await?;
+    decisions.lanes_expect_job |= settled.lanes_expect_job;
 
     for job in std::mem::take(&mut decisions.ended) {
         note_if_missing(decisions, &settled, job.lease, job.may_be_settled);
@@ -134,12 +138,12 @@ async fn write_ended(store: &Store, session: Uuid, decisions: &mut Decisions) ->
 /// transaction has completed it, or its lease was lost.
 fn note_if_missing(
     decisions: &mut Decisions,
-    settled: &HashSet<i64>,
+    settled: &Settled,
     lease: JobLease,
     may_be_settled: bool,
 ) {
     let JobLease { job_id, token } = lease;
-    if settled.contains(&job_id) {
+    if settled.jobs.contains(&job_id) {
         return;
     }
 

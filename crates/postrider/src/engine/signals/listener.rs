@@ -190,7 +190,7 @@ fn on_notification(notice: &Notice, signals: &Signals) {
             wakes.due();
         }
         Some(Notification::Due) => wakes.due(),
-        Some(Notification::Fanned) => wakes.fanned(),
+        Some(Notification::Fanned) => wakes.fan_out_notified(),
         Some(Notification::Started) => wakes.fanned_and_started(),
         Some(Notification::Replay) => wakes.replay.notify_one(),
         Some(Notification::Help) => wakes.relay.notify_one(),

@@ -37,6 +37,8 @@ pub(crate) struct Wakes {
 
     /// Counts the fan-outs seen by this process; waiters check again on each.
     fanned: watch::Sender<u64>,
+    /// Whether the next notification of a fan-out is left to this process's relay.
+    awaits_echo: AtomicBool,
     /// Counts the settles of this process.
     settled: watch::Sender<u64>,
     /// Whether the listener is receiving notifications.
@@ -78,9 +80,41 @@ impl Wakes {
 
     /// Signals that some process committed a fan-out.
     pub(crate) fn fanned(&self) {
+        self.fanned_here(true);
+    }
+
+    /// Signals the notification of a fan-out, unless it is the echo of this process's own.
+    ///
+    /// Notifications come in the order of their commits. So if that of another process is taken for
+    /// the echo, the signal for this process's fan-out serves it too.
+    pub(crate) fn fan_out_notified(&self) {
+        if !self.awaits_echo.swap(false, Ordering::AcqRel) {
+            self.fanned();
+        }
+    }
+
+    /// Notes that this process begins a fan-out, whose notification would only repeat its signal.
+    /// Either [`Self::fanned_here`] or [`Self::fanned_nothing`] must follow.
+    pub(crate) fn await_echo(&self) {
+        self.awaits_echo.store(self.is_listening(), Ordering::Release);
+    }
+
+    /// Signals that this process committed a fan-out.
+    pub(crate) fn fanned_here(&self, has_webhooks: bool) {
         self.fanned_and_started();
-        self.endpoints.notify_one();
+        if has_webhooks {
+            self.endpoints.notify_one();
+        }
         self.due();
+    }
+
+    /// Notes that a fan-out has found no event or has failed, and so may have no echo. A
+    /// notification that was taken for it is signalled now.
+    pub(crate) fn fanned_nothing(&self) {
+        let was_taken = !self.awaits_echo.swap(false, Ordering::AcqRel);
+        if was_taken && self.is_listening() {
+            self.fanned();
+        }
     }
 
     /// Signals a fan-out whose jobs have all started, leaving nothing to claim.
@@ -139,6 +173,8 @@ impl Wakes {
     /// Notes whether the listening connection is up.
     pub(crate) fn set_listening(&self, listening: bool) {
         self.listening.send_replace(listening);
+        // No echo comes while nobody is listening.
+        self.awaits_echo.store(false, Ordering::Release);
     }
 
     /// Whether the listening connection is up.
@@ -186,5 +222,62 @@ impl Wakes {
     pub(crate) fn commit_time(&self) -> Duration {
         let [earlier, later] = *self.commits.lock().unwrap_or_else(PoisonError::into_inner);
         earlier.min(later)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    fn is_woken(signal: &Notify) -> bool {
+        signal.notified().now_or_never().is_some()
+    }
+
+    fn listening() -> Wakes {
+        let wakes = Wakes::default();
+        wakes.set_listening(true);
+        wakes
+    }
+
+    #[test]
+    fn a_fan_out_of_this_process_wakes_the_worker_once() {
+        let wakes = listening();
+        wakes.await_echo();
+        wakes.fanned_here(false);
+        assert!(is_woken(&wakes.work) && !is_woken(&wakes.endpoints));
+
+        wakes.fan_out_notified();
+        assert!(!is_woken(&wakes.work), "the echo");
+        wakes.fan_out_notified();
+        assert!(is_woken(&wakes.work) && is_woken(&wakes.endpoints), "another process");
+    }
+
+    #[test]
+    fn an_empty_fan_out_hides_none_of_another_process() {
+        let wakes = listening();
+        wakes.await_echo();
+        wakes.fan_out_notified();
+        wakes.fanned_nothing();
+        assert!(is_woken(&wakes.work), "one that came meanwhile");
+
+        wakes.await_echo();
+        wakes.fanned_nothing();
+        assert!(!is_woken(&wakes.work));
+        wakes.fan_out_notified();
+        assert!(is_woken(&wakes.work), "one that came afterwards");
+    }
+
+    #[test]
+    fn no_echo_is_awaited_while_the_listener_is_down() {
+        let wakes = Wakes::default();
+        wakes.await_echo();
+        wakes.fanned_nothing();
+        assert!(!is_woken(&wakes.work));
+
+        wakes.await_echo();
+        wakes.fan_out_notified();
+        assert!(is_woken(&wakes.work));
     }
 }
