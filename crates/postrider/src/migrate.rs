@@ -256,6 +256,7 @@ const FUNCTIONS: &[&str] = &[
     function!("batch_leases"),
     function!("batch_triggers"),
     function!("key_lanes"),
+    function!("key_claims_whole"),
     function!("key_claims"),
     function!("past"),
     function!("replay"),
@@ -315,11 +316,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 49;
+const FUNCTIONS_REVISION: i32 = 50;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xb5f8_5d99_3a99_f230;
+const FUNCTIONS_HASH: u64 = 0xb7a7_1c67_58b4_c857;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

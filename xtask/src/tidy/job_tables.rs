@@ -42,13 +42,14 @@ const RULES: [Rule; 5] = [
     },
 ];
 
-const KNOW_BATCHES: [&str; 28] = [
+const KNOW_BATCHES: [&str; 29] = [
     // The functions that split, claim and complete batches.
     "batches",
     "batch_claims",
     "batch_leases",
     "batch_triggers",
     "key_claims",
+    "key_claims_whole",
     "key_hashes",
     "key_lanes_upgrade",
     // Claims, and the statements that read or end their leases.

@@ -93,21 +93,9 @@ begin
       where j.ctid = any((select addresses from head)::tid[])
     ),
 
-    -- The keys that are set apart already. Usually none is, which two probes show.
     apart as materialized (
-      select k.key_hash
-      from (select distinct key_hash from pending) k
-      where (
-          exists (select from {schema}.job j where j.place is not null and j.lane_id
-            between {schema}.own_lane(subscription, 0) and {schema}.own_lane(subscription, 2147483647))
-          or exists (
-            select from {schema}.lane l where l.subscription_id = subscription and l.held is not null))
-        and (
-          (select true from {schema}.job j
-            where j.lane_id = {schema}.own_lane(subscription, k.key_hash) and j.place is not null
-            limit 1)
-          or (select l.held_until > at from {schema}.lane l
-            where l.id = {schema}.own_lane(subscription, k.key_hash)))
+      {keys_apart(
+        keys => (select distinct key_hash from pending), subscription => subscription, at => at)}
     ),
 
     -- Each job with the facts about its key. Running jobs take part, but have no row here.
@@ -334,8 +322,12 @@ begin
     if lane.id = shared_lane then
       -- The lane lists at most 10,000 running jobs, and a claim adds at most 2,000.
       if cardinality(lane.running) <= 8000 then
-        select * into chosen
-        from {schema}.choose_in_shared_lane(subscription, lane.running, room, surplus, takes_runs, at);
+        select * into chosen from {schema}.choose_whole_rows(
+          subscription, lane.running, room, surplus, takes_runs, is_sink, at);
+        if chosen.row_ids is null then
+          select * into chosen from {schema}.choose_in_shared_lane(
+            subscription, lane.running, room, surplus, takes_runs, at);
+        end if;
       else
         select '{}'::bigint[] as row_ids, '{}'::bigint[] as job_ids, false as has_more, true as has_rest
           into chosen;

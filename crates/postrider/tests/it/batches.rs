@@ -5,6 +5,7 @@ mod operating;
 mod order;
 mod order_model;
 mod pipelined;
+mod whole_rows;
 
 use std::time::Duration;
 

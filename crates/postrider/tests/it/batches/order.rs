@@ -280,9 +280,13 @@ async fn a_claim_reads_as_much_of_a_large_backlog_as_of_a_small_one() {
             "select pg_stat_get_xact_tuples_returned('postrider.job_place_in_lane'::regclass)";
         fixture.sql("begin; set local enable_seqscan = off; set local jit = off").await;
         let before = fixture.count(entries).await;
-        let claim = "select cardinality(job_ids)::bigint
-            from postrider.choose_in_shared_lane(1, '{}', 10, 0, false, now())";
-        assert_eq!(fixture.count(claim).await, 10);
+        for choice in [
+            "choose_whole_rows(1, '{}', 10, 0, false, false, now())",
+            "choose_in_shared_lane(1, '{}', 10, 0, false, now())",
+        ] {
+            let claim = format!("select cardinality(job_ids)::bigint from postrider.{choice}");
+            assert_eq!(fixture.count(&claim).await, 10);
+        }
         rows_read.push(fixture.count(entries).await - before);
         fixture.sql("rollback").await;
     }

@@ -1,0 +1,83 @@
+//! When a claim in a shared lane takes whole rows, and when it leaves the choice to the full claim.
+
+use postrider::admin::{KeyRef, PullRequest};
+use postrider::{OnFailure, Settings, SinkKind};
+
+use super::order::record;
+use super::{batched, declared, fan_out};
+use crate::fixture::Fixture;
+
+/// Fans out each text as one row of up to eight jobs, whose keys are its letters.
+async fn rows_of(rows: &[&str]) -> Fixture {
+    let subscription = batched(8, 9).in_order(OnFailure::Block).pipelined();
+    let fixture = declared(&[subscription.sink(SinkKind::Pull, Settings::default())]).await;
+    for keys in rows {
+        record(&fixture, keys.chars().map(|key| format!("{key}:1"))).await;
+        fan_out(&fixture).await;
+    }
+    fixture
+}
+
+/// Returns how many jobs a claim for eight would start, or that it divides rows.
+async fn choice(fixture: &Fixture, takes_runs: bool, is_sink: bool) -> String {
+    let sql = format!(
+        "select coalesce(
+          cardinality(c.job_ids) || case when c.has_more then ' and more' else '' end, 'divides')
+        from postrider.choose_whole_rows(
+          1, array(select unnest(running) from postrider.lane where id = postrider.shared_lane(1)),
+          8, 0, {takes_runs}, {is_sink}, now()) c"
+    );
+    fixture.texts(&sql).await.remove(0)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_start_whole_if_they_fit_and_all_their_jobs_may_start() {
+    for (rows, takes_runs, is_sink, expected) in [
+        (&["abc", "ad"][..], true, false, "5"),
+        (&["abc", "ad"], false, false, "divides"),
+        (&["abc", "de"], false, false, "5"),
+        (&["abcdefgh", "i"], true, false, "8 and more"),
+        (&["ab", "cdefghij"], true, false, "divides"),
+        (&["ab", "cdefghij"], true, true, "2 and more"),
+    ] {
+        let fixture = rows_of(rows).await;
+        assert_eq!(choice(&fixture, takes_runs, is_sink).await, expected, "{rows:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_row_starts_whole_past_a_hold_a_lock_a_failure_or_an_earlier_job() {
+    let fixture = rows_of(&["abcdefg", "hi"]).await;
+    let other = fixture.db.client().await;
+    other.batch_execute("begin; select from postrider.job where id = 1 for update").await.unwrap();
+    assert_eq!(choice(&fixture, true, true).await, "divides");
+    other.batch_execute("rollback").await.unwrap();
+
+    for change in [
+        "last_error = 'no' where id = 1",
+        "due_at = now() + '1 day' where id = 1",
+        "place = 7 where id = 8",
+    ] {
+        fixture.sql("begin; select postrider.keep_batches_whole(true)").await;
+        fixture.sql(&format!("update postrider.job set {change}")).await;
+        assert_eq!(choice(&fixture, true, true).await, "divides", "{change}");
+        fixture.sql("rollback").await;
+    }
+
+    let admin = fixture.admin().await;
+    for (key, expected) in [("z", "7 and more"), ("c", "divides")] {
+        let paused = KeyRef { subscription: "s", tenant: "", key };
+        admin.pause_key(paused, "repair").await.unwrap();
+        assert_eq!(choice(&fixture, true, true).await, expected, "{key}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_row_starts_whole_while_one_of_its_keys_runs() {
+    for (second, expected) in [("ijk", "3"), ("ijh", "divides")] {
+        let fixture = rows_of(&["abcdefgh", second]).await;
+        let request = PullRequest { events_max: 8, ..PullRequest::default() };
+        assert_eq!(fixture.admin().await.pull("s", &request).await.unwrap().len(), 8);
+        assert_eq!(choice(&fixture, true, true).await, expected, "{second}");
+    }
+}
