@@ -16,8 +16,6 @@ use super::redact::Redact;
 use super::visibility::{Judge, withhold};
 use super::{MASK, mask};
 
-/// What precedes the database's error in the reason why a replay waits.
-const REPLAY_ERROR_PREFIX: &str = "the last batch failed and will be retried: ";
 /// What precedes the error that a bulk action has searched for, in the audit log.
 const SEARCHED_ERROR_PREFIX: &str = ", error with ";
 
@@ -108,9 +106,11 @@ impl Redact for SubscriptionInfo {
 /// The error of a replay may quote any event.
 impl Redact for Replay {
     async fn redact(replays: &mut [Self], _: &Judge<'_>) -> Result<(), Error> {
-        for reason in replays.iter_mut().filter_map(|replay| replay.waiting.as_mut()) {
-            if reason.starts_with(REPLAY_ERROR_PREFIX) {
-                *reason = format!("{REPLAY_ERROR_PREFIX}{MASK}");
+        for replay in replays {
+            if let (Some(length), Some(reason)) =
+                (replay.error().map(str::len), &mut replay.waiting)
+            {
+                reason.replace_range(reason.len() - length.., MASK);
             }
         }
         Ok(())

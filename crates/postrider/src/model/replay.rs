@@ -234,6 +234,17 @@ pub struct Replay {
     pub finished_at: Option<OffsetDateTime>,
 }
 
+impl Replay {
+    /// How [`Replay::waiting`] begins if it ends with an error.
+    pub(crate) const FAILED: &str = "the last batch failed and will be retried: ";
+
+    /// Returns the error with which [`Replay::waiting`] ends, if any. It may quote any event.
+    #[must_use]
+    pub fn error(&self) -> Option<&str> {
+        self.waiting.as_deref()?.strip_prefix(Self::FAILED)
+    }
+}
+
 /// Which replays to list.
 #[derive(Debug, Clone)]
 #[non_exhaustive]

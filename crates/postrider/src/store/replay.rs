@@ -261,7 +261,7 @@ fn waiting(row: &Row) -> Result<Option<String>, Error> {
     let Some(reason) = row.try_get::<_, Option<&str>>("waits_for")? else { return Ok(None) };
     let text = |column: &str| row.try_get::<_, String>(column);
     Ok(Some(match reason {
-        "retry" => format!("the last batch failed and will be retried: {}", text("last_error")?),
+        "retry" => format!("{}{}", Replay::FAILED, text("last_error")?),
         "engine" => "no process is running it; start `postrider serve` or an engine of this \
                      version"
             .to_owned(),

@@ -439,7 +439,8 @@ impl World {
         let marker = Secret::new("filter", 0).marker;
         let error = quote(&marker);
         self.sql(&format!(
-            "update postrider.replay set due_at = now() + '1 day', last_error = '{error}';
+            "update postrider.replay set due_at = now() + '1 day', last_error = '{error}',
+                 advanced_at = now() - interval '1 hour';
              update postrider.job set last_error = '{error}', unreached_since = now(),
                  due_at = now() + '1 day'
                where subscription_id = (select id from postrider.subscription where name = 'out');

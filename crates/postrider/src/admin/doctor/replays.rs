@@ -30,5 +30,9 @@ fn warning(replay: &Replay) -> Finding {
     let found = format!("replay {id} to `{name}` is making no progress: {why}");
     let advice =
         format!("{effect} until it ends; let it continue, or run: postrider replays cancel {id}");
-    Finding::warning("replays", found, advice).number("replay_id", id)
+    let finding = Finding::warning("replays", found, advice).number("replay_id", id);
+    match replay.error() {
+        Some(error) => finding.number("error", error),
+        None => finding,
+    }
 }
