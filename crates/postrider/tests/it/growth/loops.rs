@@ -70,14 +70,28 @@ async fn prepare(fixture: &Fixture, all: &[&Measured]) {
     }
 }
 
+/// Runs a statement twice, and returns the lower reads of each table. A change of tables in any
+/// database of the server can make it plan a statement again, which reads too.
+async fn reads_of(fixture: &Fixture, measured: &Measured) -> Reads {
+    let execute = positional(&format!("execute {}", measured.call));
+    let run = async || {
+        let reads = reads::of(fixture, &execute).await;
+        fixture.sql("rollback to current").await;
+        reads
+    };
+
+    let first = run().await;
+    let mut lowest = run().await;
+    lowest.iter_mut().for_each(|(table, reads)| *reads = first[table].min(*reads));
+    lowest
+}
+
 /// Runs each statement on the same small amount of work.
 async fn measure(fixture: &Fixture, all: &[&Measured]) -> Vec<Reads> {
     fixture.sql("begin; call add_current(); savepoint current").await;
     let mut costs = Vec::new();
     for measured in all {
-        let execute = positional(&format!("execute {}", measured.call));
-        costs.push(reads::of(fixture, &execute).await);
-        fixture.sql("rollback to current").await;
+        costs.push(reads_of(fixture, measured).await);
     }
     fixture.sql("rollback").await;
     costs

@@ -61,8 +61,10 @@ async fn many_children_start_all_or_none_and_return_in_pages() {
     let ends = fixture.after(r#"select enqueue('k', '"other"')"#, handler).await;
     assert!(ends.len() == 1 && ends[0].contains("other is not declared"), "{:?}", ends[0]);
 
-    let ends = fixture.after(r#"select enqueue('k', '"k"')"#, handler).await;
-    assert_eq!(ends[1], "completed 1 true");
+    // On a busy machine, so many children outlast the limit of `run_due`.
+    fixture.sql(r#"select enqueue('k', '"k"')"#).await;
+    fixture.worker(kind(), handler).run_once(HOUR, std::future::pending()).await.unwrap();
+    assert_eq!(fixture.after("", handler).await[1], "completed 1 true");
 }
 
 #[tokio::test]
