@@ -42,7 +42,7 @@ const SUBSCRIPTIONS: Object = Object {
     shown_in: "subscriptions",
     command: "subscriptions create",
     form: "/sinks/sql",
-    without: &["in_order", "batch"],
+    without: &["in_order", "batch", "pipelined"],
 };
 const OBJECTS: [Object; 6] = [
     ENDPOINTS,
