@@ -16,8 +16,8 @@ import type { JobLine } from "../src/running.js";
 import type { Ending } from "../src/unwinding.js";
 import { program } from "./programs.js";
 
-/** Each seed has about a hundred runs, which take half a second. */
-const SEEDS = process.env.POSTRIDER_TEST_LONG ? 300 : 25;
+/** Each seed has about a hundred runs, which take half a second. The long tier asks for more. */
+const SEEDS = Number(process.env.POSTRIDER_TEST_SEEDS ?? 25);
 /** Larger programs add time, and nothing new. */
 const POINTS_MAX = 50;
 const LINE = { type: "job", id: 1, kind: "generated", tick_at: null } as JobLine;

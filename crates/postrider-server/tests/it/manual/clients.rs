@@ -148,6 +148,18 @@ async fn the_node_package_passes_its_tests() {
     passes(r#"npm test --prefix "$ROOT/clients/node""#).await;
 }
 
+/// Beside the package's other tests, this many programs would exceed their time limit.
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn interruptions_change_none_of_2000_generated_node_handlers() {
+    passes(
+        r#"cd "$ROOT/clients/node"
+        node_modules/.bin/tsc --project tsconfig.test.json --outDir build/trials
+        POSTRIDER_TEST_SEEDS=2000 node build/trials/test/interruptions.js"#,
+    )
+    .await;
+}
+
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn the_wheel_runs_its_readme_in_an_empty_project() {
