@@ -89,6 +89,13 @@ impl Config {
         self.value(key).or_else(|| self.development.value(key))
     }
 
+    /// Returns whether the environment or the file gives `serve` a value for a key, valid or not.
+    pub(super) fn is_set(&self, command: &Command, key: &str) -> bool {
+        let is_in_environment =
+            |arg: &Arg| arg.get_id() == key && variables::value_of(arg).is_some();
+        self.value(key).is_some() || keys(command).iter().any(is_in_environment)
+    }
+
     /// Returns the arguments that `serve` would have if started now without flags.
     pub(super) fn serve_matches(&self, command: &Command) -> Result<ArgMatches, Failure> {
         let for_serve = Self { development: Discovery::None, ..self.clone() };

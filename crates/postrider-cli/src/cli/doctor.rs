@@ -54,7 +54,9 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Vec::new()
     });
     let keys = keys_from_config(&context.config);
-    let doctor = Doctor { limits, keys, settings, is_for_fleet: context.fleet().is_some() };
+    let redacts = context.config.is_set(&Cli::command(), "redact");
+    let is_for_fleet = context.fleet().is_some();
+    let doctor = Doctor { limits, keys, settings, redacts, is_for_fleet };
 
     if let Some(list) = fleet::list(context).await? {
         return Box::pin(across::run(&doctor, list, context)).await;
@@ -82,6 +84,8 @@ struct Doctor {
     limits: Limits,
     keys: Result<Option<MasterKeys>, Failure>,
     settings: Vec<Setting>,
+    /// Holds even if the settings are invalid, and so missing above.
+    redacts: bool,
     is_for_fleet: bool,
 }
 
@@ -110,8 +114,7 @@ impl Doctor {
             }
         }
 
-        let is_set = |one: &Setting| one.value.as_ref().is_some_and(|value| !value.is_empty());
-        if self.settings.iter().any(|setting| setting.key == "redact" && is_set(setting)) {
+        if self.redacts {
             diagnosis.report.findings.iter_mut().for_each(withhold_error);
         }
         Ok(diagnosis)

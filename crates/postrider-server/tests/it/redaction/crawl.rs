@@ -342,12 +342,14 @@ async fn a_viewer_finds_no_marked_value_on_any_route_page_or_tool_and_an_admin_f
     assert_no_oracle(&viewer).await;
     assert_portal_shows_only_webhooks(&viewer, &portal).await;
 
-    // The doctor's report gets passed on.
-    let mut doctor = world.served.program.command(&["doctor", "--json"]);
-    doctor.env("POSTRIDER_REDACT", "email");
-    let report = crate::program::end(doctor).await.out;
-    assert_eq!(report.matches("the errors are redacted").count(), 2, "{report}");
-    assert!(markers_in(&report).is_empty(), "{report}");
+    // The doctor's report gets passed on, also if a setting is invalid.
+    for rules in ["email", "email,a..b"] {
+        let mut doctor = world.served.program.command(&["doctor", "--json"]);
+        doctor.env("POSTRIDER_REDACT", rules);
+        let report = crate::program::end(doctor).await.out;
+        assert_eq!(report.matches("the errors are redacted").count(), 2, "{report}");
+        assert!(markers_in(&report).is_empty(), "{report}");
+    }
 }
 
 async fn assert_no_oracle(viewer: &Crawler<'_>) {
