@@ -56,8 +56,8 @@ async fn prepare(needs: &[String]) -> anyhow::Result<()> {
             "node" => install_node_peers().await?,
             "go" => build_go_adapter().await?,
             "java" => build_java_adapters("run").await?,
-            // The setup has fetched the broker's jars.
-            "kafka" => {}
+            // The setup has installed these.
+            "kafka" | "pooler" => {}
             "node-client" => {
                 let build = ["run", "--silent", "--prefix", NODE_CLIENT, "build"];
                 run_command(command("npm", &build)).await?;

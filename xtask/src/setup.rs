@@ -48,7 +48,7 @@ const FOR_QUICK: [&str; 10] = [
 ];
 /// The requirements of `cargo xtask compare`: pairs of a need that its driver reports, and a
 /// requirement.
-const FOR_COMPARISON: [(&str, &str); 10] = [
+const FOR_COMPARISON: [(&str, &str); 11] = [
     ("python", "Python with venv"),
     ("node", "Python with venv"),
     ("node", "Node.js with npm"),
@@ -59,6 +59,7 @@ const FOR_COMPARISON: [(&str, &str); 10] = [
     ("kafka", "Maven"),
     ("kafka", "OpenSSL"),
     ("kafka", "Apache Kafka"),
+    ("pooler", "PgBouncer"),
 ];
 /// The requirements of fetching jars.
 const FOR_JARS: [&str; 2] = ["JDK", "Maven"];

@@ -18,7 +18,7 @@ static RUNNING: RwLock<()> = RwLock::const_new(());
 
 /// Dropping it kills the process.
 pub struct Adapter {
-    _process: Child,
+    process: Child,
     input: ChildStdin,
     output: Lines<BufReader<ChildStdout>>,
 }
@@ -35,9 +35,13 @@ impl Adapter {
 
         let input = process.stdin.take().expect("it is piped");
         let output = BufReader::new(process.stdout.take().expect("it is piped")).lines();
-        let mut adapter = Self { _process: process, input, output };
+        let mut adapter = Self { process, input, output };
         adapter.line().await?;
         Ok(adapter)
+    }
+
+    pub fn pid(&self) -> Option<u32> {
+        self.process.id()
     }
 
     /// Sends a command and returns the answer.

@@ -1,7 +1,9 @@
 //! Runs each workload on each system in turn, on one private server, and reports the results.
 
 mod adapter;
+mod case;
 mod cost;
+mod distance;
 mod drawing;
 mod kafka;
 mod metric;
@@ -20,12 +22,14 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::Parser;
 use clap::builder::PossibleValuesParser;
 
+use case::{Case, Keys, Link};
 use results::Results;
 use server::Server;
 use systems::{SYSTEMS, Settings, System};
-use workloads::{Size, Workload};
+use workloads::{Lengths, Size, Workload};
 
-const ALL_WORKLOADS: &str =
+/// All but `soak`, which takes an hour.
+const USUAL_WORKLOADS: &str =
     "write,drain,stream,snapshot,latency,everyday,fanout,steps,children,listener,kafka";
 
 /// Compares Postrider with other PostgreSQL job queues.
@@ -38,11 +42,14 @@ struct Options {
     #[arg(long, value_delimiter = ',', value_parser = system_names())]
     systems: Vec<String>,
     /// The workloads to run
-    #[arg(long, value_delimiter = ',')]
-    #[arg(
-        default_value = ALL_WORKLOADS
-    )]
+    #[arg(long, value_delimiter = ',', default_value = USUAL_WORKLOADS)]
     workloads: Vec<Workload>,
+    /// How the keys are spread in `kafka`
+    #[arg(long, value_delimiter = ',', default_value = "distinct,triples,zipf,one")]
+    keys: Vec<Keys>,
+    /// How the relay reaches the database in `kafka`
+    #[arg(long, value_delimiter = ',', default_value = "direct")]
+    links: Vec<Link>,
     /// How often to run everything
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
@@ -59,12 +66,27 @@ struct Options {
     /// that before the idle phase
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=3600))]
     phase_seconds: u64,
+    /// The length of `soak`
+    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(2..=1440))]
+    soak_minutes: u64,
     /// Where to write the table and the drawing
     #[arg(long, value_name = "DIRECTORY", default_value = "target/compare")]
     output: PathBuf,
     /// Only list what must be built or installed first
     #[arg(long, hide = true)]
     needs: bool,
+}
+
+impl Options {
+    /// Returns the chosen workloads, `kafka` once for each of its cases.
+    fn runs(&self) -> Vec<(Workload, Case)> {
+        let cases = |workload| match workload {
+            Workload::Kafka => Case::all(&self.keys, &self.links),
+            _ => vec![Case::default()],
+        };
+        let with_cases = |&workload| cases(workload).into_iter().map(move |case| (workload, case));
+        self.workloads.iter().flat_map(with_cases).collect()
+    }
 }
 
 fn system_names() -> PossibleValuesParser {
@@ -78,10 +100,14 @@ async fn main() -> Result<()> {
     if !options.systems.is_empty() {
         systems.retain(|system| options.systems.iter().any(|name| name == system.name));
     }
-    systems.retain(|system| options.workloads.iter().any(|workload| workload.suits(system)));
+    let runs = options.runs();
+    systems.retain(|system| runs.iter().any(|(workload, case)| workload.suits(*case, system)));
     ensure!(!systems.is_empty(), "no chosen system has a chosen workload; see compare/README.md");
     if options.needs {
         systems.iter().flat_map(|system| system.needs()).for_each(|need| println!("needs {need}"));
+        if runs.iter().any(|(_, case)| case.link == Link::Pooler) {
+            println!("needs pooler");
+        }
         return Ok(());
     }
     for system in &systems {
@@ -119,7 +145,10 @@ async fn run(
     results: &mut Results,
 ) -> Result<()> {
     let size = Size { jobs: options.jobs, time: Duration::from_secs(options.seconds) };
-    let phase = Duration::from_secs(options.phase_seconds);
+    let lengths = Lengths {
+        phase: Duration::from_secs(options.phase_seconds),
+        soak: Duration::from_secs(options.soak_minutes * 60),
+    };
     let mut systems = Vec::new();
     for &system in chosen {
         if let Some(obstacle) = server.obstacle(system).await? {
@@ -137,10 +166,13 @@ async fn run(
     ensure!(!systems.is_empty(), "none of the chosen systems can run");
     let mut failures = Vec::new();
     for round in 1..=options.rounds {
-        for workload in &options.workloads {
-            for system in systems.iter().filter(|system| workload.suits(system)) {
-                let label = format!("round {round}, {workload:?}, {}", system.name);
-                match workload.run(system, server, size, phase).await {
+        for (workload, case) in options.runs() {
+            for system in systems.iter().filter(|system| workload.suits(case, system)) {
+                let label = match workload {
+                    Workload::Kafka => format!("round {round}, Kafka {case}, {}", system.name),
+                    _ => format!("round {round}, {workload:?}, {}", system.name),
+                };
+                match workload.run(case, system, server, size, lengths).await {
                     Ok(samples) => {
                         let texts: Vec<String> = samples.iter().map(ToString::to_string).collect();
                         eprintln!("{label}: {}", texts.join("; "));

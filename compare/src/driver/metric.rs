@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::systems::Receiver;
+use crate::case::Case;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Metric {
@@ -22,7 +22,27 @@ pub enum Metric {
     Wal(u32),
     FurtherWal,
     Everyday(Load, Usage),
-    EndToEnd(Receiver, Figure),
+    Listener(Figure),
+    Kafka(Case, Figure),
+    SoakRate,
+    Soak(Gauge, Stage),
+}
+
+/// What the workload `soak` watches.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Gauge {
+    Lag,
+    Memory,
+    Tables,
+}
+
+/// A part of that workload, named after its place beside the old snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    Before,
+    Snapshot,
+    Recovery,
+    After,
 }
 
 /// A result of the workloads `listener` and `kafka`.
@@ -32,6 +52,11 @@ pub enum Figure {
     BatchRate,
     P50,
     P99,
+    // Only in `kafka`.
+    BacklogRate,
+    SteadyServerTime,
+    SteadyP50,
+    SteadyP99,
 }
 
 /// A phase of the workload `everyday`.
@@ -56,7 +81,9 @@ pub enum Table {
     Speed,
     Fanout,
     Everyday(Load),
-    EndToEnd(Receiver),
+    Listener,
+    Kafka(Case),
+    Soak,
 }
 
 impl Figure {
@@ -66,6 +93,24 @@ impl Figure {
             Self::BatchRate => "events/s in batches",
             Self::P50 => "p50, ms",
             Self::P99 => "p99, ms",
+            Self::BacklogRate => "backlog, events/s",
+            Self::SteadyServerTime => "steady, server µs/event",
+            Self::SteadyP50 => "steady p50, ms",
+            Self::SteadyP99 => "steady p99, ms",
+        }
+    }
+
+    fn is_latency(self) -> bool {
+        matches!(self, Self::P50 | Self::P99 | Self::SteadyP50 | Self::SteadyP99)
+    }
+}
+
+impl Gauge {
+    fn title(self) -> &'static str {
+        match self {
+            Self::Lag => "p99, ms",
+            Self::Memory => "engine, MB",
+            Self::Tables => "queue tables, MB",
         }
     }
 }
@@ -102,26 +147,34 @@ impl Metric {
             Self::Everyday(Load::JobsPerSecond(rate), usage) => {
                 format!("{rate}/s, {}", usage.title("job"))
             }
-            Self::EndToEnd(Receiver::Listener, figure) => format!("listener, {}", figure.title()),
-            Self::EndToEnd(Receiver::Kafka, figure) => format!("Kafka, {}", figure.title()),
+            Self::Listener(figure) => format!("listener, {}", figure.title()),
+            Self::Kafka(case, figure) => format!("Kafka {case}, {}", figure.title()),
+            Self::SoakRate => "soak, events/s".to_owned(),
+            Self::Soak(gauge, stage) => format!("{stage:?}: {}", gauge.title()),
         }
     }
 
     pub fn is_latency(self) -> bool {
-        matches!(
-            self,
-            Self::LatencyP50 | Self::LatencyP99 | Self::EndToEnd(_, Figure::P50 | Figure::P99)
-        )
+        match self {
+            Self::Listener(figure) | Self::Kafka(_, figure) => figure.is_latency(),
+            Self::Soak(gauge, _) => gauge == Gauge::Lag,
+            _ => matches!(self, Self::LatencyP50 | Self::LatencyP99),
+        }
     }
 
     pub fn is_cost(self) -> bool {
-        matches!(self, Self::ServerTime(_) | Self::Wal(_) | Self::FurtherWal | Self::Everyday(..))
+        match self {
+            Self::Kafka(_, figure) => figure == Figure::SteadyServerTime,
+            Self::Soak(gauge, _) => gauge != Gauge::Lag,
+            Self::ServerTime(_) | Self::Wal(_) | Self::FurtherWal | Self::Everyday(..) => true,
+            _ => false,
+        }
     }
 
     /// Whether a value is too small to divide by, such as a cost below one byte or microsecond.
     pub fn is_noise(self, value: f64) -> bool {
         match self {
-            Self::Everyday(..) | Self::EndToEnd(..) => value <= 0.0,
+            Self::Everyday(..) | Self::Listener(_) | Self::Kafka(..) => value <= 0.0,
             _ => self.is_cost() && value < 1.0,
         }
     }
@@ -129,7 +182,9 @@ impl Metric {
     pub fn table(self) -> Table {
         match self {
             Self::Everyday(load, _) => Table::Everyday(load),
-            Self::EndToEnd(receiver, _) => Table::EndToEnd(receiver),
+            Self::Listener(_) => Table::Listener,
+            Self::Kafka(case, _) => Table::Kafka(case),
+            Self::SoakRate | Self::Soak(..) => Table::Soak,
             Self::Deliveries(_) | Self::ServerTime(_) | Self::Wal(_) | Self::FurtherWal => {
                 Table::Fanout
             }

@@ -1,4 +1,4 @@
-//! The processor time of the server's processes, from Linux's `/proc`.
+//! The processor time and the memory of processes, from Linux's `/proc`.
 
 use std::collections::HashMap;
 
@@ -20,10 +20,7 @@ impl ProcessorTime {
         loop {
             let before = Process::read(postmaster)?;
 
-            let entries = std::fs::read_dir("/proc").ok()?.flatten();
-            let mut living: HashMap<u32, f64> = entries
-                .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-                .filter(|pid| Process::read(*pid).is_some_and(|child| child.parent == postmaster))
+            let mut living: HashMap<u32, f64> = children_of(postmaster)?
                 .filter_map(|pid| Some((pid, scheduled_microseconds(pid)?)))
                 .collect();
             living.insert(postmaster, scheduled_microseconds(postmaster)?);
@@ -51,6 +48,21 @@ impl ProcessorTime {
         let used = |pid| Some(self.living.get(&pid)? - before.living.get(&pid).unwrap_or(&0.0));
         pids.into_iter().filter_map(used).sum()
     }
+}
+
+/// Returns the resident memory of a process's children.
+pub fn megabytes_of_children(parent: u32) -> Option<f64> {
+    let kibibytes = |pid| {
+        let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+        status.split_once("VmRSS:")?.1.split_whitespace().next()?.parse::<f64>().ok()
+    };
+    Some(children_of(parent)?.filter_map(kibibytes).sum::<f64>() * 1024.0 / 1e6)
+}
+
+fn children_of(parent: u32) -> Option<impl Iterator<Item = u32>> {
+    let entries = std::fs::read_dir("/proc").ok()?.flatten();
+    let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    Some(pids.filter(move |pid| Process::read(*pid).is_some_and(|child| child.parent == parent)))
 }
 
 /// Reads the time of a process's first thread. PostgreSQL's processes have no other.

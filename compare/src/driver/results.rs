@@ -1,7 +1,7 @@
 //! The samples of all rounds, and the tables of their medians and ranges.
 
 use crate::metric::{Metric, Sample, Table, dagger, number};
-use crate::systems::{Fanout, Role, System};
+use crate::systems::{Fanout, Receiver, Role, System};
 
 /// The peer that the everyday cost of each variant of Postrider is measured against.
 const EVERYDAY_PEER: &str = "graphile-worker-node";
@@ -116,7 +116,7 @@ impl Results {
             _ if matches!(table, Table::Everyday(_)) => {
                 vec![group("best peer with a history", &|peer| peer.keeps_history)]
             }
-            _ if matches!(table, Table::EndToEnd(_)) => Vec::new(),
+            _ if matches!(table, Table::Listener | Table::Kafka(_) | Table::Soak) => Vec::new(),
             Some(name) => {
                 vec![group(&format!("best {name} peer"), &|peer| peer.language() == Some(name))]
             }
@@ -156,7 +156,9 @@ fn has_own_ratio(ours: &System, peer: &System, table: Table) -> bool {
         }
         Table::Fanout => fan_out_alike,
         Table::Everyday(_) => peer.name == EVERYDAY_PEER,
-        Table::EndToEnd(receiver) => peer.receiver() == Some(receiver),
+        Table::Listener => peer.receiver() == Some(Receiver::Listener),
+        Table::Kafka(_) => peer.receiver() == Some(Receiver::Kafka),
+        Table::Soak => false,
     }
 }
 
@@ -199,7 +201,8 @@ pub fn quantile(values: &[f64], share: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metric::{Load, Usage};
+    use crate::case::{Case, Keys, Link};
+    use crate::metric::{Figure, Load, Usage};
     use crate::systems::SYSTEMS;
 
     fn results(metric: Metric, systems: &[(&str, &[f64])]) -> Results {
@@ -279,6 +282,27 @@ mod tests {
         let systems: [(&str, &[f64]); 2] = [("postrider-jobs", &[6.0]), ("river", &[4.0])];
         let text = results(Metric::Drain, &systems).markdown();
         assert!(text.contains("÷ river |  | 1.50 |"), "{text}");
+    }
+
+    #[test]
+    fn each_case_of_kafka_has_a_table_with_the_ratio_to_each_relay() {
+        let systems: [(&str, &[f64]); 3] = [
+            ("postrider-kafka-ordered", &[6.0]),
+            ("debezium", &[4.0]),
+            ("hand-written-relay", &[8.0]),
+        ];
+        let backlog = |link| Metric::Kafka(Case { link, keys: Keys::Zipf }, Figure::BacklogRate);
+        let mut results = results(backlog(Link::Direct), &systems);
+        results.add(results.systems[0].0, vec![backlog(Link::Far).sample(3.0)]);
+
+        let text = results.markdown();
+        for part in [
+            "÷ debezium |  | 1.50 |\n",
+            "÷ hand-written-relay |  | 0.75 |\n",
+            "| history | Kafka far zipf, backlog, events/s |\n",
+        ] {
+            assert!(text.contains(part), "{text}");
+        }
     }
 
     #[test]

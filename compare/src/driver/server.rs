@@ -5,14 +5,20 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use postrider_compare::Connection as _;
 use postrider_embedded::{PrivateServer, ServerOptions};
+use postrider_testkit::Pooler;
 use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::timeout;
 
-use crate::adapter;
+use crate::case::Link;
 use crate::kafka::Kafka;
 use crate::systems::{Database, Receiver, Settings, System};
+use crate::{adapter, distance};
 
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// PgBouncer's server connections, and the prepared statements that it tracks from version 1.21 on.
+const POOLER_CONNECTIONS: u16 = 20;
+const POOLER_STATEMENTS: u16 = 200;
 
 const APPLICATION_TABLES: &str = "
     create table orders (
@@ -28,8 +34,10 @@ pub struct Server {
     server: PrivateServer,
     connection: PgConnection,
     templates: Vec<String>,
-    /// Started for the first run that needs it.
+    // Each of these is started for the first run that needs it.
     kafka: Option<Kafka>,
+    distant_port: Option<u16>,
+    pooler: Option<Pooler>,
 }
 
 impl Server {
@@ -37,7 +45,14 @@ impl Server {
     pub async fn start() -> Result<Self> {
         let server = PrivateServer::start(ServerOptions::new()).await?;
         let connection = PgConnection::open(&server.url()).await?;
-        Ok(Self { server, connection, templates: Vec::new(), kafka: None })
+        Ok(Self {
+            server,
+            connection,
+            templates: Vec::new(),
+            kafka: None,
+            distant_port: None,
+            pooler: None,
+        })
     }
 
     pub fn version(&self) -> String {
@@ -106,6 +121,29 @@ impl Server {
         let url = self.replace("run", &template).await?;
         self.execute("checkpoint".to_owned()).await?;
         Ok(Database { url, subscribers, settings, kafka_url })
+    }
+
+    /// Returns the URL that reaches a database of this server over a link.
+    pub async fn url_over(&mut self, link: Link, database: &Database) -> Result<String> {
+        match link {
+            Link::Direct => Ok(database.url.clone()),
+            Link::Far => {
+                let port = match self.distant_port {
+                    Some(port) => port,
+                    None => *self.distant_port.insert(distance::start(self.port())?),
+                };
+                Ok(database.url.replace(&format!(":{}/", self.port()), &format!(":{port}/")))
+            }
+            Link::Pooler => {
+                let pooler = match self.pooler.take() {
+                    Some(pooler) => pooler,
+                    None => {
+                        Pooler::start(&database.url, POOLER_CONNECTIONS, POOLER_STATEMENTS).await
+                    }
+                };
+                Ok(self.pooler.insert(pooler).url_through(&database.url))
+            }
+        }
     }
 
     pub async fn set_autovacuum(&mut self, is_on: bool) -> Result<()> {

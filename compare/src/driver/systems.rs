@@ -111,7 +111,7 @@ const PGQ_UNFINISHED: &str = "
       offset 0) events";
 const GRAPHILE_UNFINISHED: &str = "select 1 from graphile_worker._private_jobs";
 
-pub const SYSTEMS: [&System; 31] = [
+pub const SYSTEMS: [&System; 32] = [
     &System {
         name: "postrider-batched",
         role: Role::Postrider,
@@ -354,6 +354,14 @@ pub const SYSTEMS: [&System; 31] = [
         unfinished: None,
     },
     &System {
+        name: "hand-written-relay",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Java("HandWrittenRelay", &[]),
+        unfinished: Some("select 1 from outbox where sent_at is null"),
+    },
+    &System {
         name: "sql",
         role: Role::Baseline,
         keeps_history: true,
@@ -378,7 +386,9 @@ impl System {
     pub fn receiver(&self) -> Option<Receiver> {
         match self.program {
             Program::Java("PostriderSpring" | "SpringModulith", _) => Some(Receiver::Listener),
-            Program::Java("PostriderKafka" | "Debezium", _) => Some(Receiver::Kafka),
+            Program::Java("PostriderKafka" | "Debezium" | "HandWrittenRelay", _) => {
+                Some(Receiver::Kafka)
+            }
             _ => None,
         }
     }
@@ -424,7 +434,7 @@ impl System {
             (Program::Python(..), _) => vec!["python"],
             (Program::Go(_), _) => vec!["go"],
             (Program::Java("PostriderKafka", _), _) => vec!["java", "kafka", "program-with-kafka"],
-            (Program::Java("Debezium", _), _) => vec!["java", "kafka"],
+            (Program::Java("Debezium" | "HandWrittenRelay", _), _) => vec!["java", "kafka"],
             (Program::Java(..), Role::Postrider) => vec!["java", "program"],
             (Program::Java(..), _) => vec!["java"],
         }

@@ -2,6 +2,7 @@
 
 mod end_to_end;
 mod everyday;
+mod soak;
 
 use std::time::{Duration, Instant};
 
@@ -11,6 +12,7 @@ use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::sleep;
 
 use crate::adapter::Adapter;
+use crate::case::Case;
 use crate::cost::{Cost, Totals};
 use crate::metric::{Metric, Sample};
 use crate::results::quantile;
@@ -62,6 +64,8 @@ pub enum Workload {
     Listener,
     /// Events from commit to a Kafka consumer
     Kafka,
+    /// The same for a long time at half the top rate, part of it beside an old snapshot
+    Soak,
 }
 
 /// Filling or draining ends after this many jobs or this much time.
@@ -69,6 +73,14 @@ pub enum Workload {
 pub struct Size {
     pub jobs: u32,
     pub time: Duration,
+}
+
+/// How long the workloads take that have a fixed length.
+#[derive(Debug, Clone, Copy)]
+pub struct Lengths {
+    /// Each phase of `everyday`.
+    pub phase: Duration,
+    pub soak: Duration,
 }
 
 /// One system on a fresh database.
@@ -95,12 +107,13 @@ type Progress = Vec<(Instant, f64)>;
 
 impl Workload {
     /// Whether the system takes part. The peers with steps are not measured as plain queues.
-    pub fn suits(self, system: &System) -> bool {
+    pub fn suits(self, case: Case, system: &System) -> bool {
         match self {
             Self::Steps => system.stored_steps().is_some(),
             Self::Children => system.completed_of_kind().is_some(),
             Self::Listener => system.receiver() == Some(Receiver::Listener),
-            Self::Kafka => system.receiver() == Some(Receiver::Kafka),
+            Self::Kafka => system.receiver() == Some(Receiver::Kafka) && case.suits(system),
+            Self::Soak => system.name == "postrider-kafka-ordered",
             _ if system.receiver().is_some() => false,
             _ => system.stored_steps().is_none() || system.role == Role::Postrider,
         }
@@ -108,10 +121,11 @@ impl Workload {
 
     pub async fn run(
         self,
+        case: Case,
         system: &System,
         server: &mut Server,
         size: Size,
-        phase: Duration,
+        lengths: Lengths,
     ) -> Result<Vec<Sample>> {
         // Autovacuum would add its cost to some runs by chance, and change their plans.
         server.set_autovacuum(!matches!(self, Self::Fanout | Self::Everyday)).await?;
@@ -125,13 +139,17 @@ impl Workload {
             Self::Stream => run.stream(size).await,
             Self::Snapshot => run.snapshot(Size { jobs: 2 * size.jobs, time: 2 * size.time }).await,
             Self::Latency => run.latency().await,
-            Self::Everyday => everyday::measure(run, server.port(), phase).await,
+            Self::Everyday => everyday::measure(run, server.port(), lengths.phase).await,
             Self::Steps => run.steps(Size { jobs: size.jobs / 10, time: 10 * size.time }).await,
             Self::Children => {
                 run.children(Size { jobs: size.jobs / 10 / CHILDREN, time: 10 * size.time }).await
             }
-            Self::Listener => end_to_end::measure(run, Receiver::Listener, size).await,
-            Self::Kafka => end_to_end::measure(run, Receiver::Kafka, size).await,
+            Self::Listener => end_to_end::to_listener(run, size).await,
+            Self::Kafka => {
+                let relay_url = server.url_over(case.link, &run.database).await?;
+                end_to_end::to_kafka(run, case, &relay_url, size).await
+            }
+            Self::Soak => soak::measure(run, size, lengths.soak).await,
             Self::Fanout => {
                 let one = run.fan_out(size).await?;
                 let many = Run::start(system, server, MANY_SUBSCRIBERS, settings).await?;

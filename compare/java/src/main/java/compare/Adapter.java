@@ -12,7 +12,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -44,7 +43,7 @@ abstract class Adapter {
 
 	final JdbcTemplate jdbc;
 
-	private final TransactionTemplate transactions;
+	final TransactionTemplate transactions;
 
 	Adapter() {
 		this(Database.fromEnvironment().pool(WRITERS));
@@ -108,14 +107,15 @@ abstract class Adapter {
 		}
 	}
 
-	private double answer(String[] words) throws Exception {
+	/** Runs a command, and returns its answer. */
+	double answer(String[] words) throws Exception {
 		double answer = 0;
 		switch (words[0]) {
 			case "write" ->
 				answer = write(words[1].equals("job"), Integer.parseInt(words[2]), Double.parseDouble(words[3]));
-			case "send" -> transact(true);
+			case "send" -> transact(Order.next(), true);
 			case "batch" -> {
-				List<Order> orders = Stream.generate(Order::next).limit(Long.parseLong(words[1])).toList();
+				List<Order> orders = Order.next(Integer.parseInt(words[1]));
 				this.transactions.executeWithoutResult((status) -> sendBatch(orders));
 			}
 			case "work" -> work();
@@ -127,8 +127,7 @@ abstract class Adapter {
 	}
 
 	/** Commits a business row with a job, or with a bare insert of the same payload. */
-	private void transact(boolean withJob) {
-		Order order = Order.next();
+	final void transact(Order order, boolean withJob) {
 		this.transactions.executeWithoutResult((status) -> {
 			this.jdbc.update("insert into orders (customer) values (?)", order.customer());
 			if (withJob) {
@@ -148,7 +147,7 @@ abstract class Adapter {
 		Callable<Integer> writer = () -> {
 			int count = 0;
 			while (secondsSince(start) < seconds) {
-				transact(withJob);
+				transact(Order.next(), withJob);
 				count += (secondsSince(start) >= 0) ? 1 : 0;
 			}
 			return count;

@@ -3,15 +3,21 @@ package compare;
 import java.net.URI;
 import java.util.Objects;
 
-import javax.sql.DataSource;
-
 import com.zaxxer.hikari.HikariDataSource;
 
-/** The database that the driver names in {@code DATABASE_URL}. */
+/** A database that the driver names. */
 record Database(String host, int port, String name, String user, String password) {
 
 	static Database fromEnvironment() {
-		URI url = URI.create(Objects.requireNonNull(System.getenv("DATABASE_URL"), "DATABASE_URL is not set"));
+		return at(urlFromEnvironment());
+	}
+
+	static String urlFromEnvironment() {
+		return Objects.requireNonNull(System.getenv("DATABASE_URL"), "DATABASE_URL is not set");
+	}
+
+	static Database at(String address) {
+		URI url = URI.create(address);
 		String[] login = url.getUserInfo().split(":", 2);
 		String password = (login.length > 1) ? login[1] : "";
 		return new Database(url.getHost(), url.getPort(), url.getPath().substring(1), login[0], password);
@@ -22,7 +28,7 @@ record Database(String host, int port, String name, String user, String password
 	}
 
 	/** Returns a pool that opens its connections when they are needed. */
-	DataSource pool(int size) {
+	HikariDataSource pool(int size) {
 		HikariDataSource pool = new HikariDataSource();
 		pool.setJdbcUrl(jdbcUrl());
 		pool.setUsername(this.user);

@@ -1,21 +1,15 @@
 package compare;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
 import java.util.UUID;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 
 import io.debezium.engine.ChangeEvent;
 import io.debezium.engine.DebeziumEngine;
 import io.debezium.engine.format.Json;
 import io.debezium.engine.format.SimpleString;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Debezium's embedded engine with pgoutput and the outbox router. It takes up to 8,192
@@ -23,7 +17,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * and the offsets advance when the broker has acknowledged all. Outbox rows are never
  * deleted, and offsets stay in memory: both save it some work.
  */
-final class Debezium extends Adapter {
+final class Debezium extends KafkaAdapter {
 
 	private static final String TABLE = """
 			create table outboxevent (
@@ -49,23 +43,20 @@ final class Debezium extends Adapter {
 
 	@Override
 	void sendBatch(List<Order> orders) {
-		this.jdbc.batchUpdate(INSERT, orders.stream().map(Debezium::row).toList());
+		this.jdbc.batchUpdate(INSERT, orders.stream().map(this::row).toList());
 	}
 
-	private static Object[] row(Order order) {
-		return new Object[] { UUID.randomUUID(), order.key(), order.toJson() };
+	private Object[] row(Order order) {
+		return new Object[] { UUID.randomUUID(), keyOf(order), order.toJson() };
 	}
 
 	@Override
-	void work() throws Exception {
-		Topic topic = Topic.createAndConsume();
-		Map<String, Object> settings = Map.of("bootstrap.servers", topic.servers(), "batch.size", 256 * 1024);
-		var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
-
+	void relay(Link link, Topic topic) throws Exception {
+		var producer = topic.producer();
 		var engine = DebeziumEngine.create(SimpleString.class, SimpleString.class, Json.class)
-			.using(settings(topic))
+			.using(settings(Database.at(link.url()), topic))
 			.notifying((changes, committer) -> {
-				publish(producer, changes);
+				Topic.sendAll(producer, changes.stream().map(Debezium::message).toList());
 				for (var change : changes) {
 					committer.markProcessed(change);
 				}
@@ -80,36 +71,21 @@ final class Debezium extends Adapter {
 		}
 	}
 
-	private static void publish(KafkaProducer<String, String> producer, List<ChangeEvent<String, String>> changes)
-			throws InterruptedException {
-		List<Future<?>> acknowledgements = new ArrayList<>();
-		for (var change : changes) {
-			var message = new ProducerRecord<>(change.destination(), change.key(), change.value());
-			for (var header : change.<String>headers()) {
-				message.headers().add(header.getKey(), header.getValue().getBytes(StandardCharsets.UTF_8));
-			}
-			acknowledgements.add(producer.send(message));
+	private static ProducerRecord<String, String> message(ChangeEvent<String, String> change) {
+		var message = new ProducerRecord<>(change.destination(), change.key(), change.value());
+		for (var header : change.<String>headers()) {
+			message.headers().add(header.getKey(), header.getValue().getBytes(StandardCharsets.UTF_8));
 		}
-		producer.flush();
-
-		try {
-			for (Future<?> acknowledgement : acknowledgements) {
-				acknowledgement.get();
-			}
-		}
-		catch (ExecutionException error) {
-			throw new IllegalStateException("Kafka refused a record", error);
-		}
+		return message;
 	}
 
-	private static Properties settings(Topic topic) {
+	private static Properties settings(Database database, Topic topic) {
 		Properties settings = new Properties();
 		settings.setProperty("name", "outbox");
 		settings.setProperty("topic.prefix", "shop");
 		settings.setProperty("connector.class", "io.debezium.connector.postgresql.PostgresConnector");
 		settings.setProperty("offset.storage", "org.apache.kafka.connect.storage.MemoryOffsetBackingStore");
 
-		Database database = Database.fromEnvironment();
 		settings.setProperty("database.hostname", database.host());
 		settings.setProperty("database.port", Integer.toString(database.port()));
 		settings.setProperty("database.dbname", database.name());

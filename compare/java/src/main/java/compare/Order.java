@@ -1,6 +1,8 @@
 package compare;
 
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 import io.github.postrider.spring.RecordedEvent;
 import tools.jackson.databind.json.JsonMapper;
@@ -8,8 +10,6 @@ import tools.jackson.databind.json.JsonMapper;
 /** The payload of every job, about 120 bytes of JSON. */
 @RecordedEvent(type = "order.placed", subject = "order:#{id}")
 public record Order(long id, String customer, String currency, long cents, String note) {
-
-	private static final long KEYS = Long.getLong("keys", Long.MAX_VALUE);
 
 	private static final AtomicLong ids = new AtomicLong(10_000_000);
 
@@ -19,9 +19,8 @@ public record Order(long id, String customer, String currency, long cents, Strin
 		return new Order(id, "customer-" + id, "EUR", 1250, "Please ring twice and wait a moment.");
 	}
 
-	/** Returns the key in Kafka. By default, each order has its own. */
-	String key() {
-		return Long.toString(this.id % KEYS);
+	static List<Order> next(int count) {
+		return Stream.generate(() -> next()).limit(count).toList();
 	}
 
 	String toJson() {

@@ -13,11 +13,10 @@ import io.github.postrider.Postrider;
 import io.github.postrider.Program;
 
 /**
- * Postrider's Kafka sink in the library's engine, with batches of 500 and a concurrency
- * of 1,000. With the argument {@code ordered} it keeps each key's order, as Debezium
- * does.
+ * Postrider's Kafka sink in the library's engine, with batches of 500. With the argument
+ * {@code ordered} it is pipelined, and so keeps each key's order as Debezium does.
  */
-final class PostriderKafka extends Adapter {
+final class PostriderKafka extends KafkaAdapter {
 
 	private static final EventType<Order> PLACED = EventType.of("order.placed", Order.class).external();
 
@@ -45,23 +44,28 @@ final class PostriderKafka extends Adapter {
 
 	@Override
 	void sendBatch(List<Order> orders) {
-		List<NewEvent> events = orders.stream().map(PostriderKafka::event).toList();
+		List<NewEvent> events = orders.stream().map(this::event).toList();
 		this.jdbc.execute((Connection connection) -> this.postrider.recordAll(connection, events));
 	}
 
 	@Override
-	void work() throws Exception {
-		subscribe(Topic.createAndConsume());
-		this.postrider.worker().type(PLACED).sinks(true).concurrency(1000).start();
+	boolean keepsOrder() {
+		return this.isOrdered;
+	}
+
+	@Override
+	void relay(Link link, Topic topic) throws Exception {
+		subscribe(topic);
+
+		Postrider overLink = Postrider.builder().program(Program.create().database(link.url())).build();
+		overLink.worker().type(PLACED).sinks(true).start();
 	}
 
 	private void subscribe(Topic topic) throws IOException, InterruptedException {
 		List<String> command = new ArrayList<>(List.of(Program.create().locate(), "subscriptions", "create", "out"));
-		Collections.addAll(command, "--type=order.placed", "--batch=500", "--sink=kafka", "--set=debezium=plain");
+		Collections.addAll(command, "--type=order.placed", "--sink=kafka", "--set=debezium=plain");
 		Collections.addAll(command, "--set=url=kafka://" + topic.servers(), "--set=topic=" + topic.name());
-		if (this.isOrdered) {
-			command.add("--in-order=block");
-		}
+		command.add(this.isOrdered ? "--pipelined" : "--batch=500");
 
 		Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
 		String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -70,8 +74,8 @@ final class PostriderKafka extends Adapter {
 		}
 	}
 
-	private static NewEvent event(Order order) {
-		return PLACED.event(order.key(), order);
+	private NewEvent event(Order order) {
+		return PLACED.event(keyOf(order), order);
 	}
 
 }
