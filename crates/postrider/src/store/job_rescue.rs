@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{Store, micros};
@@ -14,7 +15,20 @@ impl Store {
     /// confirmed claims. Returns the number of jobs.
     pub(crate) async fn return_claims(&self, session: Uuid, known: &[i64]) -> Result<i64, Error> {
         let query = sql::ClaimsReturn { session: &session, known_tokens: &known };
-        let rows = self.query(query).await?;
+        self.let_go_of_returned(&self.query(query).await?).await
+    }
+
+    /// Closes a session and makes its jobs pending again, in one transaction.
+    pub(crate) async fn close_and_return_claims(&self, session: Uuid) -> Result<(), Error> {
+        let close = sql::SessionClose { session: &session };
+        let claims = sql::ClaimsReturn { session: &session, known_tokens: &Vec::<i64>::new() };
+
+        let mut answers = self.together(&[close.into(), claims.into()]).await?;
+        self.let_go_of_returned(&answers.pop().unwrap_or_default()).await.map(drop)
+    }
+
+    /// Lets go of the leases in the answer of `claims_return`. Returns the number of its jobs.
+    async fn let_go_of_returned(&self, rows: &[Row]) -> Result<i64, Error> {
         let Some(row) = rows.first() else { return Ok(0) };
 
         self.let_go(&row.try_get::<_, Vec<i64>>("tokens")?).await?;

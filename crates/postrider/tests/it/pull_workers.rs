@@ -11,6 +11,8 @@ const HOUR: Duration = Duration::from_secs(3600);
 const SESSIONS: &str = "select count(*) from postrider.session where ended_at is null";
 const JOBS: &str = "select format('%s %s %s', id, state, attempt) from postrider.job order by id";
 const AGE: &str = "update postrider.lease set claimed_at = claimed_at - interval '2 hours'";
+const HELD_UP: &str = "select count(*) from pg_stat_activity
+    where datname = current_database() and wait_event = 'advisory'";
 
 fn new_worker(kind: &str) -> NewPullWorker {
     let mut new = NewPullWorker::new("host:7", "tests 1.0");
@@ -59,6 +61,57 @@ async fn one_session_holds_all_pulls_beyond_their_timeout_until_it_is_closed() {
         let error = ended.unwrap_err();
         assert_eq!((error.kind(), error.field()), (ErrorKind::NotFound, Some("worker")));
     }
+}
+
+/// Makes each `change` of a table wait while somebody holds the advisory lock 42, and takes that.
+async fn hold_up(fixture: &Fixture, change: &str) {
+    let trigger = format!(
+        "create function wait_for_42() returns trigger language plpgsql as $$
+         begin perform pg_advisory_xact_lock_shared(42); return new; end $$;
+         create trigger wait before {change} execute function wait_for_42();
+         select pg_advisory_lock(42)"
+    );
+    fixture.sql(&trigger).await;
+}
+
+#[tokio::test]
+async fn a_worker_that_is_closing_does_not_pull_its_own_jobs_again() {
+    let (fixture, admin, id) = with_worker().await;
+    let all = PullRequest { events_max: 3, ..PullRequest::default() };
+    admin.worker(id).pull_jobs("mail", &all).await.unwrap();
+    hold_up(&fixture, "delete on postrider.lease for each statement").await;
+
+    let pulling = async {
+        fixture.wait_count(HELD_UP, 1).await;
+        let pulled = admin.worker(id).pull_jobs("mail", &all).await;
+        fixture.sql("select pg_advisory_unlock(42)").await;
+        pulled
+    };
+    let (closed, pulled) = tokio::join!(admin.worker(id).close(), pulling);
+
+    closed.unwrap();
+    assert_eq!(pulled.unwrap_err().field(), Some("worker"));
+    assert_eq!(fixture.texts(JOBS).await, ["1 pending 0", "2 pending 0", "3 pending 0"]);
+}
+
+#[tokio::test]
+async fn a_pull_that_commits_after_its_worker_has_closed_uses_no_attempt() {
+    let (fixture, admin, id) = with_worker().await;
+    hold_up(&fixture, "insert on postrider.lease for each row").await;
+
+    let closing = async {
+        fixture.wait_count(HELD_UP, 1).await;
+        admin.worker(id).close().await.unwrap();
+        fixture.sql("select pg_advisory_unlock(42)").await;
+    };
+    let (pulled, ()) = tokio::join!(pull_one(&admin, id), closing);
+    assert_eq!(pulled.unwrap().id, 1);
+
+    let engine = fixture.engine().start().await.unwrap();
+    fixture.wait_count("select count(*) from postrider.lease", 0).await;
+    engine.shutdown().await;
+    assert_eq!(fixture.texts(JOBS).await, ["1 pending 0", "2 pending 0", "3 pending 0"]);
+    assert_eq!(fixture.count("select count(*) from postrider.job_attempt").await, 0);
 }
 
 #[tokio::test]

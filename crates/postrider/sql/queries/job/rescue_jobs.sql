@@ -11,6 +11,9 @@
 -- attempt does not count, and they are next claimed alone. A batch is split, and the caller repeats
 -- this for its other jobs.
 --
+-- A worker over HTTP that has closed its session did not crash. What a pull leased to it at that
+-- moment returns unchanged.
+--
 -- Parameters:
 --   :leases_max       integer  the most leases to examine
 --   :ended_within_us  bigint   the longest time since a session ended; limited because an old
@@ -21,7 +24,7 @@
 with
 -- All leases of the sessions that ended lately.
 ended as materialized (
-  select l.token, l.job_ids, l.session_id, s.name,
+  select l.token, l.job_ids, l.session_id, s.name, s.worker_id,
     row_number() over (order by l.token) > :leases_max as is_for_later
   from {schema}.session s
   cross join lateral (select * from {schema}.lease l where l.session_id = s.id offset 0) l
@@ -67,7 +70,9 @@ crowded as materialized (
 -- Locks the jobs that are still leased under these tokens.
 locked as materialized (
   select j.*, d.session_id, d.name,
-    cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others
+    cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others,
+    (select w.end_reason = 'stopped' from {schema}.session w where w.id = d.worker_id) is true
+      as has_left
   from dead d
   cross join unnest(d.job_ids) h(id)
   cross join lateral (
@@ -85,11 +90,11 @@ judged as materialized (
   select k.id, k.session_id, k.attempt, k.started_at, k.subscription_id,
     case
       when k.cancel_requested_at is not null then 'cancelled'
-      when s.lane_on_failure = 'block' or b.is_behind or p.is_spared or x.is_excused then null
+      when s.lane_on_failure = 'block' or b.is_unstarted or p.is_spared or x.is_excused then null
       when k.attempt >= s.max_attempts::bigint + k.extra_attempts then 'discarded'
     end as final_state,
     s.lane_on_failure = 'park' as parks, k.lane_id, k.event_seq, k.event_occurred_at, k.tenant,
-    k.key, b.is_behind, p.is_spared, x.is_excused, c.is_suspect, f.forgiven,
+    k.key, b.is_unstarted, p.is_spared, x.is_excused, c.is_suspect, f.forgiven,
     format(
       'attempt %s of %s died with its process (%s)%s', k.attempt,
       s.max_attempts::bigint + k.extra_attempts + f.forgiven, k.name,
@@ -101,16 +106,17 @@ judged as materialized (
   join {schema}.subscription s on s.id = k.subscription_id
   cross join lateral (select s.batch_max is not null and k.ran_with_others as is_spared) p
   cross join lateral (
-    select k.place is not null
-      and not p.is_spared
-      and exists (
-        select from {schema}.job o
-        where o.lane_id = k.lane_id
-          and o.place is not null
-          and (o.place, o.id) < (k.place, k.id)
-          and o.lease_token = k.lease_token) as is_behind) b
+    select k.has_left
+      or k.place is not null
+        and not p.is_spared
+        and exists (
+          select from {schema}.job o
+          where o.lane_id = k.lane_id
+            and o.place is not null
+            and (o.place, o.id) < (k.place, k.id)
+            and o.lease_token = k.lease_token) as is_unstarted) b
   cross join lateral (
-    select not b.is_behind and exists (select from handled a where a.id = s.id) as is_suspect,
+    select not b.is_unstarted and exists (select from handled a where a.id = s.id) as is_suspect,
       k.session_id in (select session_id from crowded) as had_neighbours) c
   cross join lateral (
     select c.is_suspect
@@ -137,12 +143,12 @@ back as (
       when t.attempt = 1 and not t.is_spared then interval '1 second'
       else interval '5 seconds'
     end,
-    attempt = j.attempt - (t.is_behind or t.is_spared)::integer,
+    attempt = j.attempt - (t.is_unstarted or t.is_spared)::integer,
     extra_attempts =
       least(j.extra_attempts::bigint + t.is_excused::integer + t.forgiven, 2147483647),
     attempts_before = case when t.forgiven > 0 then j.attempt - 1 else j.attempts_before end,
     crashes = case when t.is_suspect then least(coalesce(j.crashes, 0) + 1, 100) else j.crashes end,
-    last_error = case when t.is_behind then j.last_error else t.error end
+    last_error = case when t.is_unstarted then j.last_error else t.error end
   from judged t
   where j.id = any(array(select id from judged where final_state is null))
     and j.id = t.id
@@ -192,11 +198,12 @@ logged as (
     (job_id, attempt, started_at, finished_at, session_id, outcome, error)
   select t.id, t.attempt, t.started_at, {now}, t.session_id, 'lost', t.error
   from judged t
-  where not t.is_behind
+  where not t.is_unstarted
 )
 
 select array(select token from dead) as tokens, (select count(*) from judged) as rescued,
   exists (select from locked where batch_size is not null) as has_split,
   (select count(*) from judged where final_state is not null) as ended,
-  array(select subscription_id from judged where final_state is null and not is_behind) as retried,
+  array(select subscription_id from judged where final_state is null and not is_unstarted)
+    as retried,
   array(select subscription_id from judged where final_state = 'discarded') as discarded

@@ -219,12 +219,13 @@ impl PullWorker<'_> {
         // The renewal also proves that the id is a worker's, and not an engine's.
         self.keep_alive(PullRequest::default().lease).await?;
 
+        // The worker's own session ends first, so that its waiting pulls do not get the jobs again.
         let store = &self.admin.store;
+        store.close_and_return_claims(self.id).await?;
+
         let leases = store.worker_leases(self.id, Duration::ZERO).await?;
-        let sessions = leases.iter().map(|leased| leased.session).chain([self.id]);
-        for session in BTreeSet::from_iter(sessions) {
-            store.return_claims(session, &[]).await?;
-            store.close_session(session).await?;
+        for session in BTreeSet::from_iter(leases.iter().map(|leased| leased.session)) {
+            store.close_and_return_claims(session).await?;
         }
         self.admin.pulls.wake();
         Ok(())
