@@ -91,6 +91,9 @@ pub enum Change {
     Batched(i64),
     /// The subscription with this id is pipelined, so a lease may have several jobs of a key.
     Pipelined(i64),
+    /// The subscription with this id is pipelined and has a sink, so several leases of one session
+    /// may have jobs of a key.
+    PipelinedSink(i64),
 }
 
 impl Change {

@@ -28,6 +28,8 @@ pub(super) struct Tables {
     /// The subscriptions that are or were pipelined or without batches, so that one lease may have
     /// several jobs of a key.
     with_runs: HashSet<i64>,
+    /// The subscriptions that are or were pipelined to a sink, whose leases may follow each other.
+    following: HashSet<i64>,
     /// The sequence, position and id of ordered jobs.
     ordered: BTreeSet<(Id, i64, i64)>,
     /// The lane and id of running jobs.
@@ -135,6 +137,7 @@ impl Tables {
                 }
                 Change::Batched(id) => _ = self.batched.insert(*id),
                 Change::Pipelined(id) => _ = self.with_runs.insert(*id),
+                Change::PipelinedSink(id) => _ = self.following.insert(*id),
                 Change::LaneLimit { lane, running_max } => {
                     _ = written.lane_limits.insert(*lane, *running_max);
                 }
@@ -245,8 +248,13 @@ impl Tables {
 
         let takes_runs =
             !self.batched.contains(&row.subscription) || self.with_runs.contains(&row.subscription);
-        let is_passed =
-            |other: &Job| if other.token == job.token { !takes_runs } else { was_visible(other) };
+        let is_passed = |other: &Job| {
+            if other.token == job.token {
+                !takes_runs
+            } else {
+                was_visible(other) && !self.may_follow(row, other)
+            }
+        };
 
         let before =
             self.ordered.range((sequence, i64::MIN, i64::MIN)..(sequence, position, row.id));
@@ -268,7 +276,9 @@ impl Tables {
             return;
         };
 
-        let runs_elsewhere = |other: &Job| other.token.is_some() && other.token != job.token;
+        let runs_elsewhere = |other: &Job| {
+            other.token.is_some() && other.token != job.token && !self.may_follow(row, other)
+        };
         let rest =
             self.ordered.range((sequence, position, row.id)..=(sequence, i64::MAX, i64::MAX));
         let mut after = rest.skip(1).take(NEIGHBOURS_MAX).map(|&(_, _, id)| id);
@@ -280,6 +290,16 @@ impl Tables {
             );
             flag(tally, Rule::Order, None, &[row.id, later], summary);
         }
+    }
+
+    /// Whether a claimed job may run beside another of its key, because one session has both of a
+    /// pipelined sink. A lease from before the witness started may be that session's.
+    fn may_follow(&self, row: &JobRow, other: &Job) -> bool {
+        let (Some(token), Some(other_token)) = (row.token, other.token) else { return false };
+        let Some(session) = self.leases.get(&token) else { return false };
+
+        self.following.contains(&row.subscription)
+            && self.leases.get(&other_token).is_none_or(|other| other == session)
     }
 
     fn check_limit(&self, row: &JobRow, written: &Written, tally: &mut Tally) {

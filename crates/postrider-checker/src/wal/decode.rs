@@ -119,6 +119,8 @@ impl Decoder {
                 changes.extend(row.number("batch_max").and(id).map(Change::Batched));
                 let is_pipelined = row.text("is_pipelined").is_some_and(|text| text == "true");
                 changes.extend(id.filter(|_| is_pipelined).map(Change::Pipelined));
+                let has_sink = row.text("sink").is_some_and(|it| it != "handler" && it != "pull");
+                changes.extend(id.filter(|_| is_pipelined && has_sink).map(Change::PipelinedSink));
 
                 let is_ordered = row.text("lane_on_failure").is_some();
                 let running_max = row.number("lane_running_max").filter(|_| !is_ordered);

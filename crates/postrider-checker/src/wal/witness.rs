@@ -84,6 +84,9 @@ impl Witness {
             }
             if text(&row, 4) == "t" {
                 changes.push(Change::Pipelined(number(&row, 0)?));
+                if text(&row, 5) == "t" {
+                    changes.push(Change::PipelinedSink(number(&row, 0)?));
+                }
             }
         }
 

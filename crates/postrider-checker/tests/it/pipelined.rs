@@ -71,6 +71,24 @@ fn in_a_shared_lane_a_job_may_pass_other_keys_but_not_its_own() {
 }
 
 #[test]
+fn a_sink_s_run_may_go_on_in_a_later_lease_of_its_session() {
+    let script = |declared: &str, session: &str, jobs: &[i64]| {
+        let leases = format!(
+            "[{{'lease': {{'token': 5, 'session': 's'}}}},
+              {{'lease': {{'token': 6, 'session': '{session}'}}}}]"
+        );
+        let fanned_out = fan_out(&[(1, 7), (2, 7), (3, 7)]);
+        [declared, &leases, &fanned_out, &claim(&[1], 5), &claim(jobs, 6)].join(";")
+    };
+
+    let to_sink = format!("{PIPELINED}; [{{'pipelined_sink': 0}}]");
+    allows("one session", &script(&to_sink, "s", &[2, 3]));
+    finds(Order, "job 2 was claimed before job 1", &script(&to_sink, "t", &[2]));
+    finds(Order, "job 2 was claimed before job 1", &script(PIPELINED, "s", &[2]));
+    finds(Order, "job 3 was claimed before job 2", &script(&to_sink, "s", &[3]));
+}
+
+#[test]
 fn a_key_keeps_its_order_across_its_two_lanes() {
     let jobs = fan_out(&[(1, 7), (2, 7)]);
 

@@ -56,6 +56,22 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
          update subscription set is_pipelined = true where id = 102",
         &[("order", "jobs 8 and 10 of one key are running under two leases")],
     ),
+    (
+        "insert into lease (session_id, job_ids, claimed_at)
+           select id, '{9,10}', now() from session;
+         call pg_temp.start(9); update event set key = 'x' where seq = 9;
+         update subscription set is_pipelined = true, sink = 'nats' where id = 102",
+        &[],
+    ),
+    (
+        "with other as (
+           insert into session (id, name, version, runs_relay, started_at, expires_at)
+           values (gen_random_uuid(), 'other', '', false, now(), now() + '1 day') returning id)
+         insert into lease (session_id, job_ids, claimed_at) select id, '{9,10}', now() from other;
+         call pg_temp.start(9); update event set key = 'x' where seq = 9;
+         update subscription set is_pipelined = true, sink = 'nats' where id = 102",
+        &[("order", "jobs 8 and 10 of one key are running under two leases")],
+    ),
     // Neither a lower place nor another lane puts a job ahead of an earlier event.
     ("update job set place = 0 where id = 9", &[]),
     (
