@@ -4,7 +4,8 @@
 //! claim's limit, and not those that this process has just read for another subscription.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use postrider_core::Event;
@@ -31,13 +32,27 @@ type EventKey = (i64, OffsetDateTime);
 /// The events that a session has just read. They cannot be stale: only an erasure changes an event,
 /// and it first ends all of the event's jobs.
 #[derive(Debug, Default)]
-pub(crate) struct RecentEvents(Mutex<Option<(Instant, HashMap<EventKey, Event>)>>);
+pub(crate) struct RecentEvents {
+    kept: Mutex<Option<(Instant, HashMap<EventKey, Event>)>>,
+    /// The subscription that read first.
+    first_reader: OnceLock<i32>,
+    has_other_readers: AtomicBool,
+}
 
 impl RecentEvents {
     /// Forgets the events once they are too many or too old.
     pub(crate) fn trim(&self) {
         self.lock()
             .take_if(|(since, kept)| kept.len() > RECENT_MAX || since.elapsed() > RECENT_FOR);
+    }
+
+    /// Notes that a subscription reads events. Returns whether another one has too, because only
+    /// then is it worth copying them.
+    fn are_shared_with(&self, subscription: i32) -> bool {
+        if *self.first_reader.get_or_init(|| subscription) != subscription {
+            self.has_other_readers.store(true, Ordering::Relaxed);
+        }
+        self.has_other_readers.load(Ordering::Relaxed)
     }
 
     fn get(&self, key: &EventKey) -> Option<Event> {
@@ -51,7 +66,7 @@ impl RecentEvents {
 
     fn lock(&self) -> MutexGuard<'_, Option<(Instant, HashMap<EventKey, Event>)>> {
         // A panic cannot leave the map inconsistent.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -80,17 +95,21 @@ impl Store {
             self.release_leases(&[claimed.token]).await?;
         }
 
+        let firsts: Vec<ClaimedJob> =
+            rows.iter().map(|row| first_of(row, claimed)).collect::<Result<_, _>>()?;
+        let recent = request.recent.filter(|recent| {
+            firsts.first().is_some_and(|first| recent.are_shared_with(first.subscription_id))
+        });
+
         let mut members = members(&rows)?;
         if claimed.has_runs {
             // A key's jobs may be in several rows, whose ids do not order them.
             members.sort_by_key(|member| (member.key.0, member.id));
         }
         let wanted = members.len().min(request.most + request.surplus);
-        self.read_events(claimed.token, &mut members[..wanted], request).await?;
+        self.read_events(claimed.token, &mut members[..wanted], request, recent).await?;
         forget_behind_unread(&mut members);
 
-        let firsts: Vec<ClaimedJob> =
-            rows.iter().map(|row| first_of(row, claimed)).collect::<Result<_, _>>()?;
         let batches = batches_of(&members, &firsts);
 
         let mut jobs = Vec::with_capacity(wanted);
@@ -142,9 +161,10 @@ impl Store {
         token: i64,
         members: &mut [Member],
         request: &ClaimRequest<'_>,
+        recent: Option<&RecentEvents>,
     ) -> Result<(), Error> {
         for member in members.iter_mut() {
-            member.event = request.recent.and_then(|recent| recent.get(&member.key)).map(Ok);
+            member.event = recent.and_then(|recent| recent.get(&member.key)).map(Ok);
         }
         let rows = self.event_rows(members).await?;
 
@@ -157,7 +177,7 @@ impl Store {
                 None => member.event = Some(Err(event_gone())),
                 Some(row) if has(row, "data")? || has(row, "body")? => {
                     let event = member.event.insert(event_with(row, row));
-                    if let (Some(recent), Ok(event)) = (request.recent, event) {
+                    if let (Some(recent), Ok(event)) = (recent, event) {
                         recent.keep(member.key, event);
                     }
                 }

@@ -262,8 +262,7 @@ impl Scheduler {
     ) -> ClaimRequest<'a> {
         let scope = Scope { subscriptions: &shared.subscriptions, in_lanes: shape.in_lanes };
         let mut request = ClaimRequest::new(self.leases.session, scope, slots);
-        // Only another subscription could use the same events again.
-        request.recent = (dispatchers.len() > 1).then_some(&self.recent);
+        request.recent = Some(&self.recent);
 
         if shape.is_batched {
             let keeps_order = |id: &i32| dispatchers[id].may_pipeline();
