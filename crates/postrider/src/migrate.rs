@@ -316,11 +316,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 50;
+const FUNCTIONS_REVISION: i32 = 51;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xb7a7_1c67_58b4_c857;
+const FUNCTIONS_HASH: u64 = 0xf28b_8a3b_bf15_0b6d;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -1,7 +1,8 @@
 -- The claim of a batched subscription with order. `key_lanes.sql` has its terms and rules.
 --
--- A *run* is several consecutive jobs of a key under one lease. Without `takes_runs`, a claim takes
--- one job of each key.
+-- A *run* is several consecutive jobs of a key that one consumer has taken. Without `takes_runs`, a
+-- claim takes one job of each key. With it, a claim may *follow* earlier leases of its consumer, and
+-- so take keys that run there. The consumer then keeps their order.
 --
 -- The cursors must follow their index and stop early, also if the table was analyzed while it was
 -- empty. Their functions therefore turn sorting off.
@@ -275,9 +276,11 @@ $$;
 
 -- Claims up to `most` jobs, or `surplus` more, in the lanes whose turn has come since a time.
 -- Returns their lease, and when the next claim may find more.
+drop function if exists {schema}.claim_batches(
+  uuid, integer, integer, integer, boolean, boolean, timestamptz, timestamptz);
 create or replace function {schema}.claim_batches(
   session uuid, subscription integer, most integer, surplus integer, takes_runs boolean,
-  is_sink boolean, since timestamptz, at timestamptz,
+  is_sink boolean, since timestamptz, at timestamptz, may_follow bigint[] default '{}',
   out lease_token bigint, out next_turn_at timestamptz)
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 #variable_conflict use_variable
@@ -323,7 +326,7 @@ begin
       -- The lane lists at most 10,000 running jobs, and a claim adds at most 2,000.
       if cardinality(lane.running) <= 8000 then
         select * into chosen from {schema}.choose_whole_rows(
-          subscription, lane.running, room, surplus, takes_runs, is_sink, at);
+          subscription, lane.running, room, surplus, takes_runs, is_sink, at, may_follow);
         if chosen.row_ids is null then
           select * into chosen from {schema}.choose_in_shared_lane(
             subscription, lane.running, room, surplus, takes_runs, at);

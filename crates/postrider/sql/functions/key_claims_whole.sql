@@ -41,11 +41,13 @@ end
 $$;
 
 -- Chooses whole rows at the head of a locked shared lane. The results are those of
--- `choose_in_shared_lane`, or null if that function must choose.
+-- `choose_in_shared_lane`, or null if that function must choose. Only this one follows leases.
+drop function if exists {schema}.choose_whole_rows(
+  integer, bigint[], integer, integer, boolean, boolean, timestamptz);
 create or replace function {schema}.choose_whole_rows(
   subscription integer, running bigint[], most integer, surplus integer, takes_runs boolean,
-  is_sink boolean, at timestamptz, out row_ids bigint[], out job_ids bigint[], out has_more boolean,
-  out has_rest boolean)
+  is_sink boolean, at timestamptz, may_follow bigint[] default '{}',
+  out row_ids bigint[], out job_ids bigint[], out has_more boolean, out has_rest boolean)
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   -- Handlers and pull clients expect full batches. A sink does not, and one smaller claim spares all
@@ -70,6 +72,23 @@ begin
     select k.key_hash, count(*) as jobs
     from (select unnest(key_hashes) as key_hash from locked) k
     group by k.key_hash
+  ),
+
+  -- The keys that run. An old lease is not followed, because it may have a slow key.
+  busy as materialized (
+    select {key_hashes(row => j)} as key_hashes,
+      takes_runs and j.lease_token = any(may_follow)
+        and j.started_at > at - interval '250 milliseconds' as is_followed
+    from {schema}.job j
+    where j.id = any(running) and j.state = 'running'
+  ),
+
+  -- The keys that `choose_in_shared_lane` sets apart as floods if they run.
+  flooding as materialized (
+    select k.key_hash
+    from keys k
+    where (select next_place from head) is not null
+      and k.jobs >= 16 and k.jobs * 4 >= (select sum(jobs) from keys)
   )
 
   select array(select id from locked), array(select unnest(ids) from locked),
@@ -80,7 +99,9 @@ begin
     and (takes_runs or not exists (select from keys where jobs > 1))
     and not exists ({keys_apart(keys => keys, subscription => subscription, at => at)})
     and not exists (
-      select from {schema}.running_keys(running) r
+      select from busy b where b.key_hashes && array(select key_hash from flooding))
+    and not exists (
+      select from (select unnest(b.key_hashes) as key_hash from busy b where not b.is_followed) r
       where (r.key_hash in (select key_hash from keys)) is true);
 end
 $$;

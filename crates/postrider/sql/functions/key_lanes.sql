@@ -12,7 +12,7 @@
 -- place is never above the seq of its first job, so every job beyond a row has a higher seq than
 -- that row's place. No job starts while:
 --
--- - another lease has a job of its key,
+-- - another lease has a job of its key, unless the claim follows that lease,
 -- - its key is set apart, if the job is in the shared lane,
 -- - a pending row of the shared lane is placed before it, if the job is in its own lane.
 

@@ -16,6 +16,7 @@
 pub(super) mod alert;
 mod batch;
 mod call;
+mod chain;
 mod checkpoints;
 mod children;
 mod concurrent;

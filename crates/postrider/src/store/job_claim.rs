@@ -156,6 +156,8 @@ pub(crate) struct ClaimRequest<'a> {
     pub(crate) is_batched: bool,
     /// Those of them whose consumer keeps the order of several jobs of a key.
     pub(crate) may_pipeline: Vec<i32>,
+    /// The tokens of leases whose runs may go on in this claim.
+    pub(crate) may_follow: Vec<i64>,
     /// The maximum number of jobs or, in ordered lanes without batches, of lanes.
     pub(crate) most: usize,
     /// How many more jobs than `most` may come, so that a batch need not be split.
@@ -183,6 +185,7 @@ impl<'a> ClaimRequest<'a> {
             scope,
             is_batched: false,
             may_pipeline: Vec::new(),
+            may_follow: Vec::new(),
             most,
             surplus: 0,
             recent: None,
@@ -232,6 +235,7 @@ impl Store {
                     surplus,
                     scan_bound: turn,
                     may_pipeline: &request.may_pipeline,
+                    may_follow: &request.may_follow,
                 })
             } else {
                 Query::from(sql::ClaimLanes {

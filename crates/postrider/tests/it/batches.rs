@@ -1,5 +1,6 @@
 //! Batched subscriptions: few rows, and an outcome for each event.
 
+mod following;
 mod handlers;
 mod operating;
 mod order;

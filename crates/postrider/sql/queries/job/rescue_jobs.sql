@@ -8,8 +8,9 @@
 -- had started; the prefetched jobs behind it return unchanged.
 --
 -- Jobs of a batched subscription that were claimed together for their first attempt are spared: the
--- attempt does not count, and they are next claimed alone. A batch is split, and the caller repeats
--- this for its other jobs.
+-- attempt does not count, and they are next claimed alone. So is a single job of a pipelined sink,
+-- which may have waited behind an earlier lease. A batch is split, and the caller repeats this for
+-- its other jobs.
 --
 -- A worker over HTTP that has closed its session did not crash. What a pull leased to it at that
 -- moment returns unchanged.
@@ -70,7 +71,7 @@ crowded as materialized (
 -- Locks the jobs that are still leased under these tokens.
 locked as materialized (
   select j.*, d.session_id, d.name,
-    cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others,
+    cardinality(d.job_ids) > 1 as has_company,
     (select w.end_reason = 'stopped' from {schema}.session w where w.id = d.worker_id) is true
       as has_left
   from dead d
@@ -104,7 +105,11 @@ judged as materialized (
       end) as error
   from locked k
   join {schema}.subscription s on s.id = k.subscription_id
-  cross join lateral (select s.batch_max is not null and k.ran_with_others as is_spared) p
+  cross join lateral (
+    select s.batch_max is not null
+      and k.last_error is null
+      and (k.has_company or s.is_pipelined is true and s.sink not in ('handler', 'pull'))
+      as is_spared) p
   cross join lateral (
     select k.has_left
       or k.place is not null

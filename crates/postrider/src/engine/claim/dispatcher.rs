@@ -30,7 +30,13 @@ pub(crate) trait Dispatcher: Send + Sync {
         true
     }
 
-    /// Takes jobs. Each must be settled exactly once.
+    /// Returns the tokens of the leases whose keys the next claim may take too. The dispatcher must
+    /// then keep the order of each key across those leases and the new one.
+    fn leases_to_follow(&self) -> Vec<i64> {
+        Vec::new()
+    }
+
+    /// Takes jobs of one lease. Each must be settled exactly once.
     fn dispatch(&self, jobs: Vec<JobWithSlot>);
 }
 

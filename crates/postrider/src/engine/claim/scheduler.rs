@@ -269,6 +269,8 @@ impl Scheduler {
             request.is_batched = true;
             request.may_pipeline =
                 shared.subscriptions.iter().copied().filter(keeps_order).collect();
+            let leases = request.may_pipeline.iter().map(|id| dispatchers[id].leases_to_follow());
+            request.may_follow = leases.flatten().collect();
         } else if shape.in_lanes {
             let (jobs_per_lane, lanes) = shared.capacity.prefetch().limits(slots);
             request.depth = jobs_per_lane;

@@ -1,11 +1,13 @@
 //! The line of jobs in front of a sink: which of them make its next call, and when their ends go to
 //! the settler.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::chain::{ChainedLease, Link};
 use super::runs::Followers;
 use super::supervisor::SupervisedJob;
 
@@ -21,14 +23,16 @@ pub(super) struct Line {
     /// The jobs that may start, oldest first.
     ready: VecDeque<SupervisedJob>,
     followers: Followers,
-    /// The jobs of runs, by their lease and lane. Settling only some would split their rows.
-    gathering: HashMap<(i64, i64), Gathered>,
-    /// The sum of their `followed`.
-    followed: usize,
+    /// The jobs of runs, oldest lease first. Settling only some would split their rows.
+    groups: Vec<Group>,
+    /// The jobs outside of runs that have ended.
+    ended: Vec<SupervisedJob>,
 }
 
 /// The jobs of runs that one claim has taken from one lane.
-struct Gathered {
+struct Group {
+    id: GroupId,
+    lease: Arc<ChainedLease>,
     ended: Vec<SupervisedJob>,
     unfinished: usize,
     /// How many of them came after another of their run.
@@ -37,42 +41,51 @@ struct Gathered {
     settled_at: Instant,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct GroupId {
+    token: i64,
+    lane: i64,
+}
+
 impl Line {
+    /// Whether no job may start.
     pub(super) fn is_empty(&self) -> bool {
         self.ready.is_empty()
     }
 
     /// Returns how many of the jobs came after another of their run.
     pub(super) fn followed(&self) -> usize {
-        self.followed
+        self.groups.iter().map(|group| group.followed).sum()
     }
 
-    pub(super) fn add(&mut self, jobs: Vec<SupervisedJob>) {
-        let now = Instant::now();
-        let new = || Gathered {
-            ended: Vec::new(),
-            unfinished: 0,
-            followed: 0,
-            claimed_at: now,
-            settled_at: now,
-        };
+    /// Adds the jobs of a claim. Those whose run was interrupted meanwhile end unstarted.
+    pub(super) fn add(&mut self, jobs: Vec<SupervisedJob>, link: &Link) {
+        let interrupted = link.interrupted_meanwhile();
 
         for job in jobs {
-            let group = group_of(&job);
-            let first = self.followers.admit(job);
-            if let Some(group) = group {
-                let gathered = self.gathering.entry(group).or_insert_with(new);
-                gathered.unfinished += 1;
-                gathered.followed += usize::from(first.is_none());
-                self.followed += usize::from(first.is_none());
+            let Some(id) = GroupId::of(&job) else {
+                self.ready.push_back(job);
+                continue;
+            };
+            let index = self.position(id).unwrap_or_else(|| {
+                self.groups.push(Group::new(id, Arc::clone(&link.lease)));
+                self.groups.len() - 1
+            });
+
+            self.groups[index].unfinished += 1;
+            if job.result.run().is_some_and(|run| interrupted.contains(&run)) {
+                self.groups[index].end(job);
+            } else if let Some(first) = self.followers.admit(job) {
+                self.ready.push_back(first);
+            } else {
+                self.groups[index].followed += 1;
             }
-            self.ready.extend(first);
         }
     }
 
     /// Takes up to `most` jobs. With `takes_runs`, each is followed by the rest of its run.
     pub(super) fn next_call(&mut self, most: usize, takes_runs: bool) -> Vec<SupervisedJob> {
-        let mut jobs: Vec<SupervisedJob> = Vec::new();
+        let mut jobs: Vec<SupervisedJob> = Vec::with_capacity(most.min(self.ready.len()));
         while jobs.len() < most {
             let last = jobs.last().filter(|_| takes_runs);
             let next = last.and_then(|last| self.followers.take_after(last));
@@ -82,54 +95,80 @@ impl Line {
         jobs
     }
 
-    /// Lets the runs of a call go on, but no old ones if the line `is_crowded`. Returns the jobs
-    /// that are to be settled now.
-    pub(super) fn end_call(
-        &mut self,
-        mut jobs: Vec<SupervisedJob>,
-        is_crowded: bool,
-    ) -> Vec<SupervisedJob> {
+    /// Lets the runs of a call go on, but no old ones if the line `is_crowded`.
+    pub(super) fn end_call(&mut self, jobs: Vec<SupervisedJob>, is_crowded: bool) {
         let now = Instant::now();
         let mut unstarted = Vec::new();
 
         for of_run in jobs.chunk_by(|one, next| one.result.run() == next.result.run()) {
             let last = &of_run[of_run.len() - 1];
-            let gathered = group_of(last).and_then(|group| self.gathering.get(&group));
-            let must_yield =
-                is_crowded && gathered.is_some_and(|it| now >= it.claimed_at + CROWDED_MAX);
+            let is_old = |index: usize| now >= self.groups[index].claimed_at + CROWDED_MAX;
+            let must_yield = is_crowded && self.group_of(last).is_some_and(is_old);
 
             let goes_on = last.result.end.is_done() && !must_yield;
             self.ready.extend(self.followers.follow(last, goes_on, &mut unstarted));
         }
-        jobs.append(&mut unstarted);
 
-        let mut to_settle = Vec::new();
-        for job in jobs {
-            match group_of(&job).and_then(|group| self.gathering.get_mut(&group)) {
-                Some(gathered) => {
-                    gathered.unfinished -= 1;
-                    gathered.ended.push(job);
-                }
-                None => to_settle.push(job),
+        for job in jobs.into_iter().chain(unstarted) {
+            match self.group_of(&job) {
+                Some(index) => self.groups[index].end(job),
+                None => self.ended.push(job),
             }
         }
+    }
 
-        self.gathering.retain(|_, gathered| {
-            if gathered.unfinished == 0 || now >= gathered.settled_at + GATHER {
-                to_settle.append(&mut gathered.ended);
-                gathered.settled_at = now;
+    /// Takes the jobs that are to be settled now.
+    pub(super) fn take_ended(&mut self) -> Vec<SupervisedJob> {
+        let now = Instant::now();
+        let mut ended = std::mem::take(&mut self.ended);
+
+        // A run may go on in a later group of its lane. If that were settled first, a crash would
+        // repeat the run's earlier jobs without the later ones.
+        let mut waiting_lanes = Vec::new();
+        self.groups.retain_mut(|group| {
+            let is_due = group.unfinished == 0 || now >= group.settled_at + GATHER;
+            if !is_due || waiting_lanes.contains(&group.id.lane) {
+                waiting_lanes.push(group.id.lane);
+                return true;
             }
-            if gathered.unfinished == 0 {
-                self.followed -= gathered.followed;
-            }
-            gathered.unfinished > 0
+
+            ended.append(&mut group.ended);
+            group.settled_at = now;
+            group.unfinished > 0
         });
-        to_settle
+        ended
+    }
+
+    /// Returns the index of a job's group.
+    fn group_of(&self, job: &SupervisedJob) -> Option<usize> {
+        self.position(GroupId::of(job)?)
+    }
+
+    fn position(&self, id: GroupId) -> Option<usize> {
+        self.groups.iter().rposition(|group| group.id == id)
     }
 }
 
-/// Returns the lease and the lane of a job that is part of a run.
-fn group_of(job: &SupervisedJob) -> Option<(i64, i64)> {
-    let lane = job.result.terms.lane.filter(|lane| lane.run.is_some())?;
-    Some((job.result.lease.token, lane.id))
+impl Group {
+    fn new(id: GroupId, lease: Arc<ChainedLease>) -> Self {
+        let now = Instant::now();
+        let ended = Vec::new();
+        Self { id, lease, ended, unfinished: 0, followed: 0, claimed_at: now, settled_at: now }
+    }
+
+    fn end(&mut self, job: SupervisedJob) {
+        if let Some(run) = job.result.run().filter(|_| !job.result.end.is_done()) {
+            self.lease.interrupt(run);
+        }
+        self.unfinished -= 1;
+        self.ended.push(job);
+    }
+}
+
+impl GroupId {
+    /// Returns the group of a job that is part of a run.
+    fn of(job: &SupervisedJob) -> Option<Self> {
+        let lane = job.result.terms.lane.filter(|lane| lane.run.is_some())?;
+        Some(Self { token: job.result.lease.token, lane: lane.id })
+    }
 }

@@ -1,5 +1,5 @@
-//! The order within a *run*: the consecutive jobs of one key that a pipelined subscription's claim
-//! has taken together.
+//! The order within a *run*: the consecutive jobs of one key that a pipelined subscription's
+//! consumer has taken together.
 //!
 //! A job follows its predecessor as soon as that has completed, although the database does not know
 //! that yet. After any other end, the rest of the run returns to pending unstarted.

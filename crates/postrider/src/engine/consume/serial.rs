@@ -8,13 +8,14 @@
 //! wait count as one job each when the next claim is due, and have further slots.
 
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use postrider_core::Outcome;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::Instant;
 
+use super::chain::{Chain, Link};
 use super::consumer::Consumer;
 use super::line::Line;
 use super::supervisor::{CallMode, SupervisedJob, Supervisor, SupervisorContext};
@@ -52,8 +53,14 @@ impl SerialLimits {
 #[derive(Clone)]
 pub(super) struct SerialDispatcher {
     runner: Arc<SerialRunner>,
-    claims: mpsc::UnboundedSender<Vec<SupervisedJob>>,
+    claims: mpsc::UnboundedSender<Claimed>,
     capacity: Arc<Capacity>,
+}
+
+/// The jobs of one claim.
+struct Claimed {
+    jobs: Vec<SupervisedJob>,
+    link: Link,
 }
 
 /// What a [`SerialDispatcher`] shares with its task.
@@ -63,6 +70,7 @@ struct SerialRunner {
     cooldown: Cooldown,
     /// The number of unsettled jobs that were not the first of their run.
     followers: AtomicUsize,
+    chain: Mutex<Chain>,
 }
 
 impl SerialDispatcher {
@@ -78,9 +86,13 @@ impl SerialDispatcher {
         let (claims, jobs) = mpsc::unbounded_channel();
         let capacity = Capacity::new(limits.per_claim * CLAIMS_MAX, queue);
 
-        let cooldown = Cooldown::default();
-        let followers = AtomicUsize::new(0);
-        let runner = Arc::new(SerialRunner { supervisor, limits, cooldown, followers });
+        let runner = Arc::new(SerialRunner {
+            supervisor,
+            limits,
+            cooldown: Cooldown::default(),
+            followers: AtomicUsize::new(0),
+            chain: Mutex::default(),
+        });
         tokio::spawn(Arc::clone(&runner).run(jobs));
         Self { runner, claims, capacity }
     }
@@ -117,40 +129,54 @@ impl Dispatcher for SerialDispatcher {
         self.runner.supervisor.needs_row_per_job()
     }
 
+    fn leases_to_follow(&self) -> Vec<i64> {
+        self.runner.chain().offer()
+    }
+
     fn dispatch(&self, jobs: Vec<JobWithSlot>) {
+        let Some(first) = jobs.first() else { return };
+        let link = self.runner.chain().add(first);
+
         // Nothing is prefetched, because this dispatcher reports no call as fast.
         let accept = |JobWithSlot { job, slot, unsettled, .. }| {
             self.runner.supervisor.accept(job, &unsettled, slot)
         };
         // The task lives as long as this sender.
-        let _ = self.claims.send(jobs.into_iter().map(accept).collect());
+        let _ = self.claims.send(Claimed { jobs: jobs.into_iter().map(accept).collect(), link });
     }
 }
 
 impl SerialRunner {
-    async fn run(self: Arc<Self>, mut claims: mpsc::UnboundedReceiver<Vec<SupervisedJob>>) {
+    async fn run(self: Arc<Self>, mut claims: mpsc::UnboundedReceiver<Claimed>) {
         let mut line = Line::default();
 
         loop {
             if line.is_empty() {
-                let Some(jobs) = claims.recv().await else { return };
-                line.add(jobs);
+                let Some(Claimed { jobs, link }) = claims.recv().await else { return };
+                line.add(jobs, &link);
             }
-            while let Ok(jobs) = claims.try_recv() {
-                line.add(jobs);
+            while let Ok(Claimed { jobs, link }) = claims.try_recv() {
+                line.add(jobs, &link);
             }
 
             if self.followers.swap(line.followed(), Ordering::Relaxed) < line.followed() {
                 self.supervisor.session.signals.wakes.slots.notify_one();
             }
 
-            let mut jobs = line.next_call(self.limits.per_call, self.supervisor.takes_runs());
-            self.call(&mut jobs).await;
+            if !line.is_empty() {
+                let mut jobs = line.next_call(self.limits.per_call, self.supervisor.takes_runs());
+                self.call(&mut jobs).await;
+                line.end_call(jobs, line.followed() > self.limits.followers_max());
+            }
 
-            let is_crowded = line.followed() > self.limits.followers_max();
-            self.supervisor.send_to_settler(line.end_call(jobs, is_crowded));
+            self.supervisor.send_to_settler(line.take_ended());
             self.followers.store(line.followed(), Ordering::Relaxed);
         }
+    }
+
+    fn chain(&self) -> MutexGuard<'_, Chain> {
+        // A panic cannot leave the chain inconsistent.
+        self.chain.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Makes one call, once it has a permit. Jobs that become unwanted before that stay unstarted.

@@ -96,9 +96,9 @@ pub(crate) struct ClaimTerms {
     pub(crate) is_batched: bool,
 }
 
-/// Names the jobs of one key under one lease: its token, and the key's hash.
+/// Names the jobs of one key among those that a consumer has taken, by the key's hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct RunId(i64, i32);
+pub(crate) struct RunId(i32);
 
 /// An attempt, with all that is needed to settle its job.
 #[derive(Debug)]
@@ -150,7 +150,7 @@ impl AttemptResult {
 
     /// Returns the job's run, if its lease may have other jobs of its key.
     pub(crate) fn run(&self) -> Option<RunId> {
-        Some(RunId(self.lease.token, self.terms.lane?.run?))
+        self.terms.lane?.run.map(RunId)
     }
 }
 

@@ -21,7 +21,7 @@ fn pipelined(on_failure: OnFailure, max_attempts: i32) -> Subscription {
 }
 
 /// Records `KEY:1` to `KEY:count` for each key, by turns, and fans them out together.
-async fn backlog(subscription: &Subscription, keys: &[&str], count: usize) -> Fixture {
+pub(super) async fn backlog(subscription: &Subscription, keys: &[&str], count: usize) -> Fixture {
     let fixture = declared(&[]).await;
     let admin = fixture.admin().await.with_sinks([Arc::<Broker>::default().sink_type()]);
     admin.declare_subscriptions(std::slice::from_ref(subscription)).await.unwrap();
@@ -34,30 +34,49 @@ async fn backlog(subscription: &Subscription, keys: &[&str], count: usize) -> Fi
 
 /// A broker that refuses some subjects once each, and stores all others.
 #[derive(Default)]
-struct Broker {
+pub(super) struct Broker {
     takes_runs: bool,
-    refusing: Mutex<Vec<&'static str>>,
+    refusing: Mutex<Vec<String>>,
     /// Each call passes this gate, if there is one.
-    gate: Option<Gate>,
+    pub(super) gate: Option<Gate>,
     /// The subjects of each call.
     calls: Mutex<Vec<Vec<String>>>,
 }
 
 impl Broker {
-    fn refusing(subjects: &[&'static str], takes_runs: bool) -> Arc<Self> {
-        Arc::new(Self { takes_runs, refusing: subjects.to_vec().into(), ..Self::default() })
+    fn new(refused: &[&str], takes_runs: bool) -> Self {
+        let refusing = Vec::from_iter(refused.iter().map(ToString::to_string)).into();
+        Self { takes_runs, refusing, ..Self::default() }
     }
 
-    fn sink_type(self: &Arc<Self>) -> SinkType {
+    pub(super) fn refusing(subjects: &[&str], takes_runs: bool) -> Arc<Self> {
+        Arc::new(Self::new(subjects, takes_runs))
+    }
+
+    /// Returns a broker whose gate is closed.
+    pub(super) fn hanging(refused: &[&str], takes_runs: bool) -> Arc<Self> {
+        Arc::new(Self { gate: Some(Gate::closed()), ..Self::new(refused, takes_runs) })
+    }
+
+    pub(super) async fn wait_for_calls(&self, count: usize) {
+        wait_until("the broker is called", PATIENCE, async || {
+            let calls = self.calls.lock().unwrap().len();
+            (calls >= count).then_some(()).ok_or(format!("{calls} of {count} calls"))
+        })
+        .await;
+    }
+
+    pub(super) fn sink_type(self: &Arc<Self>) -> SinkType {
         let broker = Arc::clone(self);
         SinkType::new(SinkKind::Mqtt, "Refuses some.", Vec::new(), 500, move |_| Ok(broker.clone()))
     }
 
     /// The numbers of a key's events, as they were sent.
-    fn sent(&self, key: &str) -> Vec<usize> {
+    pub(super) fn sent(&self, key: &str) -> Vec<usize> {
         let subjects = self.calls.lock().unwrap().concat();
-        let numbers = subjects.iter().filter_map(|subject| subject.strip_prefix(key));
-        numbers.map(|number| number[1..].parse().unwrap()).collect()
+        let prefix = format!("{key}:");
+        let numbers = subjects.iter().filter_map(|subject| subject.strip_prefix(&prefix));
+        numbers.map(|number| number.parse().unwrap()).collect()
     }
 }
 
@@ -88,7 +107,7 @@ impl Sink for Broker {
     }
 }
 
-fn to_broker(on_failure: OnFailure) -> Subscription {
+pub(super) fn to_broker(on_failure: OnFailure) -> Subscription {
     pipelined(on_failure, 3).sink(SinkKind::Mqtt, Settings::default())
 }
 

@@ -7,9 +7,9 @@ use super::order::record;
 use super::{batched, declared, fan_out};
 use crate::fixture::Fixture;
 
-/// Fans out each text as one row of up to eight jobs, whose keys are its letters.
+/// Fans out each text as one row of jobs, whose keys are its letters.
 async fn rows_of(rows: &[&str]) -> Fixture {
-    let subscription = batched(8, 9).in_order(OnFailure::Block).pipelined();
+    let subscription = batched(20, 9).in_order(OnFailure::Block).pipelined();
     let fixture = declared(&[subscription.sink(SinkKind::Pull, Settings::default())]).await;
     for keys in rows {
         record(&fixture, keys.chars().map(|key| format!("{key}:1"))).await;
@@ -20,12 +20,17 @@ async fn rows_of(rows: &[&str]) -> Fixture {
 
 /// Returns how many jobs a claim for eight would start, or that it divides rows.
 async fn choice(fixture: &Fixture, takes_runs: bool, is_sink: bool) -> String {
+    choice_with(fixture, &format!("8, 0, {takes_runs}, {is_sink}, now()")).await
+}
+
+/// Like [`choice`], with the function's arguments from the third on.
+async fn choice_with(fixture: &Fixture, arguments: &str) -> String {
     let sql = format!(
         "select coalesce(
           cardinality(c.job_ids) || case when c.has_more then ' and more' else '' end, 'divides')
         from postrider.choose_whole_rows(
           1, array(select unnest(running) from postrider.lane where id = postrider.shared_lane(1)),
-          8, 0, {takes_runs}, {is_sink}, now()) c"
+          {arguments}) c"
     );
     fixture.texts(&sql).await.remove(0)
 }
@@ -79,5 +84,27 @@ async fn no_row_starts_whole_while_one_of_its_keys_runs() {
         let request = PullRequest { events_max: 8, ..PullRequest::default() };
         assert_eq!(fixture.admin().await.pull("s", &request).await.unwrap().len(), 8);
         assert_eq!(choice(&fixture, true, true).await, expected, "{second}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_claim_follows_a_young_lease_that_it_was_offered_but_no_flood() {
+    let flood = "a".repeat(16);
+    for (rows, takes_runs, age_ms, is_offered, expected) in [
+        (&["ija"][..], true, 0, true, "3"),
+        (&["ija"], true, 0, false, "divides"),
+        (&["ija"], true, 250, true, "divides"),
+        (&["ija"], false, 0, true, "divides"),
+        (&[&flood], true, 0, true, "16"),
+        (&[&flood, "i"], true, 0, true, "divides"),
+    ] {
+        let fixture = rows_of(&[&["abcdefgh"], rows].concat()).await;
+        let request = PullRequest { events_max: 8, ..PullRequest::default() };
+        assert_eq!(fixture.admin().await.pull("s", &request).await.unwrap().len(), 8);
+
+        let at = format!("(select max(started_at) + '{age_ms} ms' from postrider.job)");
+        let offered = format!("array(select token from postrider.lease where {is_offered})");
+        let arguments = format!("16, 0, {takes_runs}, true, {at}, {offered}");
+        assert_eq!(choice_with(&fixture, &arguments).await, expected, "{rows:?} {arguments}");
     }
 }

@@ -1,0 +1,153 @@
+//! A sink's claim follows its earlier leases: a key's run goes on from one to the next.
+
+use std::sync::Arc;
+
+use postrider::{Handle, OnFailure, Settings, SinkKind};
+
+use super::order::{mixed, record};
+use super::pipelined::{Broker, backlog, to_broker};
+use super::{exceptions, fan_out};
+use crate::fixture::Fixture;
+use crate::gate::Gate;
+use crate::support::eager;
+
+/// Keeps leases young, however slow the machine is.
+const STAY_YOUNG: &str = "
+    create function stay_young() returns trigger language plpgsql as $$
+    begin new.started_at := now() + '1 hour'; return new; end $$;
+    create trigger stay_young before update on postrider.job
+      for each row when (new.state = 'running') execute function stay_young()";
+const RUNNING: &str = "select count(*) from each_job where state = 'running'";
+const LEASES: &str = "select count(distinct lease_token) from postrider.job";
+
+/// Starts an engine whose broker hangs in its first call, with two leases that have these subjects.
+async fn with_two_leases(broker: &Arc<Broker>, leases: [&str; 2]) -> (Fixture, Handle) {
+    let fixture = backlog(&to_broker(OnFailure::Block), &[], 0).await;
+    fixture.sql(STAY_YOUNG).await;
+    let [first, second] = leases.map(|subjects| subjects.split(' ').map(str::to_owned));
+
+    record(&fixture, first).await;
+    fan_out(&fixture).await;
+    let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
+    gate_of(broker).wait_for(1).await;
+
+    record(&fixture, second).await;
+    fixture.wait_count(RUNNING, count(leases)).await;
+    assert!(fixture.count(LEASES).await >= 2);
+    (fixture, engine)
+}
+
+fn count(leases: [&str; 2]) -> i64 {
+    leases.iter().flat_map(|subjects| subjects.split(' ')).map(|_| 1).sum()
+}
+
+fn gate_of(broker: &Broker) -> &Gate {
+    broker.gate.as_ref().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_later_lease_overtakes_no_refusal_whether_it_was_in_the_line_or_on_its_way() {
+    for (refused, takes_runs, sent) in [
+        ("a:1", false, &[1, 1, 2, 3, 4][..]),
+        ("a:2", false, &[1, 2, 2, 3, 4]),
+        ("a:3", false, &[1, 2, 3, 3, 4]),
+        ("a:2", true, &[1, 2, 2, 3, 4]),
+    ] {
+        let broker = Broker::hanging(&[refused], takes_runs);
+        let (fixture, engine) = with_two_leases(&broker, ["a:1 b:1 a:2", "a:3 b:2 a:4"]).await;
+        gate_of(&broker).open();
+        fixture.wait_finished().await;
+        engine.shutdown().await;
+
+        assert_eq!(broker.sent("a"), sent, "{refused}");
+        assert_eq!(broker.sent("b"), [1, 2]);
+        assert_eq!(exceptions(&fixture).await, [format!("{refused} completed after 2")]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_later_lease_is_not_settled_before_the_earlier_jobs_of_its_keys() {
+    let broker = Broker::hanging(&[], false);
+    let (fixture, engine) = with_two_leases(&broker, ["a:1 a:2 a:3 a:4 b:1 b:2", "b:3"]).await;
+
+    // Ends gather for 100 ms. So those of the first call are settled at once, and the next wait.
+    let aged = "select count(*) from postrider.lease where claimed_at < now() - '100 ms'::interval";
+    fixture.wait_count(aged, 2).await;
+    gate_of(&broker).let_pass(3);
+    broker.wait_for_calls(4).await;
+    fixture.wait_count(&format!("{RUNNING} and subject = 'a:1'"), 0).await;
+
+    gate_of(&broker).open();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    let by_end = "select e.subject from postrider.job_history h
+        cross join unnest(coalesce((h.batch).seqs, array[h.event_seq])) m(seq)
+        join postrider.event e using (seq)
+        where e.key = 'b' order by h.finished_at, e.seq";
+    assert_eq!(fixture.texts(by_end).await, ["b:1", "b:2", "b:3"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lease_from_before_pipelining_is_not_followed() {
+    let strict = eager("s", &["a.b"], 3).in_order(OnFailure::Block).batch(500);
+    let fixture = backlog(&strict.sink(SinkKind::Mqtt, Settings::default()), &["a"], 1).await;
+    fixture.sql(STAY_YOUNG).await;
+    let broker = Broker::hanging(&["a:1"], false);
+    let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
+    gate_of(&broker).wait_for(1).await;
+
+    fixture.sql("update postrider.subscription set is_pipelined = true where name = 's'").await;
+    record(&fixture, ["a:2".into(), "b:1".into()]).await;
+    fixture.wait_count(&format!("{RUNNING} and subject = 'b:1'"), 1).await;
+    gate_of(&broker).open();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    assert_eq!(broker.sent("a"), [1, 1, 2]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_crash_costs_no_attempt_of_a_job_that_waited_behind_an_earlier_lease() {
+    let broker = Broker::hanging(&[], false);
+    let (fixture, engine) = with_two_leases(&broker, ["a:1 b:1", "a:2"]).await;
+    fixture
+        .sql(
+            "update postrider.subscription set max_attempts = 1, lane_on_failure = 'skip',
+               paused_at = now() where name = 's';
+             update postrider.session set ended_at = now(), end_reason = 'lost'",
+        )
+        .await;
+    let rescuer = fixture.engine().start().await.unwrap();
+    fixture.wait_count(RUNNING, 0).await;
+
+    let jobs = "select format('%s %s %s', subject, state, attempt) from each_job order by subject";
+    assert_eq!(fixture.texts(jobs).await, ["a:1 pending 0", "a:2 pending 0", "b:1 pending 0"]);
+    gate_of(&broker).open();
+    engine.shutdown().await;
+    rescuer.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn skewed_keys_keep_their_order_through_many_leases_and_refusals() {
+    let subjects = Vec::from_iter(mixed(0..3000));
+    let refused = Vec::from_iter(subjects.iter().skip(100).step_by(331).map(String::as_str));
+
+    let fixture = backlog(&to_broker(OnFailure::Block), &[], 0).await;
+    fixture.sql(STAY_YOUNG).await;
+    record(&fixture, subjects.clone()).await;
+    let broker = Broker::refusing(&refused, false);
+    let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    for key in (0..60).map(|key| format!("k{key}")) {
+        let mut expected = Vec::new();
+        for subject in &subjects {
+            let Some(number) = subject.strip_prefix(&format!("{key}:")) else { continue };
+            let times = 1 + usize::from(refused.contains(&subject.as_str()));
+            expected.extend(std::iter::repeat_n(number.parse::<usize>().unwrap(), times));
+        }
+        assert_eq!(broker.sent(&key), expected, "{key}");
+    }
+}
