@@ -214,6 +214,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(69, "single_runs", "0069_single_runs"),
     migration!(70, "oldest_program", "0070_oldest_program"),
     migration!(71, "pipelining", "0071_pipelining"),
+    migration!(72, "lane_floors", "0072_lane_floors"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -256,6 +257,7 @@ const FUNCTIONS: &[&str] = &[
     function!("batch_leases"),
     function!("batch_triggers"),
     function!("key_lanes"),
+    function!("lane_floor"),
     function!("key_claims_whole"),
     function!("key_claims"),
     function!("past"),
@@ -316,11 +318,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 51;
+const FUNCTIONS_REVISION: i32 = 52;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xf28b_8a3b_bf15_0b6d;
+const FUNCTIONS_HASH: u64 = 0x38bc_53ed_22a4_bc95;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -14,10 +14,12 @@ create or replace function {schema}.lock_claims(subscription integer) returns bo
   select pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.claims', subscription))
 $$;
 
--- Returns the key of each job that runs in a shared lane, given that lane's list of them.
-create or replace function {schema}.running_keys(running bigint[])
-  returns table (key_hash integer, started_at timestamptz) language sql stable as $$
-  select unnest({key_hashes(row => j)}), j.started_at
+-- Returns the rows that run in a shared lane, given that lane's list of their jobs.
+drop function if exists {schema}.running_keys(bigint[]);
+create or replace function {schema}.running_rows(running bigint[], may_follow bigint[])
+  returns table (key_hashes integer[], started_at timestamptz, is_followed boolean)
+  language sql stable as $$
+  select {key_hashes(row => j)}, j.started_at, (j.lease_token = any(may_follow)) is true
   from {schema}.job j
   where j.id = any(running) and j.state = 'running'
 $$;
@@ -31,7 +33,7 @@ declare
   pending no scroll cursor for
     select j.ctid as address, j.place, j.event_seq, coalesce(j.batch_size, 1) as jobs
     from {schema}.job j
-    where j.lane_id = lane and j.place is not null and j.state = 'pending'
+    where j.lane_id = lane and j.place >= (select {schema}.lane_floor(lane)) and j.state = 'pending'
     order by j.place, j.id;
   jobs integer := 0;
   first_seq bigint;
@@ -53,10 +55,12 @@ $$;
 -- Chooses jobs at the head of a locked shared lane, gives them rows of their own, and sets keys
 -- apart. Returns those rows and their jobs, whether the lane has more to do at once, and whether any
 -- job is left in it.
+drop function if exists {schema}.choose_in_shared_lane(
+  integer, bigint[], integer, integer, boolean, timestamptz);
 create or replace function {schema}.choose_in_shared_lane(
   subscription integer, running bigint[], most integer, surplus integer, takes_runs boolean,
-  at timestamptz, out row_ids bigint[], out job_ids bigint[], out has_more boolean,
-  out has_rest boolean)
+  at timestamptz, may_follow bigint[] default '{}',
+  out row_ids bigint[], out job_ids bigint[], out has_more boolean, out has_rest boolean)
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   -- A job's fate is one of these, or the id of the own lane to which it moves.
@@ -99,10 +103,12 @@ begin
         keys => (select distinct key_hash from pending), subscription => subscription, at => at)}
     ),
 
-    -- Each job with the facts about its key. Running jobs take part, but have no row here.
+    -- Each job with the facts about its key. Running jobs take part, but have no row here. Those
+    -- of a followed lease count as locked, and so do not make their key busy.
     judged as materialized (
       select m.row_id, m.is_locked, m.id, m.seq, m.key_hash,
         bool_or(m.is_locked is not true) over of_key as is_busy,
+        bool_or(m.id is null) over of_key as is_running,
         bool_or(m.must_leave) over of_key as must_leave,
         min(m.started_at) over of_key as runs_since,
         count(m.id) over of_key as jobs,
@@ -110,8 +116,9 @@ begin
       from (
         select * from pending
         union all
-        select null, null, null, k.started_at, null, null, k.key_hash
-        from {schema}.running_keys(running) k) m
+        select null, k.is_followed, null, case when not k.is_followed then k.started_at end, null,
+          null, unnest(k.key_hashes)
+        from {schema}.running_rows(running, case when takes_runs then may_follow end) k) m
       window of_key as (partition by m.key_hash order by m.seq, m.id
         rows between unbounded preceding and unbounded following)
     ),
@@ -134,7 +141,8 @@ begin
             or j.runs_since < (select since from slow)
             or (j.key_hash in (select key_hash from apart)) is true
             or (select next_place from head) is not null and j.jobs >= 16
-              and (not takes_runs or j.is_busy and j.jobs * 4 >= (select count(*) from pending)))
+              and (not takes_runs
+                or (j.is_busy or j.is_running) and j.jobs * 4 >= (select count(*) from pending)))
             then {schema}.own_lane(subscription, j.key_hash)
           when j.is_busy or j.nth > 1 and not takes_runs or j.seq >= (select next_place from head)
             then stays
@@ -208,11 +216,13 @@ declare
   lane bigint := {schema}.shared_lane(subscription);
 begin
   select array_agg(k.key_hash), array_agg(k.started_at) into key_hashes, started_at
-  from {schema}.running_keys(coalesce((select l.running from {schema}.lane l where l.id = lane), '{}')) k;
+  from (
+    select unnest(r.key_hashes) as key_hash, r.started_at
+    from {schema}.running_rows((select l.running from {schema}.lane l where l.id = lane), null) r) k;
 
   select j.place into place
   from {schema}.job j
-  where j.lane_id = lane and j.place is not null and j.state = 'pending'
+  where j.lane_id = lane and j.place >= (select {schema}.lane_floor(lane)) and j.state = 'pending'
   order by j.place, j.id
   limit 1;
 end
@@ -329,7 +339,7 @@ begin
           subscription, lane.running, room, surplus, takes_runs, is_sink, at, may_follow);
         if chosen.row_ids is null then
           select * into chosen from {schema}.choose_in_shared_lane(
-            subscription, lane.running, room, surplus, takes_runs, at);
+            subscription, lane.running, room, surplus, takes_runs, at, may_follow);
         end if;
       else
         select '{}'::bigint[] as row_ids, '{}'::bigint[] as job_ids, false as has_more, true as has_rest
@@ -404,6 +414,11 @@ begin
         -- Caps `attempt`, because an integer overflow in one job would fail the whole claim.
         attempt = least(j.attempt, 2147483646) + 1
     where j.id = any(row_ids);
+  end if;
+
+  -- The floor rises in steps, because an open snapshot keeps its old rows too.
+  if shared_lane = any(lane_ids) then
+    perform {schema}.raise_lane_floor(shared_lane, 4096);
   end if;
 
   -- A turn that is still due may be that of a lane which another transaction has locked.

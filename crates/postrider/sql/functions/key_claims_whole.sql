@@ -15,7 +15,7 @@ declare
       coalesce((j.batch).seqs[j.batch_size], j.event_seq) as last_seq,
       j.due_at <= at and j.last_error is null as may_start
     from {schema}.job j
-    where j.lane_id = lane and j.place is not null and j.state = 'pending'
+    where j.lane_id = lane and j.place >= (select {schema}.lane_floor(lane)) and j.state = 'pending'
     order by j.place, j.id;
   fitting tid[] := '{}';
   jobs integer := 0;
@@ -41,7 +41,7 @@ end
 $$;
 
 -- Chooses whole rows at the head of a locked shared lane. The results are those of
--- `choose_in_shared_lane`, or null if that function must choose. Only this one follows leases.
+-- `choose_in_shared_lane`, or null if that function must choose.
 drop function if exists {schema}.choose_whole_rows(
   integer, bigint[], integer, integer, boolean, boolean, timestamptz);
 create or replace function {schema}.choose_whole_rows(
@@ -74,13 +74,8 @@ begin
     group by k.key_hash
   ),
 
-  -- The keys that run. An old lease is not followed, because it may have a slow key.
   busy as materialized (
-    select {key_hashes(row => j)} as key_hashes,
-      takes_runs and j.lease_token = any(may_follow)
-        and j.started_at > at - interval '250 milliseconds' as is_followed
-    from {schema}.job j
-    where j.id = any(running) and j.state = 'running'
+    select * from {schema}.running_rows(running, case when takes_runs then may_follow end)
   ),
 
   -- The keys that `choose_in_shared_lane` sets apart as floods if they run.

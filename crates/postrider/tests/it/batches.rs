@@ -1,5 +1,6 @@
 //! Batched subscriptions: few rows, and an outcome for each event.
 
+mod floor;
 mod following;
 mod handlers;
 mod operating;

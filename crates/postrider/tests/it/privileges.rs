@@ -55,7 +55,7 @@ const BESIDE: [&str; 14] = [
 
 /// The functions that those for batches and lanes call with the caller's privileges, and those that
 /// only the claims of 0.2.0 call.
-const CALLED_INSIDE: [&str; 19] = [
+const CALLED_INSIDE: [&str; 21] = [
     "admit_first_job",
     "batch_rows",
     "choose_in_own_lane",
@@ -64,12 +64,14 @@ const CALLED_INSIDE: [&str; 19] = [
     "divide_batch",
     "first_rows",
     "fitting_rows",
+    "lane_floor",
     "lanes_to_claim",
     "lock_claims",
     "own_lane",
     "part_labels",
+    "raise_lane_floor",
     "rows_at_once",
-    "running_keys",
+    "running_rows",
     "set_apart",
     "set_first_jobs_apart",
     "shared_lane_head",

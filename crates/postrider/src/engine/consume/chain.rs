@@ -8,9 +8,13 @@
 //! A run that is interrupted must not go on in a later lease. Claims therefore follow no lease with
 //! such a run, which leaves its keys to the database again. A claim that was already under way
 //! learns of the interruption from the leases that it followed.
+//!
+//! Nor do claims follow a lease that the sink is slow to finish, so that the database can set its
+//! slow key apart. A lease that only waits for its settle is not slow, or a slow database would get
+//! the dearer claims.
 
 use std::collections::HashSet;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::engine::claim::JobWithSlot;
@@ -30,6 +34,7 @@ pub(super) struct ChainedLease {
     /// The number of its jobs that are not settled yet.
     unsettled: Arc<AtomicUsize>,
     interrupted: Mutex<HashSet<RunId>>,
+    is_slow: AtomicBool,
 }
 
 /// A new lease with those that its claim may have followed.
@@ -43,8 +48,7 @@ impl Chain {
     pub(super) fn offer(&mut self) -> Vec<i64> {
         self.leases.retain(|lease| lease.unsettled.load(Ordering::Acquire) > 0);
 
-        let unbroken = self.leases.iter().filter(|lease| lease.interrupted().is_empty());
-        self.offered = unbroken.cloned().collect();
+        self.offered = self.leases.iter().filter(|it| it.may_be_followed()).cloned().collect();
         self.offered.iter().map(|lease| lease.token).collect()
     }
 
@@ -54,6 +58,7 @@ impl Chain {
             token: job.lease.token,
             unsettled: Arc::clone(unsettled),
             interrupted: Mutex::default(),
+            is_slow: AtomicBool::new(false),
         });
 
         // A lease from before the subscription was pipelined has no runs, so nothing could wait for
@@ -69,6 +74,14 @@ impl ChainedLease {
     /// Notes that a job of `run` in this lease will not complete.
     pub(super) fn interrupt(&self, run: RunId) {
         self.interrupted().insert(run);
+    }
+
+    pub(super) fn mark_slow(&self) {
+        self.is_slow.store(true, Ordering::Relaxed);
+    }
+
+    fn may_be_followed(&self) -> bool {
+        !self.is_slow.load(Ordering::Relaxed) && self.interrupted().is_empty()
     }
 
     fn interrupted(&self) -> MutexGuard<'_, HashSet<RunId>> {

@@ -13,6 +13,10 @@ use super::supervisor::SupervisedJob;
 
 /// How long the ends of a run's first jobs wait for the others, to be settled together.
 const GATHER: Duration = Duration::from_millis(100);
+/// A lease is slow if some of its jobs are still in the line after calls of this total duration.
+const SLOW: Duration = Duration::from_millis(250);
+/// The most that one call counts towards that, because a stalled broker is no fault of a key.
+const COUNTED_MAX: Duration = Duration::from_millis(25);
 /// How long a claim's runs go on while followers take up all the slots that they may. They then
 /// return to pending, so that other keys get their turn.
 const CROWDED_MAX: Duration = Duration::from_secs(1);
@@ -37,6 +41,8 @@ struct Group {
     unfinished: usize,
     /// How many of them came after another of their run.
     followed: usize,
+    /// The time of the calls since its claim, as it counts towards [`SLOW`].
+    waited: Duration,
     claimed_at: Instant,
     settled_at: Instant,
 }
@@ -96,7 +102,7 @@ impl Line {
     }
 
     /// Lets the runs of a call go on, but no old ones if the line `is_crowded`.
-    pub(super) fn end_call(&mut self, jobs: Vec<SupervisedJob>, is_crowded: bool) {
+    pub(super) fn end_call(&mut self, jobs: Vec<SupervisedJob>, took: Duration, is_crowded: bool) {
         let now = Instant::now();
         let mut unstarted = Vec::new();
 
@@ -113,6 +119,13 @@ impl Line {
             match self.group_of(&job) {
                 Some(index) => self.groups[index].end(job),
                 None => self.ended.push(job),
+            }
+        }
+
+        for group in self.groups.iter_mut().filter(|group| group.unfinished > 0) {
+            group.waited += took.min(COUNTED_MAX);
+            if group.waited >= SLOW {
+                group.lease.mark_slow();
             }
         }
     }
@@ -152,8 +165,16 @@ impl Line {
 impl Group {
     fn new(id: GroupId, lease: Arc<ChainedLease>) -> Self {
         let now = Instant::now();
-        let ended = Vec::new();
-        Self { id, lease, ended, unfinished: 0, followed: 0, claimed_at: now, settled_at: now }
+        Self {
+            id,
+            lease,
+            ended: Vec::new(),
+            unfinished: 0,
+            followed: 0,
+            waited: Duration::ZERO,
+            claimed_at: now,
+            settled_at: now,
+        }
     }
 
     fn end(&mut self, job: SupervisedJob) {

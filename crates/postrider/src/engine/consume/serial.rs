@@ -165,8 +165,9 @@ impl SerialRunner {
 
             if !line.is_empty() {
                 let mut jobs = line.next_call(self.limits.per_call, self.supervisor.takes_runs());
+                let began = Instant::now();
                 self.call(&mut jobs).await;
-                line.end_call(jobs, line.followed() > self.limits.followers_max());
+                line.end_call(jobs, began.elapsed(), line.followed() > self.limits.followers_max());
             }
 
             self.supervisor.send_to_settler(line.take_ended());

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use postrider::admin::KeyRef;
 use postrider::{Handle, OnFailure, Settings, SinkKind};
 
 use super::order::{mixed, record};
@@ -11,19 +12,12 @@ use crate::fixture::Fixture;
 use crate::gate::Gate;
 use crate::support::eager;
 
-/// Keeps leases young, however slow the machine is.
-const STAY_YOUNG: &str = "
-    create function stay_young() returns trigger language plpgsql as $$
-    begin new.started_at := now() + '1 hour'; return new; end $$;
-    create trigger stay_young before update on postrider.job
-      for each row when (new.state = 'running') execute function stay_young()";
 const RUNNING: &str = "select count(*) from each_job where state = 'running'";
 const LEASES: &str = "select count(distinct lease_token) from postrider.job";
 
 /// Starts an engine whose broker hangs in its first call, with two leases that have these subjects.
 async fn with_two_leases(broker: &Arc<Broker>, leases: [&str; 2]) -> (Fixture, Handle) {
     let fixture = backlog(&to_broker(OnFailure::Block), &[], 0).await;
-    fixture.sql(STAY_YOUNG).await;
     let [first, second] = leases.map(|subjects| subjects.split(' ').map(str::to_owned));
 
     record(&fixture, first).await;
@@ -71,7 +65,7 @@ async fn a_later_lease_is_not_settled_before_the_earlier_jobs_of_its_keys() {
     let (fixture, engine) = with_two_leases(&broker, ["a:1 a:2 a:3 a:4 b:1 b:2", "b:3"]).await;
 
     // Ends gather for 100 ms. So those of the first call are settled at once, and the next wait.
-    let aged = "select count(*) from postrider.lease where claimed_at < now() - '100 ms'::interval";
+    let aged = "select count(*) from postrider.lease where now() - claimed_at > '100 ms'";
     fixture.wait_count(aged, 2).await;
     gate_of(&broker).let_pass(3);
     broker.wait_for_calls(4).await;
@@ -89,10 +83,56 @@ async fn a_later_lease_is_not_settled_before_the_earlier_jobs_of_its_keys() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_key_is_set_apart_after_many_slow_calls_but_not_after_one_stall() {
+    for (slow_calls, age, lane) in [(1, "300 ms", "shared"), (10, "25 ms", "own")] {
+        let broker = Broker::hanging(&[], false);
+        let run = Vec::from_iter((1..=12).map(|n| format!("a:{n}"))).join(" ");
+        let (fixture, engine) = with_two_leases(&broker, [&run, "b:1"]).await;
+
+        for call in 1..=slow_calls {
+            let began = fixture.texts("select now()::text").await.remove(0);
+            let is_slow = format!("select count(*) where now() - '{began}' > interval '{age}'");
+            fixture.wait_count(&is_slow, 1).await;
+            gate_of(&broker).let_pass(1);
+            broker.wait_for_calls(call + 1).await;
+        }
+
+        record(&fixture, ["a:13".into()]).await;
+        let is_in_lane = format!(
+            "select count(*) from postrider.job
+             where event_seq = 14 and '{lane}' = case
+               when lane_id <> postrider.shared_lane(subscription_id) then 'own'
+               when state = 'running' then 'shared' end"
+        );
+        fixture.wait_count(&is_in_lane, 1).await;
+
+        gate_of(&broker).open();
+        fixture.wait_finished().await;
+        engine.shutdown().await;
+        assert_eq!(broker.sent("a"), Vec::from_iter(1..=13));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_run_goes_on_beside_a_key_that_is_set_apart() {
+    let broker = Broker::hanging(&["a:1"], false);
+    let (fixture, engine) = with_two_leases(&broker, ["a:1", "b:1"]).await;
+    let key = KeyRef { subscription: "s", tenant: "", key: "p" };
+    fixture.admin().await.pause_key(key, "repair").await.unwrap();
+
+    record(&fixture, ["p:1".into(), "a:2".into()]).await;
+    fixture.wait_count(&format!("{RUNNING} and subject = 'a:2'"), 1).await;
+    gate_of(&broker).open();
+    fixture.wait_count("select count(*) from postrider.job", 1).await;
+    engine.shutdown().await;
+
+    assert_eq!((broker.sent("a"), broker.sent("p")), (vec![1, 1, 2], vec![]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_lease_from_before_pipelining_is_not_followed() {
     let strict = eager("s", &["a.b"], 3).in_order(OnFailure::Block).batch(500);
     let fixture = backlog(&strict.sink(SinkKind::Mqtt, Settings::default()), &["a"], 1).await;
-    fixture.sql(STAY_YOUNG).await;
     let broker = Broker::hanging(&["a:1"], false);
     let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
     gate_of(&broker).wait_for(1).await;
@@ -134,7 +174,6 @@ async fn skewed_keys_keep_their_order_through_many_leases_and_refusals() {
     let refused = Vec::from_iter(subjects.iter().skip(100).step_by(331).map(String::as_str));
 
     let fixture = backlog(&to_broker(OnFailure::Block), &[], 0).await;
-    fixture.sql(STAY_YOUNG).await;
     record(&fixture, subjects.clone()).await;
     let broker = Broker::refusing(&refused, false);
     let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();

@@ -88,23 +88,21 @@ async fn no_row_starts_whole_while_one_of_its_keys_runs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_claim_follows_a_young_lease_that_it_was_offered_but_no_flood() {
+async fn a_claim_follows_a_lease_that_it_was_offered_but_no_flood() {
     let flood = "a".repeat(16);
-    for (rows, takes_runs, age_ms, is_offered, expected) in [
-        (&["ija"][..], true, 0, true, "3"),
-        (&["ija"], true, 0, false, "divides"),
-        (&["ija"], true, 250, true, "divides"),
-        (&["ija"], false, 0, true, "divides"),
-        (&[&flood], true, 0, true, "16"),
-        (&[&flood, "i"], true, 0, true, "divides"),
+    for (rows, takes_runs, is_offered, expected) in [
+        (&["ija"][..], true, true, "3"),
+        (&["ija"], true, false, "divides"),
+        (&["ija"], false, true, "divides"),
+        (&[&flood], true, true, "16"),
+        (&[&flood, "i"], true, true, "divides"),
     ] {
         let fixture = rows_of(&[&["abcdefgh"], rows].concat()).await;
         let request = PullRequest { events_max: 8, ..PullRequest::default() };
         assert_eq!(fixture.admin().await.pull("s", &request).await.unwrap().len(), 8);
 
-        let at = format!("(select max(started_at) + '{age_ms} ms' from postrider.job)");
         let offered = format!("array(select token from postrider.lease where {is_offered})");
-        let arguments = format!("16, 0, {takes_runs}, true, {at}, {offered}");
+        let arguments = format!("16, 0, {takes_runs}, true, now(), {offered}");
         assert_eq!(choice_with(&fixture, &arguments).await, expected, "{rows:?} {arguments}");
     }
 }

@@ -1,0 +1,84 @@
+-- The *floor* of a shared lane is a place below which it has no row. Claims read the lane from
+-- there, and so pass over the finished rows that an open snapshot keeps in the index.
+--
+-- Unlike a scan bound, the floor is never wrong, because a job that it hid would be overtaken.
+-- Whoever puts a row into the lane takes the floor's lock in share mode, and lowers the floor in the
+-- same transaction. A claim raises it only while nobody else has that lock.
+--
+-- Floors are rows of `scan_position`. A claim writes one without an upper end, and a writer one for
+-- its own place. The lowest counts, but only if a claim has written any.
+
+create or replace function {schema}.lane_floor_lock(lane bigint) returns bigint
+  language sql immutable as $$
+  select hashtextextended({schema_literal} || '.floor', lane)
+$$;
+
+create or replace function {schema}.lane_floor(lane bigint) returns bigint
+  language plpgsql stable security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  return coalesce(
+    (select min(lower(p.unhandled))
+     from {schema}.scan_position p
+     where p.queue = 'lane ' || lane
+     having bool_or(upper_inf(p.unhandled))),
+    -9223372036854775807);
+end
+$$;
+
+create or replace function {schema}.lower_lane_floor() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  perform pg_advisory_xact_lock_shared({schema}.lane_floor_lock(new.lane_id));
+
+  -- At a higher isolation level, the floor may have risen unseen.
+  if current_setting('transaction_isolation') = 'read committed' then
+    if new.place >= {schema}.lane_floor(new.lane_id) then
+      return null;
+    end if;
+  end if;
+
+  insert into {schema}.scan_position (queue, unhandled)
+    select 'lane ' || new.lane_id, int8multirange(int8range(new.place, new.place + 1))
+    where new.place is not null;
+  return null;
+end
+$$;
+
+create or replace function {schema}.first_place(lane bigint, floor bigint) returns bigint
+  language plpgsql stable set plan_cache_mode = force_generic_plan set enable_sort = off as $$
+begin
+  return (
+    select j.place from {schema}.job j
+    where j.lane_id = lane and j.place >= floor
+    order by j.place, j.id
+    limit 1);
+end
+$$;
+
+-- Raises the floor to the lane's first row, if that is at least `step_min` higher and no row is
+-- being added. Needs `read committed`.
+create or replace function {schema}.raise_lane_floor(lane bigint, step_min bigint) returns void
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  floor bigint := {schema}.lane_floor(lane);
+begin
+  if ({schema}.first_place(lane, floor) >= greatest(floor, 0) + step_min) is not true then
+    return;
+  elsif current_setting('session_replication_role') = 'replica' then
+    -- No trigger would lower the floor again.
+    return;
+  elsif not pg_try_advisory_xact_lock({schema}.lane_floor_lock(lane)) then
+    return;
+  end if;
+
+  -- A lower row may have come before the lock.
+  floor := {schema}.first_place(lane, {schema}.lane_floor(lane));
+  if floor is not null then
+    delete from {schema}.scan_position p where p.queue = 'lane ' || lane;
+    insert into {schema}.scan_position (queue, unhandled)
+      values ('lane ' || lane, int8multirange(int8range(floor, null)));
+  end if;
+end
+$$;
