@@ -322,7 +322,7 @@ const FUNCTIONS_REVISION: i32 = 52;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x38bc_53ed_22a4_bc95;
+const FUNCTIONS_HASH: u64 = 0x13b0_3598_33c9_688f;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

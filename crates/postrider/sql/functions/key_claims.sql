@@ -90,7 +90,8 @@ begin
 
     pending as materialized (
       select j.id as row_id, j.id in (select id from locked) as is_locked,
-        j.due_at > at or j.last_error is not null as must_leave, null::timestamptz as started_at,
+        not {is_due_by_now(row => j, at => at)} or j.last_error is not null as must_leave,
+        null::timestamptz as started_at,
         unnest(coalesce((j.batch).ids, array[j.id])) as id,
         unnest(coalesce((j.batch).seqs, array[j.event_seq])) as seq,
         unnest({key_hashes(row => j)}) as key_hash
@@ -410,7 +411,7 @@ begin
 
     perform {schema}.keep_batches_whole(true);
     update {schema}.job j
-      set state = 'running', lease_token = lease_token, started_at = at,
+      set state = 'running', lease_token = lease_token, started_at = greatest(at, j.due_at),
         -- Caps `attempt`, because an integer overflow in one job would fail the whole claim.
         attempt = least(j.attempt, 2147483646) + 1
     where j.id = any(row_ids);

@@ -13,7 +13,7 @@ declare
   pending no scroll cursor for
     select j.ctid as address, j.place, coalesce(j.batch_size, 1) as jobs,
       coalesce((j.batch).seqs[j.batch_size], j.event_seq) as last_seq,
-      j.due_at <= at and j.last_error is null as may_start
+      {is_due_by_now(row => j, at => at)} and j.last_error is null as may_start
     from {schema}.job j
     where j.lane_id = lane and j.place >= (select {schema}.lane_floor(lane)) and j.state = 'pending'
     order by j.place, j.id;

@@ -106,3 +106,21 @@ async fn a_claim_follows_a_lease_that_it_was_offered_but_no_flood() {
         assert_eq!(choice_with(&fixture, &arguments).await, expected, "{rows:?} {arguments}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_row_that_is_newer_than_the_claim_starts_and_sets_no_key_apart() {
+    let fixture = rows_of(&[]).await;
+    let claimer = fixture.db.client().await;
+    claimer.batch_execute("begin; select now()").await.unwrap();
+    record(&fixture, ["a:1".into(), "b:1".into()]).await;
+    fan_out(&fixture).await;
+
+    for choice in [
+        "choose_whole_rows(1, '{}', 8, 0, true, true, now())",
+        "choose_in_shared_lane(1, '{}', 8, 0, true, now())",
+    ] {
+        let sql = format!("select cardinality(job_ids) from postrider.{choice}");
+        let jobs: Option<i32> = claimer.query_one(&sql, &[]).await.unwrap().get(0);
+        assert_eq!(jobs, Some(2), "{choice}");
+    }
+}
