@@ -575,10 +575,12 @@ impl Supervisor {
 ///
 /// A success always counts. No other end counts if the consumer was asked to stop, because the
 /// request may have caused it, nor does a sink or endpoint that was not reached. Such a job ends as
-/// stopped, which uses no attempt.
+/// stopped, which uses no attempt. But the jobs of a blocked worker keep their delay, because their
+/// handlers may still run. That worker's end is what stops the engine.
 fn end_after_stop(reported: Option<AttemptEnd>, was_asked_to_stop: bool) -> AttemptEnd {
     match reported {
         Some(done @ AttemptEnd::Outcome(Outcome::Done(_))) => done,
+        Some(blocked @ AttemptEnd::Crashed { delay: Some(_), had_neighbours: true, .. }) => blocked,
         Some(end) if !was_asked_to_stop && !matches!(end, AttemptEnd::Unreached(_)) => end,
         _ => AttemptEnd::Stopped(None),
     }
@@ -613,5 +615,19 @@ fn note_neighbours(jobs: &mut [&mut SupervisedJob]) {
     let report = neighbours_report(jobs.iter().map(|job| job.result.lease.job_id));
     for job in jobs.iter_mut().filter(|job| has_failed(&job.result)) {
         job.result.report = Some(report.clone());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stop_keeps_only_the_crash_of_a_worker_that_may_still_run_the_job() {
+        let is_kept = |delay| {
+            let crash = AttemptEnd::Crashed { error: "gone".into(), delay, had_neighbours: true };
+            matches!(end_after_stop(Some(crash), true), AttemptEnd::Crashed { .. })
+        };
+        assert_eq!([Some(Duration::from_secs(30)), None].map(is_kept), [true, false]);
     }
 }
