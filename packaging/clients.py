@@ -23,9 +23,16 @@ def python(directory: Path) -> None:
 
 
 def node(directory: Path) -> None:
-    # The `prepack` script compiles the package.
+    # The `prepack` script compiles the package, and leaves the files of modules that are gone.
+    package = ROOT / "clients/node"
+    for built in (package / "dist").glob("**/*.js"):
+        module = built.relative_to(package / "dist").as_posix().removeprefix("commonjs/")
+        if not (package / "src" / module).with_suffix(".ts").exists():
+            built.unlink(missing_ok=True)
+            built.with_suffix(".d.ts").unlink(missing_ok=True)
+
     pack = ["pack", "--loglevel=error", "--ignore-scripts=false", f"--pack-destination={directory}"]
-    run("npm", *pack, cwd=ROOT / "clients/node")
+    run("npm", *pack, cwd=package)
     check_version(directory / f"postrider-client-{VERSION}.tgz", "clients/node/package.json")
 
 

@@ -32,7 +32,7 @@ def alternatives(annotation: object) -> list[str]:
     if isinstance(annotation, str | typing.ForwardRef):
         text = str(getattr(annotation, "__forward_arg__", annotation))
         return [name.strip("()\n ") for name in text.split("|")]
-    return [re.sub(r"postrider_client\._\w+\.", "", inspect.formatannotation(annotation))]
+    return [re.sub(r"postrider_client\._\w+\.([a-z_]+\.)?", "", inspect.formatannotation(annotation))]
 
 
 def options(item: str, declared: typing.Any) -> None:

@@ -10,6 +10,7 @@ mod job_tables;
 mod layers;
 mod lexer;
 mod links;
+mod packages;
 mod rust;
 mod sql;
 mod sql_files;
@@ -71,6 +72,7 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     problems.extend(edges::check(&metadata().await?));
     problems.extend(layers::check(&files));
     problems.extend(circles::check(&files));
+    problems.extend(packages::check(&files));
     problems.extend(links::check(&files, &paths));
     problems.sort_by(|a, b| (&a.path, a.line).cmp(&(&b.path, b.line)));
 

@@ -1,16 +1,16 @@
-import { markEndOfPackage } from "./location.js";
+import { markEndOfPackage } from "./base/location.js";
 
-export { App, type AppOptions, type RunOnceOptions, type RunOptions } from "./app.js";
+export { App, type AppOptions, type RunOnceOptions, type RunOptions } from "./app/app.js";
 export type {
-  EventType,
-  JobKind,
   KindOptions,
   PeriodicOptions,
   Policy,
   SubscriptionOptions,
   TypeOptions,
-} from "./definitions.js";
-export type { Transaction } from "./drivers.js";
+} from "./app/declarations.js";
+export type { DatabaseLogin, PasswordCallback } from "./app/passwords.js";
+export type { RunningBatch, RunningDelivery, RunningJob } from "./app/received.js";
+export type { RunReport } from "./app/run-report.js";
 export {
   BackpressureError,
   EngineError,
@@ -24,19 +24,8 @@ export {
   TooLargeError,
   UndeclaredKindError,
   UndeclaredTypeError,
-} from "./errors.js";
-export type { Database, Fleet } from "./fleet.js";
-export type { Hook } from "./hooks.js";
-export { type FirstTimeOptions, Inbox } from "./inbox.js";
-export { ExactNumber, parse, stringify } from "./json.js";
-export {
-  type Batch,
-  type Delivery,
-  type Event,
-  type Job,
-  parseEvent,
-  type Received,
-} from "./messages.js";
+} from "./base/errors.js";
+export type { Database, Fleet } from "./base/fleet.js";
 export {
   ChildFailed,
   Discard,
@@ -45,9 +34,14 @@ export {
   Snooze,
   StepFailed,
   Suspended,
-} from "./outcomes.js";
-export type { DatabaseLogin, PasswordCallback } from "./passwords.js";
-export type { StandardSchema } from "./payloads.js";
+} from "./base/outcomes.js";
+export type { Batch, Delivery, Hook, Job, Received } from "./handlers/messages.js";
+export type { SentrySdk } from "./handlers/sentry.js";
+export { type HandlerOptions, Worker, type WorkerOptions } from "./http/worker.js";
+export type { EventType, JobKind } from "./recording/definitions.js";
+export type { Transaction } from "./recording/drivers.js";
+export { type Event, parseEvent } from "./recording/events.js";
+export { type FirstTimeOptions, Inbox } from "./recording/inbox.js";
 export {
   type Cancellation,
   type Enqueued,
@@ -60,11 +54,7 @@ export {
   type NewEvent,
   type NewJob,
   Recorder,
-} from "./recorder.js";
-export type { Logger } from "./report.js";
-export type { RunReport } from "./run-report.js";
-export type { RunningBatch, RunningDelivery, RunningJob } from "./running.js";
-export type { SentrySdk } from "./sentry.js";
+} from "./recording/recorder.js";
 export type {
   ChildOptions,
   Children,
@@ -74,8 +64,10 @@ export type {
   Stored,
   WaitOptions,
   WorkflowSteps,
-} from "./steps.js";
-export { type HandlerOptions, Worker, type WorkerOptions } from "./worker.js";
+} from "./steps/methods.js";
+export { ExactNumber, parse, stringify } from "./values/json.js";
+export type { StandardSchema } from "./values/payloads.js";
+export type { Logger } from "./values/report.js";
 
 // In a bundle, the code from the first import to this line is the package's.
 markEndOfPackage();

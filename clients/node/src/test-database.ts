@@ -5,9 +5,9 @@
 // not hold up the imports that follow this one.
 
 import { MessageChannel, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
-import { fleetVariables } from "./fleet.js";
-import { apartFromTerminal } from "./platform.js";
-import { exited, findProgram, notStarted, variables } from "./program.js";
+import { exited, findProgram, notStarted, variables } from "./app/program.js";
+import { fleetVariables } from "./base/fleet.js";
+import { apartFromTerminal } from "./base/platform.js";
 
 type Report =
   { url: string } | { startError: string } | { exitCode: number | null; signal: string | null };

@@ -1,17 +1,18 @@
 // Helpers for an application's tests, with any test runner.
 
-import { type App, inside } from "./app.js";
-import { BatchOf } from "./batch.js";
-import type { EventType, JobKind } from "./definitions.js";
-import { quote, runExact, type Transaction } from "./drivers.js";
-import { DAY, milliseconds } from "./duration.js";
-import { type Delivery, type Event, type EventFields, type Job, toEvent } from "./messages.js";
-import { Snooze, Suspended } from "./outcomes.js";
-import { validated } from "./payloads.js";
-import { runProgram } from "./program.js";
-import type { RunningDelivery } from "./running.js";
-import { Scope } from "./scope.js";
-import { retriedStep, type Verdict } from "./verdict.js";
+import { type App, inside } from "./app/app.js";
+import { runProgram } from "./app/program.js";
+import type { RunningDelivery } from "./app/received.js";
+import { DAY, milliseconds } from "./base/duration.js";
+import { Snooze, Suspended } from "./base/outcomes.js";
+import { BatchOf } from "./handlers/batch.js";
+import type { Delivery, Job } from "./handlers/messages.js";
+import { Scope } from "./handlers/scope.js";
+import { retriedStep, type Verdict } from "./handlers/verdict.js";
+import type { EventType, JobKind } from "./recording/definitions.js";
+import { quote, runExact, type Transaction } from "./recording/drivers.js";
+import { type Event, type EventFields, toEvent } from "./recording/events.js";
+import { validated } from "./values/payloads.js";
 
 export interface EnqueuedJob {
   id: number;

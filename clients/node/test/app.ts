@@ -7,7 +7,7 @@ import { type TestContext, test } from "node:test";
 import * as v from "valibot";
 import { z } from "zod";
 import { App, Discard, Recorder, Retry } from "../src/index.js";
-import { describe } from "../src/report.js";
+import { describe } from "../src/values/report.js";
 import { ATTEMPTS, HISTORY, project } from "./project.js";
 import { until } from "./server.js";
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { Recorder } from "../src/index.js";
-import { describe } from "../src/report.js";
+import { describe } from "../src/values/report.js";
 
 function firstLine(thrown: unknown): string | undefined {
   return describe(thrown).split("\n")[0];
@@ -24,7 +24,7 @@ test("an error's first line has its name and message", () => {
 });
 
 test("the application's frames come first, and the package's are left out", () => {
-  const own = new URL("../src/session.js", import.meta.url);
+  const own = new URL("../src/app/session.js", import.meta.url);
   const frames = [
     "JSON.parse (<anonymous>)",
     "decode (/shop/node_modules/codec/index.js:1:2)",

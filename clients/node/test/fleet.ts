@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
 import pg from "pg";
-import { urlAt } from "../src/fleet.js";
+import { urlAt } from "../src/base/fleet.js";
 import { App, Discard, type Transaction } from "../src/index.js";
 import { Testing } from "../src/testing.js";
 import { DRIVERS } from "./drivers.js";

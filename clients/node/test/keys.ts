@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { stepKey } from "../src/idempotency.js";
 import {
   type Delivery,
   type Job,
@@ -11,6 +10,7 @@ import {
   type Steps,
   Worker,
 } from "../src/index.js";
+import { stepKey } from "../src/steps/idempotency.js";
 import { type EnqueuedJob, Testing } from "../src/testing.js";
 import { project } from "./project.js";
 import { db, postrider, recorder, server, until } from "./server.js";

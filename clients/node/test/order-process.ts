@@ -23,7 +23,7 @@ const SEATS = IS_LONG ? 50 : 2;
  */
 const KILLER = `
 import { writeSync } from "node:fs";
-import { Requests } from ${JSON.stringify(new URL("../src/requests.js", import.meta.url))};
+import { Requests } from ${JSON.stringify(new URL("../src/steps/requests.js", import.meta.url))};
 {
   const isNew = (point) => point && !process.env.KILLED_AT.split(",").includes(point);
 

@@ -7,10 +7,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { PROGRAM_FILE, programPackages } from "../src/platform.js";
-import { runProgram } from "../src/program.js";
+import { runProgram } from "../src/app/program.js";
+import { PROGRAM_FILE, programPackages } from "../src/base/platform.js";
 
-const MODULE = JSON.stringify(new URL("../src/program.js", import.meta.url));
+const MODULE = JSON.stringify(new URL("../src/app/program.js", import.meta.url));
 const SCRIPT = `import(${MODULE}).then(({ findProgram }) => process.stdout.write(findProgram()))`;
 
 test("the platform's package wins, also where only postrider-server sees it", async (t) => {

@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 import { after, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import pg from "pg";
-import { urlAt } from "../src/fleet.js";
+import { urlAt } from "../src/base/fleet.js";
 import { App } from "../src/index.js";
 import { connectionString, until } from "./server.js";
 

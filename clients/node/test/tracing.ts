@@ -18,7 +18,7 @@ import {
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-node";
 import { type Received, Recorder, Retry, type RunningJob, Snooze, Worker } from "../src/index.js";
-import { withTrace } from "../src/opentelemetry.js";
+import { withTrace } from "../src/recording/opentelemetry.js";
 import { Testing } from "../src/testing.js";
 import { project } from "./project.js";
 import * as shared from "./server.js";

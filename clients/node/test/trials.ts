@@ -9,11 +9,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import type { JobLine } from "../src/app/received.js";
+import { Run } from "../src/app/run.js";
+import type { Ending } from "../src/handlers/verdict.js";
 import { type RunningJob, StepFailed } from "../src/index.js";
-import { type Reply, type Request, Requests } from "../src/requests.js";
-import { Run } from "../src/run.js";
-import type { JobLine } from "../src/running.js";
-import type { Ending } from "../src/unwinding.js";
+import { type Reply, type Request, Requests } from "../src/steps/requests.js";
 import { program } from "./programs.js";
 
 /** Each seed has about a hundred runs, which take half a second. The long tier asks for more. */

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { enclosureAt } from "../src/enclosure.js";
+import type { JobLine } from "../src/app/received.js";
+import { Run } from "../src/app/run.js";
 import type { RunningJob } from "../src/index.js";
-import { Requests } from "../src/requests.js";
-import { Run } from "../src/run.js";
-import type { JobLine } from "../src/running.js";
+import { enclosureAt } from "../src/source-reader/enclosure.js";
+import { Requests } from "../src/steps/requests.js";
 
 /** Each function's body, with the number of its catches and whether it frees something. */
 const BODIES: [string, number, boolean][] = [

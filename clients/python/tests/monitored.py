@@ -17,7 +17,8 @@ import sentry_sdk
 from opentelemetry import baggage, context, trace
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import BatchSpanProcessor, ConsoleSpanExporter
-from postrider_client import App, Batch, Job, Snooze, StepError, Worker, _monitoring
+from postrider_client import App, Batch, Job, Snooze, StepError, Worker
+from postrider_client._handlers import monitoring
 from postrider_client.sentry import PostriderIntegration
 
 WAY, RECEIVER = os.environ["WAY"], os.environ["RECEIVER"]
@@ -33,7 +34,7 @@ class Upload(io.StringIO):
 
 
 # Spans leave only when the worker flushes them, and it has all the time for that.
-_monitoring.FLUSH_WITHIN = HOUR
+monitoring.FLUSH_WITHIN = HOUR
 provider = TracerProvider(shutdown_on_exit=False)
 exporter = ConsoleSpanExporter(out=Upload())
 provider.add_span_processor(BatchSpanProcessor(exporter, schedule_delay_millis=HOUR * 1000))

@@ -24,8 +24,8 @@ from postrider_client import (
     JobKind,
     Recorder,
     StepError,
-    _requests,
 )
+from postrider_client._steps import requests
 from test_steps import PARCEL, Parcel, declared
 
 HOUR = 3600
@@ -126,7 +126,7 @@ def test_a_long_list_is_sent_and_read_in_parts(project: Project) -> None:
 
 def test_large_arguments_make_smaller_parts() -> None:
     jobs = [json.dumps("x" * 1_500_000)] * 3
-    parts = map(json.loads, _requests.children("a", jobs, is_detached=False))
+    parts = map(json.loads, requests.children("a", jobs, is_detached=False))
     assert [(p["from"], len(p["jobs"]), p.get("more")) for p in parts] == [
         (0, 2, True),
         (2, 1, None),

@@ -14,7 +14,7 @@ import psycopg
 import pytest
 from conftest import DATABASE_URL, SCHEMA, Server
 from postrider_client import AsyncInbox, AsyncRecorder, Inbox, Recorder, UndeclaredTypeError
-from postrider_client._drivers import AsyncConnection, Connection
+from postrider_client._recording.drivers import AsyncConnection, Connection
 from psycopg.rows import dict_row
 from sqlalchemy import NullPool, create_engine
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine

@@ -11,7 +11,7 @@ import psycopg
 import pytest
 from conftest import CLEAR, DATABASE_URL, PATIENCE, Project, until
 from postrider_client import App, Batch, Discard, EngineError, Fleet, InvalidError, Job
-from postrider_client._fleet import url_at
+from postrider_client._base.fleet import url_at
 from postrider_client.testing import Testing, temporary_database
 from psycopg.conninfo import conninfo_to_dict
 from test_drivers import DRIVERS

@@ -13,7 +13,8 @@ from typing import Any
 import programs
 import pytest
 from conftest import PATIENCE, SCHEMA, Project, Server, finished, said
-from postrider_client import App, Discard, Job, Recorder, Snooze, StepError, Suspended, _waits
+from postrider_client import App, Discard, Job, Recorder, Snooze, StepError, Suspended
+from postrider_client._steps import waits
 from postrider_client.testing import Testing
 
 PROGRAMS = 3
@@ -149,7 +150,7 @@ async def test_a_second_wait_fails_whether_or_not_the_first_is_over(
     server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # On a busy machine the second thread can begin much later.
-    monkeypatch.setattr(_waits, "SECOND_WAIT_WITHIN", PATIENCE)
+    monkeypatch.setattr(waits, "SECOND_WAIT_WITHIN", PATIENCE)
 
     async def handle(job: Job[tuple[str, int]]) -> None:
         form, duration = job.arguments

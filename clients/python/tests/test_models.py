@@ -12,8 +12,8 @@ from uuid import UUID, uuid4
 import pydantic
 import pytest
 from postrider_client import InvalidError, Retry, dumps, loads
-from postrider_client._models import parser
-from postrider_client._report import describe
+from postrider_client._values.models import parser
+from postrider_client._values.report import describe
 
 
 class Size(Enum):

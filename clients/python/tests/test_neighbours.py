@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 from conftest import PATIENCE, SCHEMA, Server, postrider, until
-from postrider_client import App, Job, NewJob, Recorder, Worker, _loop
+from postrider_client import App, Job, NewJob, Recorder, Worker
+from postrider_client._handlers import loop as loop_module
 
 
 @pytest.fixture
@@ -129,7 +130,7 @@ async def test_a_handlers_own_timeout_uses_no_attempt_if_another_blocked(
     server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # A pause of a busy machine must not count as a block by the healthy job.
-    monkeypatch.setattr(_loop, "BLOCK_MIN", 0.5)
+    monkeypatch.setattr(loop_module, "BLOCK_MIN", 0.5)
     app, began = App(schema=SCHEMA), asyncio.Event()
     limits: list[asyncio.Timeout] = []
 
@@ -157,8 +158,8 @@ async def test_a_job_that_always_times_out_beside_blockers_still_ends(
     server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Each run has lost all its time to others, and has blocked nothing itself.
-    monkeypatch.setattr(_loop.Usage, "lost", lambda _: 3600)
-    monkeypatch.setattr(_loop.Usage, "note_block", lambda *_: None)
+    monkeypatch.setattr(loop_module.Usage, "lost", lambda _: 3600)
+    monkeypatch.setattr(loop_module.Usage, "note_block", lambda *_: None)
     app, attempts = App(schema=SCHEMA), list[int]()
 
     @app.job("beside.hopeless", max_attempts=2, backoff="1ms")

@@ -23,7 +23,7 @@ SEATS = 50 if os.environ.get("POSTRIDER_TEST_LONG") else 2
 # Runs the example unchanged. An order stays before or after the call that `points` names for it.
 STOPPER = """
     import contextvars, json, logging, sys, threading
-    from postrider_client._channel import Channel
+    from postrider_client._steps.channel import Channel
 
     sys.path.insert(0, sys.argv[1])
     import order_process as example

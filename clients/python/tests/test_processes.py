@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 from conftest import Project, finished, said
-from postrider_client._command import size
-from postrider_client._reload import python_files
+from postrider_client._command.command import size
+from postrider_client._command.reload import python_files
 
 SHOP = """
     import os, sys, threading, time

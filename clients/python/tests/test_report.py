@@ -5,7 +5,7 @@ from collections.abc import Callable
 from json import loads as parse_json
 
 from postrider_client import Discard, dumps
-from postrider_client._report import BYTES_MAX, describe
+from postrider_client._values.report import BYTES_MAX, describe
 
 
 def raised(function: Callable[[], object]) -> Exception:

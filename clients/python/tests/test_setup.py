@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 from postrider_client import App, EngineError, Worker
-from postrider_client._platform import PROGRAM_FILE
-from postrider_client._program import Program, find_program
+from postrider_client._app.program import Program, find_program
+from postrider_client._base.platform import PROGRAM_FILE
 
 
 def test_the_program_is_in_the_environment_or_on_the_path_or_among_the_users_scripts(

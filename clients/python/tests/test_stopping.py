@@ -11,12 +11,14 @@ from uuid import uuid4
 
 import pytest
 from conftest import PATIENCE, SCHEMA, Project, Server, engine_of, finished, said, until
-from postrider_client import App, Job, _signals
+from postrider_client import App, Job
+from postrider_client._handlers import signals
 
 SHOP = """
     import asyncio, os, signal, sys, threading, time
     from concurrent.futures import ThreadPoolExecutor
-    from postrider_client import App, _signals
+    from postrider_client import App
+    from postrider_client._handlers import signals
     app, pool = App(), ThreadPoolExecutor()
 
     def forever():
@@ -63,7 +65,7 @@ SHOP = """
                 raise RuntimeError("can't create new thread at interpreter shutdown")
             start(thread)
 
-        threading.Thread.start, _signals.EXIT_REFUSES_THREADS = start_unless_exiting, True
+        threading.Thread.start, signals.EXIT_REFUSES_THREADS = start_unless_exiting, True
         gunicorn(**options)
 
     kind, handler, host, grace = sys.argv[1:]
@@ -94,13 +96,13 @@ def test_a_repeated_signal_is_one_stop(monkeypatch: pytest.MonkeyPatch) -> None:
     calls: list[object] = []
     previous = signal.getsignal(signal.SIGTERM)
 
-    with _signals.stopping_on_signal(lambda: calls.append("stop"), calls.append):
-        monkeypatch.setattr(_signals, "REPEAT_WITHIN", math.inf)
+    with signals.stopping_on_signal(lambda: calls.append("stop"), calls.append):
+        monkeypatch.setattr(signals, "REPEAT_WITHIN", math.inf)
         signal.raise_signal(signal.SIGTERM)
         signal.raise_signal(signal.SIGINT)
         assert calls == ["stop"]
 
-        monkeypatch.setattr(_signals, "REPEAT_WITHIN", 0)
+        monkeypatch.setattr(signals, "REPEAT_WITHIN", 0)
         signal.raise_signal(signal.SIGTERM)
         assert calls == ["stop", signal.SIGTERM]
     assert signal.getsignal(signal.SIGTERM) is previous
@@ -137,7 +139,7 @@ async def test_a_web_server_keeps_its_own_threads_after_a_job_was_given_back(
 ) -> None:
     app, began, gate = App(schema=SCHEMA), asyncio.Event(), threading.Event()
     exits: list[object] = []
-    monkeypatch.setattr(_signals, "exit_soon", lambda *arguments: exits.append(arguments))
+    monkeypatch.setattr(signals, "exit_soon", lambda *arguments: exits.append(arguments))
 
     @app.job("stop.guest")
     async def handle(_: Job) -> None:

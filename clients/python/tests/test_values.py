@@ -3,6 +3,7 @@
 import itertools
 import json
 import os
+import pickle
 import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
@@ -14,6 +15,7 @@ from typing import Annotated, Any, Generic, Literal, NotRequired, TypeVar
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
+import postrider_client
 import psycopg
 import pydantic
 import pytest
@@ -332,3 +334,9 @@ def test_results_are_checked_but_no_text_discards_finished_work(project: Project
     ended = project.rows("select state::text, output, last_error from job_history order by id")
     assert ended[0][0] == "completed" and "output_not_stored" in ended[0][1]
     assert ended[1][0] == "discarded" and "this Reject would arrive as Approve" in ended[1][2]
+
+
+def test_a_pickle_of_an_earlier_version_loads() -> None:
+    for module, name in [("_event", "Event"), ("_errors", "InvalidError"), ("_messages", "Job")]:
+        loaded = pickle.loads(f"cpostrider_client.{module}\n{name}\n.".encode())
+        assert loaded is getattr(postrider_client, name)

@@ -70,7 +70,7 @@ fn origin(path: &Path, mentions: &BTreeMap<&Path, Vec<Mention>>) -> Path {
     path
 }
 
-fn reaches<T>(from: &Path, goal: &Path, edges: &BTreeMap<(Path, Path), T>) -> bool {
+pub(super) fn reaches<T>(from: &Path, goal: &Path, edges: &BTreeMap<(Path, Path), T>) -> bool {
     let mut open = vec![from];
     let mut seen = BTreeSet::new();
     while let Some(module) = open.pop() {

@@ -5,8 +5,8 @@
 
 import { type ChildProcess, fork } from "node:child_process";
 import { dirname, resolve } from "node:path";
-import { exitFor } from "../platform.js";
-import { runUntilSignal } from "../signals.js";
+import { exitFor } from "../base/platform.js";
+import { runUntilSignal } from "../handlers/signals.js";
 import type { Options } from "./options.js";
 import { watchSources } from "./sources.js";
 

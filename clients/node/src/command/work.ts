@@ -3,8 +3,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { App } from "../app.js";
-import { reportJson } from "../run-report.js";
+import type { App } from "../app/app.js";
+import { reportJson } from "../app/run-report.js";
 import { type Options, UsageError } from "./options.js";
 import { isSupervised, READY } from "./supervisor.js";
 

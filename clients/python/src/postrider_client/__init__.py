@@ -1,10 +1,11 @@
 """Record events, enqueue jobs and run workers with Postrider."""
 
-from ._app import App, RunOptions
-from ._child_step import ChildOptions
-from ._children import Children
-from ._definitions import EventType, JobKind, PeriodicOptions, Policy, SubscriptionOptions
-from ._errors import (
+from . import _former_modules
+from ._app.app import App, RunOptions
+from ._app.declarations import PeriodicOptions, Policy, SubscriptionOptions
+from ._app.passwords import DatabaseLogin
+from ._app.run_report import RunReport
+from ._base.errors import (
     BackpressureError,
     EngineError,
     ForgottenError,
@@ -19,17 +20,27 @@ from ._errors import (
     UndeclaredKindError,
     UndeclaredTypeError,
 )
-from ._event import Event, parse_event
-from ._fleet import Database, Fleet
-from ._inbox import AsyncInbox, Inbox
-from ._json import dumps, loads
-from ._messages import Batch, Delivery, Job
-from ._outcomes import ChildFailed, Discard, Interrupted, Retry, Snooze, StepFailed, Suspended
-from ._passwords import DatabaseLogin
-from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewEvent, NewJob, Recorder
-from ._run_report import RunReport
-from ._status import GroupStatus, JobStatus
-from ._worker import Worker
+from ._base.fleet import Database, Fleet
+from ._base.outcomes import ChildFailed, Discard, Interrupted, Retry, Snooze, StepFailed, Suspended
+from ._handlers.kinds import JobKind
+from ._handlers.messages import Batch, Delivery, Job
+from ._http.worker import Worker
+from ._recording.definitions import EventType
+from ._recording.event import Event, parse_event
+from ._recording.inbox import AsyncInbox, Inbox
+from ._recording.recorder import (
+    AsyncRecorder,
+    Enqueued,
+    EventOptions,
+    JobOptions,
+    NewEvent,
+    NewJob,
+    Recorder,
+)
+from ._recording.status import GroupStatus, JobStatus
+from ._steps.child_step import ChildOptions
+from ._steps.children import Children
+from ._values.json import dumps, loads
 
 __all__ = [
     "App",
@@ -85,3 +96,5 @@ __all__ = [
     "loads",
     "parse_event",
 ]
+
+_former_modules.register()

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 
-from ._app import App
-from ._command import add_options, work
-from ._errors import PostriderError
+from ._app.app import App
+from ._base.errors import PostriderError
+from ._command.command import add_options, work
 
 
 def main() -> None:

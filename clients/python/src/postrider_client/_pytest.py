@@ -7,9 +7,9 @@ import sys
 
 import pytest
 
-from ._app import App
-from ._errors import EngineError
-from ._fleet import fleet_variables
+from ._app.app import App
+from ._base.errors import EngineError
+from ._base.fleet import fleet_variables
 from .testing import Testing, temporary_database
 
 

@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING
 import sentry_sdk
 from sentry_sdk.integrations import Integration, logging
 
-from ._call import log
-from ._fleet import MAIN
-from ._messages import Batch, Job
-from ._monitoring import MONITORS, Failure, Given, Listener, Monitor
-from ._outcomes import STOPS, Snooze, Suspended
+from ._base.fleet import MAIN
+from ._base.outcomes import STOPS, Snooze, Suspended
+from ._handlers.call import log
+from ._handlers.messages import Batch, Job
+from ._handlers.monitor import Failure, Given, Listener, Monitor
+from ._handlers.monitoring import MONITORS
 
 if TYPE_CHECKING:
     from sentry_sdk.types import Event, Hint

@@ -7,19 +7,20 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, Generic, Literal, Protocol, TypeVar, overload, runtime_checkable
 
-from . import _drivers
-from ._app import App
-from ._call import Call
-from ._definitions import EventType, JobKind
-from ._drivers import AsyncConnection, Connection
-from ._duration import DAY, Duration, seconds
-from ._event import Event, to_event
-from ._json import loads
-from ._messages import Delivery, Job
-from ._outcomes import Snooze, Suspended
-from ._platform import run_on_new_loop
-from ._program import Program, failure
-from ._session import Session
+from ._app.app import App
+from ._app.program import Program, failure
+from ._app.session import Session
+from ._base.duration import DAY, Duration, seconds
+from ._base.outcomes import Snooze, Suspended
+from ._base.platform import run_on_new_loop
+from ._handlers.call import Call
+from ._handlers.kinds import JobKind
+from ._handlers.messages import Delivery, Job
+from ._recording import drivers
+from ._recording.definitions import EventType
+from ._recording.drivers import AsyncConnection, Connection
+from ._recording.event import Event, to_event
+from ._values.json import loads
 
 __all__ = ["EnqueuedJob", "Run", "Testing", "temporary_database"]
 
@@ -150,7 +151,7 @@ class Testing:
     def recorded(self, connection: Connection, of: str | None = None) -> list[Event]: ...
     def recorded(self, connection: Connection, of: Any = None) -> list[Event]:
         """Returns the events that the connection sees, uncommitted ones too, or those of a type."""
-        return self._events(_drivers.run(connection, self._list("recorded")), of)
+        return self._events(drivers.run(connection, self._list("recorded")), of)
 
     @overload
     async def recorded_async(
@@ -162,7 +163,7 @@ class Testing:
     ) -> list[Event]: ...
     async def recorded_async(self, connection: AsyncConnection, of: Any = None) -> list[Event]:
         """Like `recorded`, on an asynchronous connection."""
-        return self._events(await _drivers.run_async(connection, self._list("recorded")), of)
+        return self._events(await drivers.run_async(connection, self._list("recorded")), of)
 
     @overload
     def enqueued(self, connection: Connection, of: JobKind[T, Any]) -> list[EnqueuedJob[T]]: ...
@@ -170,7 +171,7 @@ class Testing:
     def enqueued(self, connection: Connection, of: str | None = None) -> list[EnqueuedJob[Any]]: ...
     def enqueued(self, connection: Connection, of: Any = None) -> list[EnqueuedJob[Any]]:
         """Returns the jobs that the connection sees, finished ones too, or those of a kind."""
-        return self._jobs(_drivers.run(connection, self._list("enqueued")), of)
+        return self._jobs(drivers.run(connection, self._list("enqueued")), of)
 
     @overload
     async def enqueued_async(
@@ -184,14 +185,14 @@ class Testing:
         self, connection: AsyncConnection, of: Any = None
     ) -> list[EnqueuedJob[Any]]:
         """Like `enqueued`, on an asynchronous connection."""
-        return self._jobs(await _drivers.run_async(connection, self._list("enqueued")), of)
+        return self._jobs(await drivers.run_async(connection, self._list("enqueued")), of)
 
     def _program(self) -> Program:
         return self.app._program().without_fleet()
 
-    def _list(self, function: str) -> _drivers.Call:
+    def _list(self, function: str) -> drivers.Call:
         # As text, so that numbers are read as for a handler.
-        return _drivers.Call(f"{_drivers.quote(self.app.schema)}.{function}()::text")
+        return drivers.Call(f"{drivers.quote(self.app.schema)}.{function}()::text")
 
     def _select(self, text: str, field: str, payload: str, of: Any) -> list[dict[str, Any]]:
         """Keeps the entries of a name or definition, and parses their payload with the latter."""

@@ -1,7 +1,7 @@
 //! Runs the tests of a release's package against today's package and binary.
 //!
-//! The Python and Node tests run in a copy of the release, with today's sources copied over its
-//! own. Some import private modules, and so still find one that has since moved. The Java tests run
+//! The Python and Node tests run in a copy of the release, with today's sources in place of its
+//! own. Some import private modules, which then forward to those of today. The Java tests run
 //! as the release compiled them, so a private method that is gone fails only those that call it.
 
 use std::collections::BTreeSet;
@@ -76,10 +76,40 @@ impl Suite {
         std::fs::create_dir_all(self.package()).unwrap();
         let released = self.source.join(self.language.folder()).join(".");
         let today = Path::new(ROOT).join(self.language.folder());
-        for from in [released].into_iter().chain(files.iter().map(|file| today.join(file))) {
-            let mut copy = Command::new("cp");
-            copy.arg("-R").arg(from).arg(self.package());
-            run_to_end(copy).await.code(0);
+        self.copy(&released).await;
+
+        std::fs::remove_dir_all(self.package().join("src")).unwrap();
+        for file in files {
+            self.copy(&today.join(file)).await;
+        }
+        self.forward_moved_modules();
+    }
+
+    async fn copy(&self, from: &Path) {
+        let mut copy = Command::new("cp");
+        copy.arg("-R").arg(from).arg(self.package());
+        run_to_end(copy).await.code(0);
+    }
+
+    /// Lets each module of a folder be imported from the top, where the releases had it.
+    fn forward_moved_modules(&self) {
+        let is_python = self.language == Language::Python;
+        let source = self.package().join(if is_python { "src/postrider_client" } else { "src" });
+        let folders = entries(&source).filter(|path| path.is_dir() && !path.ends_with("django"));
+
+        for folder in Vec::from_iter(folders) {
+            for module in Vec::from_iter(entries(&folder)) {
+                let [folder, name] = [&folder, &module].map(|it| it.file_stem().unwrap().display());
+                let (file, text) = if !is_python {
+                    (format!("{name}.ts"), format!(r#"export * from "./{folder}/{name}.js";"#))
+                } else if format!("{folder}/{name}") == "_command/command" {
+                    ("_command/__init__.py".to_owned(), "from .command import *".to_owned())
+                } else {
+                    let import = format!("import sys; from .{folder} import {name}");
+                    (format!("_{name}.py"), format!("{import}; sys.modules[__name__] = {name}"))
+                };
+                std::fs::write(source.join(file), text).unwrap();
+            }
         }
     }
 
@@ -204,6 +234,10 @@ impl Run {
         assert_eq!(code, expected, "the runner has failed:\n{out}\n{err}\n{report}");
         results
     }
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path())
 }
 
 /// Returns a regular expression for exactly this text.

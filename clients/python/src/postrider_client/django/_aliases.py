@@ -9,7 +9,7 @@ from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, connections
 
-from .._fleet import MAIN, Database
+from .._base.fleet import MAIN, Database
 
 SETTINGS: dict[str, Any] = getattr(settings, "POSTRIDER", {})
 if unknown := SETTINGS.keys() - {"DATABASE", "SCHEMA", "FLEET", "ALIASES", "PASSWORD"}:

@@ -4,11 +4,11 @@ from asgiref.sync import sync_to_async
 from django.db import connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from .._app import App, RunOptions
-from .._errors import InvalidError
-from .._program import Program
-from .._session import Session
-from .._threads import CLEANUPS
+from .._app.app import App, RunOptions
+from .._app.program import Program
+from .._app.session import Session
+from .._base.errors import InvalidError
+from .._base.threads import CLEANUPS
 from . import _request
 from ._aliases import DATABASE, SETTINGS
 from ._connection import connected_as

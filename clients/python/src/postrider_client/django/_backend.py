@@ -19,9 +19,9 @@ from django.db import connections
 from django.utils import timezone
 from django.utils.module_loading import import_string
 
-from .._definitions import JobKind
-from .._messages import Job
-from .._outcomes import Discard, Snooze, Suspended
+from .._base.outcomes import Discard, Snooze, Suspended
+from .._handlers.kinds import JobKind
+from .._handlers.messages import Job
 from ._aliases import current_alias
 from ._app import app
 from ._request import TASK_HEADERS

@@ -9,7 +9,7 @@ from urllib.parse import quote, urlencode
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
-from .._program import Program
+from .._app.program import Program
 
 # The arguments that are for psycopg, and not for libpq.
 DRIVER_ARGUMENTS = {

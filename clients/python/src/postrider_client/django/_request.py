@@ -19,7 +19,7 @@ from django.core.cache import caches
 from django.db import close_old_connections, connections, reset_queries
 from django.urls import set_script_prefix
 
-from .._messages import Delivery, Job
+from .._handlers.messages import Delivery, Job
 from ._aliases import DATABASE, alias_of, use_alias
 
 # The names of the context variables behind each `Local`, and behind the choice of a thread.

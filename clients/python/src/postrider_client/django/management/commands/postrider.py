@@ -1,9 +1,9 @@
 """`manage.py postrider`"""
 
 from django.core.management.base import BaseCommand, CommandError
-from postrider_client._errors import PostriderError
-from postrider_client._platform import replace_process
-from postrider_client._program import starting_program
+from postrider_client._app.program import starting_program
+from postrider_client._base.errors import PostriderError
+from postrider_client._base.platform import replace_process
 from postrider_client.django import app
 
 

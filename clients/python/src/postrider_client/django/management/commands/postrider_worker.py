@@ -6,8 +6,8 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.db import connections
-from postrider_client._command import add_options, work
-from postrider_client._errors import PostriderError
+from postrider_client._base.errors import PostriderError
+from postrider_client._command.command import add_options, work
 from postrider_client.django import app
 
 

@@ -1,0 +1,538 @@
+// An application's jobs, events and handlers, and the worker that runs them.
+
+import { Console } from "node:console";
+import { hostname } from "node:os";
+import { isGeneratorFunction } from "node:util/types";
+import { DAY, milliseconds } from "../base/duration.js";
+import { invalid, rejectUnknown } from "../base/errors.js";
+import { checkFleet, type Fleet, fleetOfEnvironment } from "../base/fleet.js";
+import { checkBatch } from "../handlers/batch.js";
+import { flushHooks } from "../handlers/hooks.js";
+import type { Delivery, Hook, Received } from "../handlers/messages.js";
+import { SentryReporter, type SentrySdk } from "../handlers/sentry.js";
+import { runUntilSignal, SharedSignals } from "../handlers/signals.js";
+import { EventType, JobKind } from "../recording/definitions.js";
+import { Recorder } from "../recording/recorder.js";
+import { stringify } from "../values/json.js";
+import { checkSchema, checkStored, type StandardSchema, validated } from "../values/payloads.js";
+import type { Logger } from "../values/report.js";
+import {
+  declaration,
+  type KindOptions,
+  type PeriodicOptions,
+  type SubscriptionOptions,
+  type TypeOptions,
+} from "./declarations.js";
+import type { PasswordCallback } from "./passwords.js";
+import type { Target } from "./program.js";
+import {
+  jobIdOfDelivery,
+  type RunningBatch,
+  type RunningBatchOf,
+  type RunningDelivery,
+  type RunningJob,
+} from "./received.js";
+import type { Handler } from "./run.js";
+import { type RunReport, toRunReport } from "./run-report.js";
+import { Session, type Work } from "./session.js";
+
+const SILENT: Logger = { warn() {}, error() {} };
+/** How long the application may clean up after a signal, while work of its jobs may go on. */
+const EXIT_WITHIN_MS = 3_000;
+
+export interface AppOptions {
+  /** Defaults to DATABASE_URL. */
+  databaseUrl?: string | undefined;
+  /** Gives the engine the password for new connections, if the URL has none. */
+  password?: PasswordCallback | undefined;
+  /** Defaults to POSTRIDER_SCHEMA, or else `postrider`. */
+  schema?: string | undefined;
+  /** Defaults to the POSTRIDER_FLEET variables. */
+  fleet?: Fleet | undefined;
+  /** Defaults to standard error. */
+  logger?: Logger;
+  /** Gets each failed attempt: `import * as Sentry from "@sentry/node"`. */
+  sentry?: SentrySdk | undefined;
+}
+
+export interface RunOptions {
+  /** How many jobs of each queue run at once; 10 by default. */
+  concurrency?: number;
+  /** Runs only these queues, each with its own concurrency. */
+  queues?: Readonly<Record<string, number>>;
+  /** Whether to fan out events, enqueue periodic jobs and apply retention; true by default. */
+  relay?: boolean;
+  /** Whether to deliver to brokers and webhook endpoints too; false by default. */
+  sinks?: boolean;
+  /** Whether to install or upgrade the schema first; true by default. */
+  migrate?: boolean;
+  /** How long handlers may continue after a stop; 20 seconds by default. */
+  graceMs?: number;
+  /** How long an interrupted handler may continue before the worker ends; 10 minutes by default. */
+  stuckAfterMs?: number;
+  /** The worker's name in the panel; host and process id by default. */
+  name?: string;
+  /** Called when the declarations are stored, and the worker takes jobs. */
+  onReady?: () => void;
+}
+
+export interface RunOnceOptions extends Omit<RunOptions, "onReady"> {
+  /** After this time no job starts, and those that run get the grace; 5 minutes by default. */
+  deadlineMs?: number | undefined;
+}
+
+/** An event type, or a glob such as `order.*`. */
+type Source = string | { name: string; schema: StandardSchema | undefined };
+type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data> | undefined }
+  ? Data
+  : OfGlobs;
+type JobHandler<T> = (job: Received<RunningJob<T>>) => unknown;
+type EventHandler<T> = (delivery: Received<RunningDelivery<T>>) => unknown;
+type BatchHandler<T> = (batch: Received<RunningBatch<T>>) => unknown;
+
+interface Handled {
+  section: "kinds" | "subscriptions";
+  declared: ReturnType<typeof declaration>;
+  handler: Handler;
+  takesBatch?: boolean;
+  completesInTransaction: boolean | undefined;
+  backfill?: string | undefined;
+}
+
+/** What the test helpers need of an app. None of it reaches a fleet. */
+interface Inside {
+  database: Target;
+  declare(): Promise<void>;
+  /** Runs the due jobs one at a time, within a further hook. */
+  runDue(hook: Hook): Promise<void>;
+}
+
+export let inside: (app: App) => Inside;
+
+/**
+ * Declares job kinds, event types and subscriptions, and runs their handlers. Nothing connects
+ * until `run`, `start`, `serve` or `declare`.
+ */
+export class App {
+  readonly #database: Target;
+  readonly #fleet: Fleet | undefined;
+  readonly #logger: Logger;
+  readonly #recorder: Recorder;
+  readonly #reporter: SentryReporter | undefined;
+  readonly #types = new Map<string, object>();
+  readonly #periodic = new Map<string, { declared: object; check(): Promise<void> }>();
+  readonly #handled = new Map<string, Handled>();
+  readonly #hooks: Hook[] = [];
+  readonly #sessions = new Set<Session>();
+  /** What stops each worker that runs, and its end. */
+  readonly #workers = new Map<AbortController, Promise<void>>();
+
+  static {
+    inside = (app) => ({
+      database: app.#database,
+      declare: () => app.#store(app.#database, false),
+      async runDue(hook) {
+        const handled = [...app.#handled.values()];
+        const more = { hooks: [hook, ...app.#hooks], logger: SILENT };
+        await (await app.#session(["--until-idle"], handled, { concurrency: 1 }, more)).ended;
+      },
+    });
+  }
+
+  constructor(options: AppOptions = {}) {
+    const { password } = options;
+    if (password !== undefined && typeof password !== "function") {
+      throw invalid("password", "must be a function that returns the password");
+    }
+
+    const schema = options.schema || process.env.POSTRIDER_SCHEMA || "postrider";
+    this.#database = { url: options.databaseUrl, schema, password };
+    if (options.fleet !== undefined) checkFleet(options.fleet);
+    this.#fleet = options.fleet;
+    this.#logger = options.logger ?? new Console(process.stderr);
+    this.#recorder = new Recorder({ schema });
+
+    const { sentry } = options;
+    this.#reporter = sentry === undefined ? undefined : new SentryReporter(sentry, jobIdOfDelivery);
+    if (this.#reporter) this.around(this.#reporter.hook);
+  }
+
+  /** Declares an event type. */
+  event<Input = unknown, Output = Input>(
+    name: string,
+    options: TypeOptions<Input, Output> = {},
+  ): EventType<Input, Output> {
+    const { data, external, description, jsonSchema, check, version, ...rest } = options;
+    rejectUnknown(rest);
+    checkSchema("data", data);
+    const exposure = external ? "external" : "internal";
+    this.#add(this.#types, name, {
+      name,
+      exposure,
+      description,
+      schema: jsonSchema,
+      check,
+      version,
+    });
+    return new EventType(name, data, this.#recorder);
+  }
+
+  /** Declares a job kind and its handler, whose result is stored as the job's output. */
+  job<T = unknown>(name: string, handler: JobHandler<T>): JobKind<T>;
+  job<Input = unknown, Output = Input>(
+    name: string,
+    options: KindOptions<Input, Output>,
+    handler: JobHandler<Output>,
+  ): JobKind<Input>;
+  job(name: string, ...rest: unknown[]): JobKind {
+    const [options, handle] = split<KindOptions<unknown, unknown>, JobHandler<unknown>>(rest);
+    const { arguments: schema, completesInTransaction, ...policy } = options;
+    checkSchema("arguments", schema);
+    const call: JobHandler<unknown> = !schema
+      ? handle
+      : async (job) => {
+          job.arguments = await validated(schema, job.arguments, "arguments");
+          return handle(job);
+        };
+    this.#add(this.#handled, name, {
+      section: "kinds",
+      declared: declaration(name, policy),
+      handler: { call, written: handle },
+      completesInTransaction,
+    });
+    return new JobKind(name, schema, this.#recorder);
+  }
+
+  /** Declares a subscription to event types, or to globs such as `order.*`, and its handler. */
+  subscription<S extends Source>(
+    name: string,
+    types: S | readonly S[],
+    handler: EventHandler<DataOf<S, unknown>>,
+  ): void;
+  subscription<S extends Source, Data = unknown>(
+    name: string,
+    types: S | readonly S[],
+    options: SubscriptionOptions<Data>,
+    handler: EventHandler<DataOf<S, Data>>,
+  ): void;
+  subscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
+    const [options, handle] = split<SubscriptionOptions<unknown>, EventHandler<unknown>>(rest);
+    const { parse, hasSchema, ...subscription } = subscribed(name, types, options);
+    const call: EventHandler<unknown> = !hasSchema
+      ? handle
+      : async (delivery) => {
+          await parse(delivery);
+          return handle(delivery);
+        };
+    this.#add(this.#handled, name, { ...subscription, handler: { call, written: handle } });
+  }
+
+  /** Like `subscription`, but the handler is called once with up to `batch` deliveries. */
+  batchSubscription<S extends Source, Data = unknown>(
+    name: string,
+    types: S | readonly S[],
+    options: SubscriptionOptions<Data> & { batch: number },
+    handler: BatchHandler<DataOf<S, Data>>,
+  ): void;
+  batchSubscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
+    const [options, handle] = split<SubscriptionOptions<unknown>, BatchHandler<unknown>>(rest);
+    const isPipelined = Boolean(options.pipelined);
+    checkBatch(options.batch);
+
+    const { parse, hasSchema, ...subscription } = subscribed(name, types, options);
+    const call = async (batch: RunningBatchOf & Received<RunningBatch>) => {
+      if (hasSchema) await batch.prepare(parse);
+      batch.signal.throwIfAborted();
+      if (batch.deliveries.length > 0) await handle(batch);
+    };
+    const handler = { call, written: handle, isPipelined };
+    this.#add(this.#handled, name, { ...subscription, handler, takesBatch: true });
+  }
+
+  /** Enqueues a job of a kind at each tick of a cron expression. */
+  periodic<Input>(
+    kind: JobKind<Input>,
+    cron: string,
+    options: PeriodicOptions<NoInfer<Input>> = {},
+  ): void {
+    const { name = kind.name, arguments: args, timeZone, priority, version, ...more } = options;
+    const { catchUp, catchUpMax, ...rest } = more;
+    rejectUnknown(rest);
+    const schedule = { cron, time_zone: timeZone, catch_up: catchUp, catch_up_max: catchUpMax };
+    const declared = { name, kind: kind.name, arguments: args, priority, version, ...schedule };
+    const check = () => checkStored(kind.schema, args, `${name}: arguments`);
+    this.#add(this.#periodic, name, { declared, check });
+  }
+
+  /** Runs a hook around each handler. */
+  around(hook: Hook): void {
+    this.#hooks.push(hook);
+  }
+
+  /** Stores the declarations without running a worker, for example in a deployment. */
+  async declare({ migrate = true }: { migrate?: boolean } = {}): Promise<void> {
+    await this.#store(this.#withFleet(), migrate);
+  }
+
+  /**
+   * Works until SIGTERM, Ctrl-C or `stop`. A signal over a second later ends the process.
+   * So does a handler that is still running then, because its job will start elsewhere.
+   */
+  async run(options: RunOptions = {}): Promise<void> {
+    await this.#run(options, []);
+  }
+
+  /** Like `run`, but resolves once nothing is due. Use it under a scheduler such as cron. */
+  async runOnce({ deadlineMs = 300_000, ...options }: RunOnceOptions = {}): Promise<RunReport> {
+    const deadline = milliseconds("deadlineMs", deadlineMs, 1, DAY);
+    const session = await this.#run(options, ["--once", `--deadline=${deadline}ms`]);
+    return toRunReport(session?.reportLine);
+  }
+
+  /** Works in a process of its own, and returns the session that has ended. */
+  async #run(options: RunOptions, flags: string[]): Promise<Session | undefined> {
+    const stopped = new AbortController();
+    let wasSignalled = false;
+    let ended: Session | undefined;
+
+    const exit = (session: Session, error: unknown) => {
+      ended = session;
+      if (session.running.size > 0) {
+        if (error) this.#logger.error(`${error}`);
+        this.#logger.error(`exiting while these still run: ${namesOfRunning(session)}`);
+        process.exit(error ? 1 : 0);
+      }
+
+      // A handler that has thrown at its interruption may have left timers or requests behind.
+      if (wasSignalled && session.hasCutJobs) this.#exitSoon();
+    };
+
+    const serve = () => this.#work(options, stopped, { ownsProcess: true, flags, onEnd: exit });
+    await runUntilSignal(serve, () => {
+      wasSignalled = true;
+      stopped.abort();
+    });
+    return ended;
+  }
+
+  /**
+   * Works until `stop`, and leaves signals and the process to the caller.
+   * @throws {EngineError} if the engine cannot start, or fails.
+   */
+  serve(options: RunOptions = {}): Promise<void> {
+    return this.#work(options, new AbortController(), { ownsProcess: false });
+  }
+
+  /**
+   * Starts to work beside a server, until `stop`. If the engine ends before, the process gets a
+   * SIGTERM, so that it can be restarted. A signal that the application does not handle ends the
+   * process only after a graceful stop.
+   */
+  async start(options: RunOptions = {}): Promise<void> {
+    const stopped = new AbortController();
+    const signals = new SharedSignals(() => this.stop());
+
+    const onEnd = (session: Session) => {
+      if (session.running.size === 0) return;
+
+      this.#logger.error(`these still run after the worker has ended: ${namesOfRunning(session)}`);
+      if (signals.wasReceived || !stopped.signal.aborted) this.#exitSoon();
+    };
+
+    let ended = Promise.resolve();
+    await new Promise<void>((onReady, reject) => {
+      ended = this.#work(options, stopped, { ownsProcess: true, onReady, onEnd });
+      ended = ended.finally(() => signals.close());
+      ended.then(onReady, reject);
+    });
+
+    const terminate = (why: unknown = "the engine was stopped") => {
+      this.#logger.error(`the worker has ended: ${why}`);
+      if (!stopped.signal.aborted) signals.terminate();
+    };
+
+    // systemd signals the engine too. A second SIGTERM would cut the application's own shutdown.
+    ended.then(() => stopped.signal.aborted || signals.wasReceived || terminate(), terminate);
+  }
+
+  /**
+   * Takes no further jobs, and stops once the running ones have ended, however long they take.
+   * Then `run` and `serve` return, and a worker from `start` sends its process a SIGTERM.
+   */
+  retire(): void {
+    for (const session of this.#sessions) session.retire();
+  }
+
+  /** Stops gracefully, and resolves once that is done. A handler must not wait for that. */
+  async stop(): Promise<void> {
+    for (const stopped of this.#workers.keys()) stopped.abort();
+    await Promise.allSettled(this.#workers.values());
+  }
+
+  /** Ends the process unless it ends by itself, so that nothing works on for a returned job. */
+  #exitSoon(): void {
+    const exit = () => {
+      this.#logger.warn("exiting, because the work of interrupted jobs may still go on");
+      process.exit();
+    };
+
+    setTimeout(exit, EXIT_WITHIN_MS).unref();
+  }
+
+  #withFleet(): Target {
+    return { ...this.#database, fleet: this.#fleet ?? fleetOfEnvironment() };
+  }
+
+  async #store(database: Target, migrate: boolean): Promise<void> {
+    const flags = ["--declare-only", ...(migrate ? ["--migrate"] : [])];
+    await (await this.#session(flags, [...this.#handled.values()], {}, { database })).ended;
+  }
+
+  #add<T>(section: Map<string, T>, name: string, entry: T): void {
+    if (this.#workers.size > 0) throw new Error("declare everything before the worker starts");
+    if (typeof name !== "string") throw invalid("name", "must be a string");
+    if (section.has(name)) throw invalid("name", `${name} is already declared`);
+    section.set(name, entry);
+  }
+
+  #work(options: RunOptions, stopped: AbortController, role: Role): Promise<void> {
+    const ended = this.#serve(options, stopped.signal, role).finally(() => {
+      this.#workers.delete(stopped);
+    });
+    this.#workers.set(stopped, ended);
+    return ended;
+  }
+
+  async #serve(options: RunOptions, stopped: AbortSignal, role: Role): Promise<void> {
+    const { relay = true, sinks = false, migrate = true, concurrency, queues, ...more } = options;
+    const { graceMs = 20_000, stuckAfterMs = 600_000, name, onReady, ...rest } = more;
+    rejectUnknown(rest);
+    const settings = {
+      name: name ?? `${hostname()}:${process.pid} node`,
+      concurrency,
+      queues,
+      grace_ms: milliseconds("graceMs", graceMs, 0, DAY),
+      stuck_after_ms: milliseconds("stuckAfterMs", stuckAfterMs),
+    };
+    const handled = this.#handledIn(Object.keys(queues ?? {}));
+    // The jobs of the other queues can be enqueued before their workers start.
+    // Only in the main database, because another that is down must not stop the worker.
+    if (handled.length < this.#handled.size) await this.#store(this.#database, migrate);
+    const wanted = {
+      "--migrate": migrate,
+      "--no-relay": !relay,
+      "--sinks": sinks,
+      "--kill-stuck-parent": role.ownsProcess,
+    };
+    const flags = Object.entries(wanted).flatMap(([flag, isWanted]) => (isWanted ? [flag] : []));
+    flags.push(...(role.flags ?? []));
+    const session = await this.#session(flags, handled, settings, {
+      onReady() {
+        role.onReady?.();
+        onReady?.();
+      },
+      stuckAfterMs,
+      database: this.#withFleet(),
+    });
+    if (stopped.aborted) session.stop();
+    stopped.addEventListener("abort", () => session.stop());
+
+    this.#sessions.add(session);
+    const end = async (error: unknown) => {
+      this.#sessions.delete(session);
+      await flushHooks(this.#reporter);
+      role.onEnd?.(session, error);
+      if (error) throw error;
+    };
+    await session.ended.then(end, end);
+  }
+
+  #handledIn(queues: string[]): Handled[] {
+    const all = [...this.#handled.values()];
+    if (queues.length === 0) return all;
+    return queues.flatMap((queue) => {
+      const handled = all.filter(({ declared }) => declared.policy.queue === queue);
+      if (handled.length === 0) throw invalid("queues", `no handler is in the queue ${queue}`);
+      return handled;
+    });
+  }
+
+  async #session(flags: string[], handled: Handled[], settings: object, more: Partial<Work> = {}) {
+    const periodic = [...this.#periodic.values()];
+    for (const { check } of periodic) await check();
+    const declaredIn = (section: Handled["section"]) =>
+      handled.filter((each) => each.section === section).map((each) => each.declared);
+    const batchHandlers = handled.flatMap((each) => (each.takesBatch ? [each.declared.name] : []));
+    const completing = handled
+      .filter((each) => each.completesInTransaction)
+      .map((each) => each.declared.name);
+
+    const start = stringify({
+      type: "start",
+      protocol: 1,
+      ...settings,
+      types: [...this.#types.values()],
+      kinds: declaredIn("kinds"),
+      subscriptions: declaredIn("subscriptions"),
+      // Only if needed, because an older program refuses these four.
+      password_callback: this.#database.password && true,
+      fleet: more.database?.fleet && true,
+      batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
+      completes_in_transaction: completing.length > 0 ? completing : undefined,
+      backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
+      periodic: periodic.map((each) => each.declared),
+    });
+    const handlers = new Map(handled.map(({ declared, handler }) => [declared.name, handler]));
+    const [database, hooks, logger] = [this.#database, this.#hooks, this.#logger];
+    return new Session({ database, flags, start, handlers, hooks, logger, ...more });
+  }
+}
+
+/** What a worker may do with its process. */
+interface Role {
+  ownsProcess: boolean;
+  /** Further flags of the engine. */
+  flags?: string[];
+  onReady?: () => void;
+  onEnd?: (session: Session, error: unknown) => void;
+}
+
+function namesOfRunning(session: Session): string {
+  return [...session.running.values()].join(", ");
+}
+
+/** Returns a subscription's declaration, and a function that parses a payload in place. */
+function subscribed(
+  name: string,
+  types: Source | readonly Source[],
+  options: SubscriptionOptions<unknown>,
+) {
+  const { data, tenant, filter, coalesce, batch, pipelined, ...more } = options;
+  const { backfill, completesInTransaction, ...policy } = more;
+  checkSchema("data", data);
+  if (batch !== undefined) checkBatch(batch);
+  const sources = [types].flat();
+  const defined = sources.filter((source) => typeof source !== "string");
+  const schemas = new Map(defined.map((type) => [type.name, type.schema]));
+  const parse = async ({ event }: Delivery) => {
+    const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
+    if (schema) event.data = await validated(schema, event.data, "data");
+  };
+  const hasSchema = data !== undefined || defined.some((type) => type.schema);
+  const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
+  // An older program refuses the field `pipelined`, even if it is false.
+  const settings = { globs, tenant, filter, coalesce, batch, pipelined: pipelined || undefined };
+  const declared = { ...declaration(name, policy), ...settings };
+  const section = "subscriptions" as const;
+  return { section, declared, backfill, completesInTransaction, parse, hasSchema };
+}
+
+/** Reads the optional options and the handler that follows them. */
+function split<Options, H>(rest: unknown[]): [Options, H] {
+  const [options, handler] = rest.length > 1 ? rest : [{}, rest[0]];
+  if (typeof handler !== "function") throw invalid("handler", "must be a function, and come last");
+  if (isGeneratorFunction(handler)) {
+    throw invalid("handler", "must not yield, because nothing would run it");
+  }
+  return [options as Options, handler as H];
+}

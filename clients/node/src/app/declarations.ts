@@ -1,0 +1,86 @@
+// The options of kinds, types, subscriptions and periodic jobs, and how the engine gets them.
+
+import { DAY, milliseconds } from "../base/duration.js";
+import { rejectUnknown } from "../base/errors.js";
+import type { StandardSchema } from "../values/payloads.js";
+
+/** How the jobs of a kind or subscription run. The engine checks the values. */
+export interface Policy {
+  queue?: string;
+  maxAttempts?: number;
+  timeoutMs?: number;
+  priority?: "high" | "normal" | "low" | "bulk";
+  /** The delays between attempts in ms, whose last repeats, or a doubling range such as `2s..6h`. */
+  backoff?: string | readonly number[];
+  /** Runs the jobs of each key in order, and says what follows when one fails for good. */
+  inOrder?: "block" | "park" | "skip";
+  lanes?: "key" | "tenant" | "subscription";
+  runningMax?: number;
+  /** Jobs per lane and period, such as `100/1s`. */
+  rate?: string;
+  /** The type of an event to record when a job is discarded. It has the job's payload. */
+  discardEvent?: string | { name: string };
+  /** A declaration never overwrites one with a higher version. */
+  version?: number;
+  /** Says that the handler calls `complete`, so that batched deliveries get a row each. */
+  completesInTransaction?: boolean;
+}
+
+export interface KindOptions<Input, Output> extends Policy {
+  arguments?: StandardSchema<Input, Output>;
+}
+
+export interface SubscriptionOptions<Data> extends Policy {
+  /** The schema for the events of globs. */
+  data?: StandardSchema<unknown, Data>;
+  tenant?: string;
+  /** A JSON path such as `$.data.amount > 100`. */
+  filter?: string;
+  coalesce?: boolean;
+  /** Stores up to this many deliveries as one batch, from 2 to 1,000. */
+  batch?: number;
+  /** Claims several events of a key at once. Implies `inOrder: "block"` and `batch: 500`. */
+  pipelined?: boolean;
+  /** Where a new subscription starts: `beginning`, an age such as `2d`, or a time. */
+  backfill?: string;
+}
+
+export interface TypeOptions<Input, Output> {
+  data?: StandardSchema<Input, Output>;
+  /** Whether the events can reach customers' endpoints. */
+  external?: boolean;
+  description?: string;
+  /** A schema that the database checks, whoever records the event. */
+  jsonSchema?: object;
+  check?: "enforce" | "warn" | "off";
+  version?: number;
+}
+
+export interface PeriodicOptions<Input> {
+  arguments?: Input;
+  /** Defaults to the name of the job kind. */
+  name?: string;
+  timeZone?: string;
+  priority?: "high" | "normal" | "low" | "bulk";
+  catchUp?: "skip" | "once" | "all";
+  catchUpMax?: number;
+  version?: number;
+}
+
+/** Arranges a policy as the engine reads it. */
+export function declaration(name: string, options: Policy) {
+  const { queue = "default", maxAttempts, timeoutMs, priority, backoff, ...more } = options;
+  const { inOrder, lanes, runningMax, rate, discardEvent, version, ...rest } = more;
+  rejectUnknown(rest);
+  const wait = (delay: number) => `${milliseconds("backoff", delay)}ms`;
+  const policy = {
+    queue,
+    max_attempts: maxAttempts,
+    timeout_ms: timeoutMs === undefined ? undefined : milliseconds("timeoutMs", timeoutMs, 1, DAY),
+    priority,
+    backoff: Array.isArray(backoff) ? backoff.map(wait).join() : backoff,
+    lanes: { in_order: inOrder, by: lanes, running_max: runningMax, rate },
+  };
+  const discard_event = typeof discardEvent === "object" ? discardEvent?.name : discardEvent;
+  return { name, policy, discard_event, version };
+}

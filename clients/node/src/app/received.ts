@@ -1,0 +1,250 @@
+// The jobs and deliveries that an app's handlers receive.
+
+import type { Database, DatabaseFields } from "../base/fleet.js";
+import { BatchOf } from "../handlers/batch.js";
+import type { Batch, Delivery, Job, Received } from "../handlers/messages.js";
+import type { Transaction } from "../recording/drivers.js";
+import { type Event, type EventFields, toEvent } from "../recording/events.js";
+import type { Checkpoints } from "../steps/checkpoints.js";
+import { stepKey } from "../steps/idempotency.js";
+import type { Steps, WorkflowSteps } from "../steps/methods.js";
+import type { LineId } from "../steps/requests.js";
+
+/** The call of a handler, to which its job, delivery or batch passes everything on. */
+interface Run {
+  readonly database: Database;
+  readonly controller: AbortController;
+  readonly steps: Checkpoints;
+  readonly isSuspended: boolean;
+  mayRenew: boolean;
+  complete(tx: Transaction, output: unknown): Promise<void>;
+  completeMany(tx: Transaction, ids: number[]): Promise<void>;
+}
+
+interface Completable {
+  /**
+   * Completes the job in the transaction, so that its writes happen exactly once. Call this last,
+   * and commit before the handler returns.
+   * @throws {StaleError} if the job's lease was lost. The transaction then cannot commit.
+   * @throws {Suspended} if a sleep or wait has ended this run.
+   */
+  readonly complete: (tx: Transaction, output?: unknown) => Promise<void>;
+}
+
+export interface RunningJob<T = unknown> extends Job<T>, Completable, Steps {
+  readonly database: Database;
+  isLastAttempt: boolean;
+}
+
+export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable, Steps {
+  readonly database: Database;
+  isLastAttempt: boolean;
+  subscription: string;
+}
+
+export interface RunningBatch<T = unknown> extends Batch<T> {
+  readonly database: Database;
+  /**
+   * Completes all but the failed and held-back deliveries, in the transaction. Call this last, and
+   * commit before the handler returns.
+   * @throws {StaleError} if the lease was lost. The transaction then cannot commit.
+   */
+  readonly complete: (tx: Transaction) => Promise<void>;
+}
+
+interface Line {
+  id: LineId;
+  /** Only in a fleet, like `database`. */
+  job_id?: number;
+  database?: DatabaseFields;
+  token: string;
+  attempt: number;
+  is_last_attempt: boolean;
+  /** Whether a failure of this last attempt may still be retried, since the job made progress. */
+  can_renew?: boolean;
+  idempotency_key: string;
+}
+
+export interface JobLine extends Line, Pick<Job, "kind" | "tenant" | "key" | "arguments"> {
+  type: "job";
+  tick_at: string | null;
+  headers?: Record<string, string>;
+}
+
+export interface DeliveryLine extends Line {
+  type: "delivery";
+  subscription: string;
+  is_replay: boolean;
+  replay_id: number | null;
+  event: EventFields<unknown>;
+}
+
+export interface BatchLine extends Pick<Line, "id" | "job_id" | "database" | "token"> {
+  type: "batch";
+  subscription: string;
+  deliveries: DeliveryLine[];
+}
+
+export type WorkLine = JobLine | DeliveryLine | BatchLine;
+
+export function jobIdOf(line: Line | BatchLine): number {
+  return line.job_id ?? (line.id as number);
+}
+
+export function jobIdOfDelivery(delivery: Delivery): number | undefined {
+  if (delivery instanceof DeliveryOf) return DeliveryOf.jobIdOf(delivery);
+  return delivery.batch instanceof RunningBatchOf ? delivery.batch.jobIdOf(delivery) : undefined;
+}
+
+export class RunningBatchOf extends BatchOf implements RunningBatch {
+  readonly #run: Run;
+  readonly #lines: ReadonlyMap<Delivery | undefined, Line>;
+
+  constructor(line: BatchLine, run: Run, isPipelined = false) {
+    super(line.subscription, line.deliveries, run.controller.signal, isPipelined);
+    this.#run = run;
+    this.#lines = new Map(line.deliveries.map((each, index) => [this.all[index], each]));
+  }
+
+  get database(): Database {
+    return this.#run.database;
+  }
+
+  idOf(delivery: Delivery): LineId {
+    return (this.#lines.get(delivery) as Line).id;
+  }
+
+  jobIdOf(delivery: Delivery): number {
+    return jobIdOf(this.#lines.get(delivery) as Line);
+  }
+
+  readonly complete = async (tx: Transaction): Promise<void> => {
+    const ids = this.remaining().map((each) => this.jobIdOf(each));
+
+    await this.#run.completeMany(tx, ids);
+    this.isCompleted = true;
+  };
+}
+
+/** A handler that has learnt that this attempt is the last may have compensated, so it must be. */
+function renewUnlessRead(message: { isLastAttempt: boolean }, run: Run): void {
+  let { isLastAttempt } = message;
+  run.mayRenew = true;
+
+  Object.defineProperty(message, "isLastAttempt", {
+    get() {
+      run.mayRenew = false;
+      return isLastAttempt;
+    },
+    set(value: boolean) {
+      isLastAttempt = value;
+    },
+  });
+}
+
+class MessageOf {
+  readonly #run: Run;
+  attempt: number;
+  isLastAttempt: boolean;
+  idempotencyKey: string;
+
+  constructor(line: Line, run: Run) {
+    this.#run = run;
+    this.attempt = line.attempt;
+    this.isLastAttempt = line.is_last_attempt;
+    this.idempotencyKey = line.idempotency_key;
+
+    if (line.can_renew) renewUnlessRead(this, run);
+  }
+
+  get database(): Database {
+    return this.#run.database;
+  }
+
+  get signal(): AbortSignal {
+    return this.#run.controller.signal;
+  }
+
+  get complete(): Completable["complete"] {
+    return (tx, output) => this.#run.complete(tx, output);
+  }
+
+  get step(): Steps["step"] {
+    return (...given) => this.#run.steps.step(...given) as Promise<never>;
+  }
+
+  get stepIdempotencyKey(): (name: string) => string {
+    return (name) => stepKey(this.idempotencyKey, name);
+  }
+
+  get sleep(): Steps["sleep"] {
+    return (...given) => this.#run.steps.sleep(...given);
+  }
+
+  get waitForEvent(): Received<Steps>["waitForEvent"] {
+    return (...given: Parameters<Checkpoints["wait"]>) =>
+      this.#run.steps.wait(...given) as Promise<never>;
+  }
+
+  get waitUntil(): WorkflowSteps["waitUntil"] {
+    return (...given) => this.#run.steps.waitUntil(...given) as Promise<never>;
+  }
+
+  get call(): WorkflowSteps["call"] {
+    return (...given) => this.#run.steps.call(...given) as Promise<never>;
+  }
+
+  get map(): WorkflowSteps["map"] {
+    return (...given) => this.#run.steps.map(...given) as Promise<never>;
+  }
+
+  get reportProgress(): Steps["reportProgress"] {
+    return (progress) => this.#run.steps.reportProgress(progress);
+  }
+
+  get isSuspended(): boolean {
+    return this.#run.isSuspended;
+  }
+}
+
+export class JobOf extends MessageOf implements Received<RunningJob> {
+  id: number;
+  kind: string;
+  arguments: unknown;
+  tenant: string;
+  key: string | null;
+  headers: Record<string, string>;
+  tickAt: Date | null;
+
+  constructor(line: JobLine, run: Run) {
+    super(line, run);
+    this.id = jobIdOf(line);
+    this.kind = line.kind;
+    this.arguments = line.arguments;
+    this.tenant = line.tenant;
+    this.key = line.key;
+    this.headers = line.headers ?? {};
+    this.tickAt = line.tick_at === null ? null : new Date(line.tick_at);
+  }
+}
+
+export class DeliveryOf extends MessageOf implements Received<RunningDelivery> {
+  readonly #jobId: number;
+  subscription: string;
+  event: Event;
+  isReplay: boolean;
+  replayId: number | null;
+
+  constructor(line: DeliveryLine, run: Run) {
+    super(line, run);
+    this.#jobId = jobIdOf(line);
+    this.subscription = line.subscription;
+    this.event = toEvent(line.event);
+    this.isReplay = line.is_replay;
+    this.replayId = line.replay_id;
+  }
+
+  static jobIdOf(delivery: DeliveryOf): number {
+    return delivery.#jobId;
+  }
+}

@@ -1,0 +1,141 @@
+// The package's errors, and their translation from driver errors.
+
+interface Details extends ErrorOptions {
+  code?: string | undefined;
+  field?: string | undefined;
+  hint?: string | undefined;
+}
+
+/** A refusal by Postrider. */
+export class PostriderError extends Error {
+  /** Each class states its name, because a minifier renames it. */
+  static override readonly name: string = "PostriderError";
+
+  /** The SQLSTATE or HTTP status. */
+  readonly code: string | undefined;
+  /** The invalid argument. */
+  readonly field: string | undefined;
+  readonly hint: string | undefined;
+
+  constructor(message: string, details: Details = {}) {
+    super(details.hint ? `${message}\nhint: ${details.hint}` : message, details);
+    this.name = new.target.name;
+    this.code = details.code;
+    this.field = details.field;
+    this.hint = details.hint;
+  }
+}
+
+/** An argument is invalid, or a payload violates its type's schema. */
+export class InvalidError extends PostriderError {
+  static override readonly name: string = "InvalidError";
+}
+
+/** The event type is not declared. */
+export class UndeclaredTypeError extends PostriderError {
+  static override readonly name: string = "UndeclaredTypeError";
+}
+
+/** The job kind is not declared. */
+export class UndeclaredKindError extends PostriderError {
+  static override readonly name: string = "UndeclaredKindError";
+}
+
+/** The payload exceeds the limit. */
+export class TooLargeError extends PostriderError {
+  static override readonly name: string = "TooLargeError";
+}
+
+/** The event id was recorded with different content. */
+export class IdTakenError extends PostriderError {
+  static override readonly name: string = "IdTakenError";
+}
+
+/** The backlog of the tenant or type is at its limit. Retry the transaction later. */
+export class BackpressureError extends PostriderError {
+  static override readonly name: string = "BackpressureError";
+}
+
+/** The event is older than the inbox's retention, so it may have been applied already. */
+export class ForgottenError extends PostriderError {
+  static override readonly name: string = "ForgottenError";
+}
+
+/** Postrider's schema is missing from this database. */
+export class SchemaError extends PostriderError {
+  static override readonly name: string = "SchemaError";
+}
+
+/** The server rejected a request, and repeating it would not help. */
+export class RejectedError extends PostriderError {
+  static override readonly name: string = "RejectedError";
+}
+
+/** The job's lease was lost, so another worker has the job or has settled it. */
+export class StaleError extends PostriderError {
+  static override readonly name: string = "StaleError";
+}
+
+/** The engine could not start, or ended with a failure. */
+export class EngineError extends PostriderError {
+  static override readonly name: string = "EngineError";
+}
+
+/** By SQLSTATE, or else by its class: the first two characters. */
+const BY_CODE: Record<string, typeof PostriderError> = {
+  PR001: UndeclaredTypeError,
+  PR002: InvalidError,
+  PR003: TooLargeError,
+  PR004: IdTakenError,
+  PR005: StaleError,
+  PR007: UndeclaredKindError,
+  PR009: ForgottenError,
+  PR010: BackpressureError,
+  PR: PostriderError,
+  "22": InvalidError,
+  "54001": InvalidError,
+  "3F000": SchemaError,
+  "42883": SchemaError,
+};
+
+interface DriverError {
+  code?: unknown;
+  message?: string;
+  column?: string;
+  /** What postgres.js calls `column`. */
+  column_name?: string;
+  hint?: string;
+  // Drizzle
+  cause?: DriverError;
+  // Prisma
+  meta?: DriverError & { driverAdapterError?: DriverError };
+  originalCode?: string;
+}
+
+/** Returns a typed error for a refusal by Postrider, and any other error unchanged. */
+export function translate(error: unknown, isBatch: boolean): unknown {
+  if (typeof error !== "object" || error === null) return error;
+  const outer: DriverError = error;
+  const cause = outer.meta?.driverAdapterError?.cause ?? outer.meta ?? outer.cause ?? outer;
+  const code = String(cause.originalCode ?? cause.code);
+  const Kind = code.length === 5 && (BY_CODE[code] ?? BY_CODE[code.slice(0, 2)]);
+  if (!Kind) return error;
+  // Knex prefixes the statement.
+  let message = (cause.message ?? code).replace(/^select .*? as input - /s, "");
+  if (!isBatch) message = message.replace(/\w+ 1 of the batch: /, "");
+  const migrate = "Run `postrider migrate` on this database, or check the schema's name.";
+  let hint = Kind === SchemaError ? migrate : cause.hint;
+  if (Kind === UndeclaredKindError || Kind === UndeclaredTypeError) {
+    hint = `${hint ?? ""} An \`App\` declares its own in \`run\` or \`declare\`.`.trim();
+  }
+  // Not the outer error, in which Drizzle quotes the payload.
+  return new Kind(message, { code, field: cause.column ?? cause.column_name, hint, cause });
+}
+
+export function invalid(field: string, problem: string): InvalidError {
+  return new InvalidError(`${field}: ${problem}`, { field });
+}
+
+export function rejectUnknown(rest: object): void {
+  for (const name of Object.keys(rest)) throw invalid(name, "is no option here");
+}

@@ -1,0 +1,93 @@
+// Job kinds and event types that know their payload's type.
+
+import { type StandardSchema, toStore } from "../values/payloads.js";
+import type { Transaction } from "./drivers.js";
+import type { Event } from "./events.js";
+import type {
+  Cancellation,
+  Enqueued,
+  EventOptions,
+  JobOptions,
+  JobStatus,
+  Recorder,
+} from "./recorder.js";
+
+/** A payload may be left out if `{}` would do. */
+type Payload<Input, Options> =
+  Record<never, never> extends Input
+    ? [payload?: Input, options?: Options]
+    : [payload: Input, options?: Options];
+
+/** A job kind, from `App.job`. */
+export class JobKind<Input = unknown> {
+  readonly name: string;
+  readonly schema: StandardSchema<Input, unknown> | undefined;
+  readonly #recorder: Recorder;
+
+  constructor(name: string, schema: JobKind<Input>["schema"], recorder: Recorder) {
+    this.name = name;
+    this.schema = schema;
+    this.#recorder = recorder;
+  }
+
+  /** Enqueues a job in the transaction. */
+  async enqueue(
+    tx: Transaction,
+    ...[args, options]: Payload<Input, JobOptions>
+  ): Promise<Enqueued> {
+    const [stored] = await toStore(this.schema, [args], "arguments");
+    return this.#recorder.enqueue(tx, this.name, stored, options);
+  }
+
+  /** Enqueues up to 10,000 jobs with the same options, in one statement. */
+  async enqueueMany(
+    tx: Transaction,
+    all: readonly Input[],
+    options?: JobOptions,
+  ): Promise<Enqueued[]> {
+    const stored = await toStore(this.schema, all, "arguments");
+    const jobs = stored.map((args) => ({ ...options, kind: this.name, arguments: args }));
+    return this.#recorder.enqueueMany(tx, jobs);
+  }
+
+  /** Returns the state, progress and result of a job of this kind, or null if there is none. */
+  status(tx: Transaction, id: number, options?: { tenant?: string }): Promise<JobStatus | null> {
+    return this.#recorder.jobStatus(tx, id, { ...options, kind: this.name });
+  }
+
+  /** Cancels a job of this kind when the transaction commits. Call it last. */
+  cancel(tx: Transaction, id: number, options?: { tenant?: string }): Promise<Cancellation> {
+    return this.#recorder.cancelJob(tx, id, { ...options, kind: this.name });
+  }
+}
+
+/** Keeps a failed `matches` from ruling out other event types with the same payload. */
+declare const matched: unique symbol;
+
+/** An event type, from `App.event`. */
+export class EventType<Input = unknown, Output = Input> {
+  readonly name: string;
+  readonly schema: StandardSchema<Input, Output> | undefined;
+  readonly #recorder: Recorder;
+
+  constructor(name: string, schema: EventType<Input, Output>["schema"], recorder: Recorder) {
+    this.name = name;
+    this.schema = schema;
+    this.#recorder = recorder;
+  }
+
+  /** Returns whether an event has this type, as after a wait for several definitions. */
+  matches(event: Event | null): event is Event<Output> & { [matched]: true } {
+    return event?.type === this.name;
+  }
+
+  /** Records an event in the transaction, and returns its id. */
+  async record(
+    tx: Transaction,
+    subject: string,
+    ...[data, options]: Payload<Input, EventOptions>
+  ): Promise<string> {
+    const [stored] = await toStore(this.schema, [data], "data");
+    return this.#recorder.record(tx, this.name, subject, stored, options);
+  }
+}

@@ -1,0 +1,219 @@
+// Records events and enqueues jobs in the caller's transaction. The database validates them.
+
+import { isDate, isUint8Array } from "node:util/types";
+import { milliseconds } from "../base/duration.js";
+import { invalid } from "../base/errors.js";
+import { written } from "../values/json.js";
+import { quote, run, runExact, type Transaction } from "./drivers.js";
+import { activeTrace, withTrace } from "./opentelemetry.js";
+
+export interface EventOptions {
+  /** The ordering key; defaults to the subject. */
+  key?: string;
+  tenant?: string;
+  /** The active span of OpenTelemetry is added, unless these have a `traceparent`. */
+  headers?: Record<string, string>;
+  /** A UUID that makes the call idempotent. */
+  id?: string;
+  /** A payload that is not JSON; needs `contentType`. */
+  body?: Uint8Array;
+  contentType?: string;
+}
+
+export interface NewEvent extends EventOptions {
+  type: string;
+  subject: string;
+  data?: unknown;
+}
+
+export interface JobOptions {
+  runAt?: Date;
+  delayMs?: number;
+  priority?: "high" | "normal" | "low" | "bulk";
+  maxAttempts?: number;
+  tenant?: string;
+  /** The entity that the job concerns, for ordering and limits. */
+  key?: string;
+  /** The top-level arguments that identify a duplicate, or `["*"]` for all. */
+  uniqueBy?: readonly string[];
+  /** The states in which a job counts as a duplicate; only `pending` by default. */
+  uniqueStates?: readonly ("pending" | "running" | "completed" | "discarded" | "cancelled")[];
+  uniqueForMs?: number;
+  /** Replaces a pending duplicate's arguments, and postpones it by this much. */
+  debounceMs?: number;
+  debounceMaxMs?: number;
+  /** The name of a group to add the job to. */
+  group?: string;
+  /** The active span of OpenTelemetry is added, unless these have a `traceparent`. */
+  headers?: Record<string, string>;
+}
+
+export interface NewJob extends JobOptions {
+  kind: string;
+  arguments?: unknown;
+}
+
+/** The new job, or the unique job that was found instead. */
+export interface Enqueued {
+  id: number;
+  result: "inserted" | "exists" | "replaced";
+}
+
+/** Where to look for a job. Ids can be guessed, so give both if the id comes from a user. */
+export interface JobScope {
+  /** Without it, only jobs without a tenant are found. */
+  tenant?: string;
+  kind?: string;
+}
+
+export interface JobStatus {
+  state: "pending" | "running" | "completed" | "discarded" | "cancelled";
+  attempt: number;
+  /** The last value that the handler reported, or null. */
+  progress: unknown;
+  /** The step in which the job sleeps or waits. */
+  waitsIn: string | null;
+  output: unknown;
+  /** The last error, unless the job has completed. */
+  error: string | null;
+}
+
+export type Cancellation = "cancelled" | "asked_to_stop" | "already_finished" | "not_found";
+
+export type GroupCancellation = "cancelled" | "already_finished" | "not_found";
+
+export interface GroupStatus {
+  state: "open" | "closed" | "finished";
+  total: number;
+  unfinished: number;
+  completed: number;
+  discarded: number;
+  cancelled: number;
+}
+
+const JOB = "(input ->> 'id')::bigint, coalesce(input ->> 'tenant', ''), input ->> 'kind'";
+const DURATIONS = new Set(["delay", "uniqueFor", "debounce", "debounceMax"]);
+
+/** Converts an option to the form that the batch functions read. */
+function convert(name: string, value: unknown): unknown {
+  if (value === undefined || value === null) return value;
+  if (name === "arguments" || name === "data") return written(value, name);
+  if (name.endsWith("Ms")) return `${milliseconds(name, value as number)} milliseconds`;
+  if (DURATIONS.has(name) && typeof value === "number") {
+    throw invalid(name, `is called ${name}Ms, and takes milliseconds`);
+  }
+  if (name === "runAt" && !(isDate(value) && Number.isFinite(value.getTime()))) {
+    throw invalid(name, "must be a valid Date");
+  }
+  if (name !== "body") return value;
+  if (!isUint8Array(value)) throw invalid(name, "must be a Buffer or Uint8Array");
+  return Buffer.from(value).toString("hex");
+}
+
+function element(item: NewEvent | NewJob): object {
+  const sqlName = (name: string) => name.replace(/Ms$/, "").replace(/[A-Z]/g, "_$&").toLowerCase();
+  const fields = Object.entries(item).map(([name, value]) => [sqlName(name), convert(name, value)]);
+  return Object.fromEntries(fields);
+}
+
+/** Returns the input of a batch function, whose events or jobs continue the active trace. */
+export function elements(items: readonly (NewEvent | NewJob)[]): object[] {
+  const trace = activeTrace();
+  if (!trace) return items.map(element);
+
+  return items.map((item) => element({ ...item, headers: withTrace(item.headers, trace) }));
+}
+
+/** Records events and enqueues jobs. It holds no connection. */
+export class Recorder {
+  readonly #schema: string;
+
+  constructor(options: { schema?: string } = {}) {
+    this.#schema = quote(options.schema);
+  }
+
+  /** Records an event and returns its id. Without `data`, the payload is `{}`. */
+  async record(
+    tx: Transaction,
+    type: string,
+    subject: string,
+    data?: unknown,
+    options?: EventOptions,
+  ): Promise<string> {
+    const [id] = await this.recordMany(tx, [{ ...options, type, subject, data }]);
+    return id as string;
+  }
+
+  /** Records up to 10,000 events in one statement. */
+  async recordMany(tx: Transaction, events: readonly NewEvent[]): Promise<string[]> {
+    return run(tx, `${this.#schema}.record_many(input)`, elements(events));
+  }
+
+  /** Enqueues a job. Without `args`, its arguments are `{}`. */
+  async enqueue(
+    tx: Transaction,
+    kind: string,
+    args?: unknown,
+    options?: JobOptions,
+  ): Promise<Enqueued> {
+    const [enqueued] = await this.enqueueMany(tx, [{ ...options, kind, arguments: args }]);
+    return enqueued as Enqueued;
+  }
+
+  /** Enqueues up to 10,000 jobs in one statement. */
+  async enqueueMany(tx: Transaction, jobs: readonly NewJob[]): Promise<Enqueued[]> {
+    const rows = `select json_build_object('id', job_id, 'result', result)
+      from ${this.#schema}.enqueue_many(input) order by batch_place`;
+    return run(tx, `array(${rows})`, elements(jobs));
+  }
+
+  /** Returns the state, progress and result of an enqueued job, or null if there is none. */
+  async jobStatus(tx: Transaction, id: number, scope?: JobScope): Promise<JobStatus | null> {
+    const row = `select state, attempt, progress, waits_in as "waitsIn", output, error
+      from ${this.#schema}.job_status(${JOB})`;
+    return runExact(tx, `select to_json(s) from (${row}) s`, { ...scope, id });
+  }
+
+  /** Cancels a job when the transaction commits. Call it last, because it locks the job. */
+  async cancelJob(tx: Transaction, id: number, scope?: JobScope): Promise<Cancellation> {
+    return run(tx, `${this.#schema}.cancel_job(${JOB})`, { ...scope, id });
+  }
+
+  /** Closes a group. Once its jobs have ended, one event of this type gives their counts. */
+  async closeGroup(
+    tx: Transaction,
+    name: string,
+    type: string | { name: string },
+    options: { tenant?: string } = {},
+  ): Promise<void> {
+    const input = [name, typeof type === "string" ? type : type?.name, options.tenant ?? ""];
+    const call = `${this.#schema}.close_group(input ->> 0, input ->> 1, input ->> 2)`;
+    await run(tx, `(select true from ${call})`, input);
+  }
+
+  /** Cancels a group's unfinished jobs when the transaction commits. It then refuses new ones. */
+  async cancelGroup(
+    tx: Transaction,
+    name: string,
+    options: { tenant?: string } = {},
+  ): Promise<GroupCancellation> {
+    const call = `${this.#schema}.cancel_group(input ->> 0, input ->> 1)`;
+    return run(tx, call, [name, options.tenant ?? ""]);
+  }
+
+  /** Counts the jobs of a group. Returns null if there is no such group. */
+  async groupStatus(
+    tx: Transaction,
+    name: string,
+    options: { tenant?: string } = {},
+  ): Promise<GroupStatus | null> {
+    const call = `${this.#schema}.group_status(input ->> 0, input ->> 1)`;
+    return runExact(tx, `select to_json(s) from ${call} s`, [name, options.tenant ?? ""]);
+  }
+
+  /** Locks an ordering key until the transaction ends, so that its events commit in order. */
+  async lockKey(tx: Transaction, key: string, options: { tenant?: string } = {}): Promise<string> {
+    const input = [key, options.tenant ?? ""];
+    return run(tx, `${this.#schema}.lock_key(input ->> 0, input ->> 1)`, input);
+  }
+}

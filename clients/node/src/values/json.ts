@@ -1,0 +1,178 @@
+// JSON that keeps every digit of its numbers.
+//
+// Node 20 can neither read nor write a number's text, so such numbers pass through `JSON` as
+// strings that hold a random marker.
+
+import { randomUUID } from "node:crypto";
+import { InvalidError } from "../base/errors.js";
+import { lossIn, summarized, unwrapped } from "./losses.js";
+
+const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
+/** Not whole strings: matching one with millions of escapes would overflow the stack. */
+const ESCAPE_QUOTE_OR_NUMBER = /\\["\\]|"|-?\d[\d.e+-]*/gi;
+/** Matches wherever a number may have more digits than a `number` holds, and in some strings. */
+const LONG_NUMBER = /(^|[:,[\s])-?([\d.]{16}|[\d.]+e)/i;
+const INTEGER = /^-?\d+$/;
+
+/** A JSON number with more digits than a `number` holds. */
+export class ExactNumber {
+  readonly text: string;
+
+  constructor(text: string) {
+    if (!NUMBER.test(text)) throw new InvalidError(`${JSON.stringify(text)} is not a JSON number`);
+    this.text = text;
+  }
+
+  toString(): string {
+    return this.text;
+  }
+}
+
+/** A value that is already written. `stringify` inserts its text. */
+export class Written {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+/** Like `JSON.stringify`, but writes `bigint` and `ExactNumber`, and rejects what JSON loses. */
+export function stringify(value: unknown): string {
+  return write(value, "value");
+}
+
+/** Writes a payload now, so that later changes to it do not count. Errors begin with `field`. */
+export function written(payload: unknown, field: string): Written | undefined {
+  if (payload === undefined || payload instanceof Written) return payload;
+  return new Written(write(payload, field));
+}
+
+/**
+ * Writes what a handler or step returns. That is often just what its last call returned, as with
+ * `fetch` or `Promise.allSettled`, so responses and errors are summarized instead of refused.
+ */
+export function stringifyResult(result: unknown, field = "output"): string {
+  return write(result, field, summarized);
+}
+
+function write(root: unknown, field: string, adapt?: (value: object) => object): string {
+  const verbatim: string[] = [];
+  let marker = "";
+
+  // The containers from the root to the current value, and the key of each.
+  const containers: object[] = [];
+  const keys: string[] = [];
+
+  function mark(text: string): string {
+    marker ||= randomUUID();
+    verbatim.push(text);
+    return marker;
+  }
+
+  function refusal(key: string, problem: string): InvalidError {
+    const place = [field, ...[...keys, key].slice(1)].join(".");
+    const error = new InvalidError(`cannot write JSON: ${place} ${problem}`, { field: place });
+
+    // A stack has ten frames, which must reach the application.
+    Error.captureStackTrace(error, write);
+    return error;
+  }
+
+  function convert(this: Record<string, unknown>, key: string, given: unknown): unknown {
+    // `given` is what `toJSON` made of the value, and applications define that for `bigint` too.
+    const original = this[key];
+    if (typeof original === "bigint") return mark(`${original}`);
+    if (typeof given === "string" || typeof given === "boolean") return given;
+
+    while (containers.length > 0 && containers.at(-1) !== this) {
+      containers.pop();
+      keys.pop();
+    }
+
+    if (given instanceof ExactNumber || given instanceof Written) return mark(given.text);
+    const value = typeof given === "object" && given !== null ? unwrapped(given, adapt) : given;
+    if (typeof value === "bigint") return mark(`${value}`);
+
+    const problem = lossIn(value, original, containers.length === 0);
+    if (problem) throw refusal(key, problem);
+
+    if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
+      return mark(withFraction(value));
+    }
+    if (typeof value === "object" && value !== null) {
+      containers.push(value);
+      keys.push(key);
+    }
+    return value;
+  }
+
+  try {
+    const text = JSON.stringify(root ?? null, convert);
+    let inserted = 0;
+    return marker ? text.replaceAll(`"${marker}"`, () => verbatim[inserted++] as string) : text;
+  } catch (cause) {
+    if (cause instanceof InvalidError) throw cause;
+    throw new InvalidError(`cannot write JSON: ${cause}`, { field, cause });
+  }
+}
+
+/**
+ * Writes a large `number` with all its places and `.0`, which `jsonb` keeps. An exponent would come
+ * back as a plain integer, and so be read as a `bigint`.
+ */
+function withFraction(large: number): string {
+  const [mantissa = "", exponent] = Math.abs(large).toExponential().split("e");
+  const places = mantissa.replace(".", "").padEnd(Number(exponent) + 1, "0");
+  return `${large < 0 ? "-" : ""}${places}.0`;
+}
+
+/** Returns a number's significant digits. */
+function digits(text: string): string {
+  return /[1-9](\d*[1-9])?/.exec(text.replace(/\.|e.*/gi, ""))?.[0] ?? "";
+}
+
+function fitsNumber(text: string): boolean {
+  const number = Number(text);
+  return INTEGER.test(text) ? Number.isSafeInteger(number) : digits(`${number}`) === digits(text);
+}
+
+/** Like `JSON.parse`, but returns a `bigint` or `ExactNumber` where a `number` loses digits. */
+export function parse(text: string): unknown {
+  if (!LONG_NUMBER.test(text)) return JSON.parse(text);
+  const marker = randomUUID();
+  let isInString = false;
+  const marked = text.replace(ESCAPE_QUOTE_OR_NUMBER, (token) => {
+    if (token === '"') isInString = !isInString;
+    return !isInString && NUMBER.test(token) && !fitsNumber(token) ? `"${marker}${token}"` : token;
+  });
+  if (marked.length === text.length) return JSON.parse(text);
+  // A reviver would overflow the stack on nesting that PostgreSQL accepts.
+  const root = { value: JSON.parse(marked) as unknown };
+  const containers: Record<string, unknown>[] = [root];
+  for (const container of containers) {
+    for (const [key, value] of Object.entries(container)) {
+      if (typeof value === "string" && value.startsWith(marker)) {
+        const number = value.slice(marker.length);
+        container[key] = INTEGER.test(number) ? BigInt(number) : new ExactNumber(number);
+      } else if (typeof value === "object" && value !== null) {
+        containers.push(value as Record<string, unknown>);
+      }
+    }
+  }
+  return root.value;
+}
+
+/** Copies parsed JSON. `structuredClone` would lose each `ExactNumber`, and limit the nesting. */
+export function copied<T>(original: T): T {
+  const root = { value: original };
+  const containers: Record<string, unknown>[] = [root];
+  for (const container of containers) {
+    for (const [key, value] of Object.entries(container)) {
+      if (typeof value !== "object" || value === null || value instanceof ExactNumber) continue;
+      container[key] = Array.isArray(value) ? [...value] : { ...value };
+      containers.push(container[key] as Record<string, unknown>);
+    }
+  }
+  return root.value;
+}

@@ -1,0 +1,1 @@
+"""The `App`, and the engine that it runs as a child process."""

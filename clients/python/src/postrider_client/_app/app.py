@@ -1,0 +1,466 @@
+"""An application's jobs, events and handlers, and the worker that runs them."""
+
+import asyncio
+import contextlib
+import functools
+import inspect
+import os
+import socket
+import threading
+from collections.abc import AsyncIterator, Callable, Mapping
+from dataclasses import replace
+from typing import Any, Literal, TypedDict, TypeVar, Unpack, overload
+
+from .._base.duration import DAY, Duration, seconds
+from .._base.errors import invalid, reject_unknown
+from .._base.fleet import Fleet, fleet_of_environment
+from .._base.platform import terminate_self
+from .._handlers.call import Call, Handler, Hook, Hooks, log, log_by_default
+from .._handlers.kinds import JobKind
+from .._handlers.messages import Batch, Delivery, Job, check_batch
+from .._handlers.signals import (
+    exit_despite_threads,
+    exit_now,
+    exit_soon,
+    noticing_signals,
+    run_until_signal,
+)
+from .._recording.definitions import EventType
+from .._recording.drivers import quote
+from .._values.json import Encode, dumps, exact_float
+from .._values.models import annotated_parser, parser, unchanged
+from .declarations import DeliveryOptions, PeriodicOptions, Policy, SubscriptionOptions, declaration
+from .passwords import PasswordCallback
+from .program import Program
+from .run_report import RunReport, to_run_report
+from .session import Session, Work
+
+T = TypeVar("T")
+R = TypeVar("R")
+F = TypeVar("F", bound=Callable[[Any], object])
+
+GRACE = 20
+DEADLINE = 300
+
+
+class RunOptions(TypedDict, total=False):
+    concurrency: int
+    """How many jobs of each queue run at once; 10 by default."""
+    queues: Mapping[str, int | None]
+    """Runs only these queues, each with its own concurrency or else the general one."""
+    relay: bool
+    """Whether to fan out events, enqueue periodic jobs and apply retention; true by default."""
+    sinks: bool
+    """Whether to deliver to brokers and webhook endpoints too; false by default."""
+    migrate: bool
+    """Whether to install or upgrade the schema first; true by default."""
+    grace: Duration
+    """How long handlers may continue after a stop; 20 seconds by default."""
+    stuck_after: Duration
+    """How long an interrupted handler may continue before the worker ends; 10 minutes."""
+    name: str
+    """The worker's name in the panel; host and process id by default."""
+
+
+class App:
+    """Declares job kinds, event types and subscriptions, and runs their handlers.
+
+    `database_url` defaults to DATABASE_URL, `schema` to POSTRIDER_SCHEMA, and `fleet` to the
+    POSTRIDER_FLEET variables. Nothing connects until `run`, `running`, `serve` or `declare`.
+
+    If the URL has no password, the engine gets one from `password`, which runs in a thread.
+    """
+
+    def __init__(
+        self,
+        database_url: str | None = None,
+        *,
+        schema: str | None = None,
+        fleet: Fleet | None = None,
+        password: PasswordCallback | None = None,
+        parse_float: Callable[[str], object] = exact_float,
+        encode: Encode | None = None,
+    ) -> None:
+        if not isinstance(fleet, Fleet | None):
+            raise invalid("fleet", 'must be like Fleet(file="fleet.txt")')
+        if not (password is None or callable(password)) or inspect.iscoroutinefunction(password):
+            raise invalid("password", "must be a function that returns the password, and not async")
+
+        self.database_url, self.fleet = database_url, fleet
+        self._password = password
+        self.schema = schema or os.environ.get("POSTRIDER_SCHEMA") or "postrider"
+        quote(self.schema)
+        self._parse_float, self._encode = parse_float, encode
+        self._declared: dict[str, dict[str, dict[str, Any]]]
+        self._declared = {"types": {}, "kinds": {}, "subscriptions": {}, "periodic": {}}
+        self._backfills: dict[str, str] = {}
+        self._handlers: dict[str, Handler] = {}
+        self._hooks = Hooks()
+        self._sessions: set[Session] = set()
+        # The worker command sets these in a process that it supervises.
+        self._on_ready: Callable[[], None] | None = None
+        self._on_end: Callable[[Call], None] | None = None
+
+    @overload
+    def event(
+        self,
+        name: str,
+        model: type[T],
+        *,
+        external: bool = ...,
+        description: str = ...,
+        json_schema: Mapping[str, object] | None = ...,
+        check: Literal["enforce", "warn", "off"] = ...,
+        version: int = ...,
+    ) -> EventType[T]: ...
+
+    @overload
+    def event(
+        self,
+        name: str,
+        *,
+        external: bool = ...,
+        description: str = ...,
+        json_schema: Mapping[str, object] | None = ...,
+        check: Literal["enforce", "warn", "off"] = ...,
+        version: int = ...,
+    ) -> EventType[Any]: ...
+
+    def event(
+        self,
+        name: str,
+        model: Any = Any,
+        *,
+        external: bool = False,
+        description: str = "",
+        json_schema: Mapping[str, object] | None = None,
+        check: Literal["enforce", "warn", "off"] = "enforce",
+        version: int = 1,
+    ) -> EventType[Any]:
+        """Declares an event type. Only an `external` one can reach customers' endpoints."""
+        defined = EventType[Any](name, parser(model), self.schema, self._encode, self._parse_float)
+        exposure = "external" if external else "internal"
+        fields = {"description": description, "schema": json_schema, "check": check}
+        self._declare("types", {"name": name, "exposure": exposure, "version": version, **fields})
+        return defined
+
+    def job(
+        self, name: str, **policy: Unpack[Policy]
+    ) -> Callable[[Callable[[Job[T]], R]], JobKind[T, R]]:
+        """Declares a job kind. The `T` of the handler's `Job[T]` is the type of its arguments."""
+        reject_unknown(policy, Policy)
+        completes = policy.pop("completes_in_transaction", False)
+        declared = declaration(named(name), policy)
+
+        def register(function: Callable[[Job[T]], R]) -> JobKind[T, R]:
+            parse = annotated_parser(function)
+
+            def prepare(job: Job) -> None:
+                job.arguments = parse(job.arguments, "arguments")
+
+            handler = Handler.of(
+                function,
+                None if parse is unchanged else prepare,
+                completes_in_transaction=completes,
+            )
+            self._handle("kinds", declared, handler)
+            kind = JobKind[T, R](name, parse, self.schema, self._encode, self._parse_float)
+            functools.update_wrapper(kind, function, updated=[])
+            kind.function = function
+            return kind
+
+        return register
+
+    def subscription(
+        self, name: str, *types: EventType[T] | str, **options: Unpack[SubscriptionOptions]
+    ) -> Callable[[Callable[[Delivery[T]], R]], Callable[[Delivery[T]], R]]:
+        """Declares a subscription to event types, or to globs such as `order.*`.
+
+        The payload of a glob's event has the `T` of the handler's `Delivery[T]`.
+        """
+        return self._subscribe(name, types, options, takes_batch=False)
+
+    def batch_subscription(
+        self,
+        name: str,
+        *types: EventType[T] | str,
+        batch: int | None = None,
+        **options: Unpack[DeliveryOptions],
+    ) -> Callable[[Callable[[Batch[T]], R]], Callable[[Batch[T]], R]]:
+        """Like `subscription`, but the handler is called once with up to `batch` deliveries.
+
+        `batch` is required, unless the subscription is `pipelined`.
+        """
+        size: SubscriptionOptions = {} if batch is None else {"batch": batch}
+        return self._subscribe(name, types, {**options, **size}, takes_batch=True)
+
+    def _subscribe(
+        self,
+        name: str,
+        types: tuple[EventType[Any] | str, ...],
+        options: SubscriptionOptions,
+        *,
+        takes_batch: bool,
+    ) -> Callable[[F], F]:
+        reject_unknown(options, SubscriptionOptions)
+        is_pipelined = bool(options.get("pipelined"))
+        if not is_pipelined:
+            # An older program refuses the field.
+            options.pop("pipelined", None)
+        if (takes_batch and not is_pipelined) or options.get("batch") is not None:
+            check_batch(options.get("batch"))
+
+        backfill = options.pop("backfill", None)
+        completes = options.pop("completes_in_transaction", False)
+        globs = [each if isinstance(each, str) else each.name for each in types]
+        declared = {**declaration(named(name), options), "globs": globs}
+        if not types:
+            raise invalid("types", f"{name} needs an event type, or a glob such as 'order.*'")
+        parsers = {each.name: each._parse for each in types if not isinstance(each, str)}
+
+        def register(function: F) -> F:
+            other = annotated_parser(function) if len(parsers) < len(types) else unchanged
+
+            def prepare(delivery: Delivery) -> None:
+                event = delivery.event
+                event.data = parsers.get(event.type, other)(event.data, "data")
+
+            handler = Handler.of(
+                function,
+                prepare,
+                takes_batch=takes_batch,
+                is_pipelined=is_pipelined,
+                completes_in_transaction=completes,
+            )
+            self._handle("subscriptions", declared, handler)
+            if backfill:
+                self._backfills[name] = backfill
+            return function
+
+        return register
+
+    def periodic(
+        self,
+        kind: JobKind[T, Any],
+        cron: str,
+        arguments: T | None = None,
+        **options: Unpack[PeriodicOptions],
+    ) -> None:
+        """Enqueues a job of a kind at each tick of a cron expression."""
+        reject_unknown(options, PeriodicOptions)
+        fields = {
+            "kind": kind.name,
+            "cron": cron,
+            "arguments": kind._checked(arguments, "arguments"),
+        }
+        self._declare("periodic", {"name": kind.name, **fields, **options})
+
+    def around(self, hook: Hook) -> Hook:
+        """Runs a generator around each handler, which runs at its `yield`.
+
+        It runs in the handler's thread or task. An asynchronous one wraps only async handlers.
+        Around a batch handler it runs once, and gets the first delivery.
+        """
+        self._hooks.add(hook)
+        return hook
+
+    def declare(self, *, migrate: bool = True) -> None:
+        """Stores the declarations without running a worker, for example in a deployment."""
+        self._store(self._program(), migrate=migrate)
+
+    def run(self, **options: Unpack[RunOptions]) -> None:
+        """Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process.
+
+        So does a handler that is still running then, because its job will start elsewhere.
+        """
+        self._run(self._session(options, owns_process=True), options)
+
+    def run_once(
+        self, *, deadline: Duration = DEADLINE, **options: Unpack[RunOptions]
+    ) -> RunReport:
+        """Like `run`, but returns once nothing is due. Use it under a scheduler such as cron.
+
+        After `deadline` no job starts, and those that run get the `grace`.
+        """
+        session = self._session(options, *once_flags(deadline), owns_process=True)
+        self._run(session, options)
+        return to_run_report(session.report_line)
+
+    async def run_once_async(
+        self, *, deadline: Duration = DEADLINE, **options: Unpack[RunOptions]
+    ) -> RunReport:
+        """Like `run_once`, and leaves signals and the process to the caller, as `serve` does."""
+        session = self._session(options, *once_flags(deadline), owns_process=False)
+        await self._serve(session, options)
+        return to_run_report(session.report_line)
+
+    def _run(self, session: Session, options: RunOptions) -> None:
+        threads = threading.enumerate()
+
+        def abandon(error: BaseException | None) -> None:
+            if calls := list(session.running.copy().values()):
+                if error:
+                    log.error("%s", error if isinstance(error, Exception) else repr(error))
+                exit_now(1 if error else 0, calls)
+
+        session.on_abandon = lambda: abandon(session.error)
+        try:
+            run_until_signal(lambda: self._serve(session, options), session.stop, abandon)
+        finally:
+            # Beside a server, the new threads may be that server's.
+            if session.has_given_back and threading.current_thread() is threading.main_thread():
+                exit_despite_threads(1 if session.error else 0, threads)
+
+    async def serve(self, **options: Unpack[RunOptions]) -> None:
+        """Works until `stop` or cancellation, and leaves signals and the process to the caller.
+
+        Raises `EngineError` if the engine cannot start, or fails.
+        """
+        await self._serve(self._session(options, owns_process=False), options)
+
+    @contextlib.asynccontextmanager
+    async def running(self, **options: Unpack[RunOptions]) -> AsyncIterator[None]:
+        """Works beside the body of an `async with`, such as a web server's lifespan.
+
+        If the engine ends meanwhile, the process gets a SIGTERM, so that it can be restarted.
+        A handler that outlasts the worker ends the process, because its job will start elsewhere.
+        """
+        session = self._session(options, owns_process=True)
+
+        def abandon() -> None:
+            calls = session.running.copy().values()
+            exit_soon(1, lambda: [call for call in calls if call.is_working()])
+
+        def terminate(_: object) -> None:
+            # systemd signals the engine too, and the server must not get its stop twice.
+            if not session.was_stopped and not serving.cancelled() and not signals:
+                why = serving.exception() or "the engine was stopped"
+                log.error("stopping this process, because its worker has ended: %s", why)
+                terminate_self()
+
+        session.on_abandon = abandon
+        serving = asyncio.create_task(self._serve(session, options))
+        ready = asyncio.create_task(session.ready.wait())
+
+        with noticing_signals() as signals:
+            try:
+                await asyncio.wait([serving, ready], return_when=asyncio.FIRST_COMPLETED)
+                if serving.done():
+                    serving.result()
+                serving.add_done_callback(terminate)
+                yield
+            finally:
+                ready.cancel()
+                session.stop()
+                await serving
+
+    def stop(self) -> None:
+        """Begins a graceful stop. Any thread or handler may call this."""
+        for session in self._sessions.copy():
+            session.stop()
+
+    def _declare(self, section: str, declared: dict[str, Any]) -> None:
+        if self._sessions:
+            raise RuntimeError("declare everything before the worker starts")
+        if self._declared[section].setdefault(declared["name"], declared) is not declared:
+            raise invalid("name", f"{declared['name']} is already declared")
+
+    def _handle(self, section: str, declared: dict[str, Any], handler: Handler) -> None:
+        if declared["name"] in self._handlers:
+            raise invalid("name", f"{declared['name']} already has a handler")
+        if inspect.isgeneratorfunction(handler.function) or inspect.isasyncgenfunction(
+            handler.function
+        ):
+            raise invalid("handler", "must not yield, because nothing would run it")
+        self._declare(section, declared)
+        self._handlers[declared["name"]] = handler
+
+    def _program(self) -> Program:
+        fleet = self.fleet or fleet_of_environment()
+        return Program(self.schema, self.database_url, fleet, self._password)
+
+    def _store(self, program: Program, *, migrate: bool) -> None:
+        program.declare(self._start_line(self._handlers), migrate=migrate)
+
+    def _start_line(self, handlers: Mapping[str, Handler], **settings: object) -> str:
+        backfills = {name: since for name, since in self._backfills.items() if name in handlers}
+        line = {"type": "start", "protocol": 1, "backfills": backfills, **settings}
+        for section, declared in self._declared.items():
+            is_handled = section in ("kinds", "subscriptions")
+            line[section] = [
+                declared[each] for each in declared if each in handlers or not is_handled
+            ]
+
+        # Only if needed, because an older program refuses these fields.
+        if batch_handlers := [name for name, handler in handlers.items() if handler.takes_batch]:
+            line["batch_handlers"] = batch_handlers
+        if completing := [name for name, each in handlers.items() if each.completes_in_transaction]:
+            line["completes_in_transaction"] = completing
+        return dumps(line, encode=self._encode)
+
+    def _handlers_of(self, queues: Mapping[str, object] | None) -> dict[str, Handler]:
+        declared = self._declared["kinds"] | self._declared["subscriptions"]
+        queue_of = {name: each["policy"].get("queue", "default") for name, each in declared.items()}
+        for unknown in (queues or {}).keys() - queue_of.values():
+            raise invalid("queues", f"no handler is in the queue {unknown}")
+        return {n: h for n, h in self._handlers.items() if not queues or queue_of[n] in queues}
+
+    def _session(self, options: RunOptions, *flags: str, owns_process: bool) -> Session:
+        work = self._work(options, owns_process=owns_process)
+        return Session(replace(work, flags=[*work.flags, *flags]))
+
+    def _work(self, options: RunOptions, *, owns_process: bool) -> Work:
+        reject_unknown(options, RunOptions)
+        queues = options.get("queues") or {}
+        handlers = self._handlers_of(queues)
+        stuck_after = seconds("stuck_after", options.get("stuck_after", 600))
+        start = self._start_line(
+            handlers,
+            name=options.get("name") or f"{socket.gethostname()}:{os.getpid()} python",
+            concurrency=options.get("concurrency", 10),
+            queues={queue: limit for queue, limit in queues.items() if limit is not None},
+            grace_ms=round(seconds("grace", options.get("grace", GRACE), 0, DAY) * 1000),
+            stuck_after_ms=round(stuck_after * 1000),
+        )
+        wanted = {
+            "--migrate": options.get("migrate", True),
+            "--no-relay": not options.get("relay", True),
+            "--sinks": options.get("sinks", False),
+            "--kill-stuck-parent": owns_process,
+        }
+        flags = [flag for flag, is_wanted in wanted.items() if is_wanted]
+        return Work(
+            self._program(),
+            flags,
+            start,
+            handlers,
+            self._hooks,
+            self._parse_float,
+            self._encode,
+            on_end=self._on_end,
+            on_ready=self._on_ready,
+            stuck_after=stuck_after,
+        )
+
+    async def _serve(self, session: Session, options: RunOptions) -> None:
+        log_by_default()
+        self._sessions.add(session)
+        try:
+            if options.get("queues"):
+                # The jobs of the other queues can be enqueued before their workers start.
+                # Only in the main database, because another that is down must not stop the worker.
+                main = self._program().without_fleet()
+                await asyncio.to_thread(self._store, main, migrate=options.get("migrate", True))
+            await session.serve()
+        finally:
+            self._sessions.discard(session)
+
+
+def once_flags(deadline: Duration) -> list[str]:
+    return ["--once", f"--deadline={round(seconds('deadline', deadline, 0.001, DAY) * 1000)}ms"]
+
+
+def named(name: object) -> str:
+    if not isinstance(name, str):
+        raise invalid("name", 'must come first, as in @app.job("mail.receipt")')
+    return name

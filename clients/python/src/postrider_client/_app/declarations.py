@@ -1,0 +1,82 @@
+"""The options of kinds, subscriptions and periodic jobs, and how the engine gets them."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal, TypedDict
+
+from .._base.duration import DAY, Duration, seconds
+from .._recording.definitions import EventType
+from .._recording.recorder import type_name
+
+
+class Policy(TypedDict, total=False):
+    """How the jobs of a kind or subscription run. The engine checks the values."""
+
+    queue: str
+    max_attempts: int
+    timeout: Duration
+    priority: Literal["high", "normal", "low", "bulk"]
+    backoff: str | Sequence[Duration]
+    """The delays between attempts, whose last repeats, or a doubling range such as `2s..6h`."""
+    in_order: Literal["block", "park", "skip"]
+    """Runs the jobs of each key in order, and says what follows when one fails for good."""
+    lanes: Literal["key", "tenant", "subscription"]
+    running_max: int
+    rate: str
+    """Jobs per lane and period, such as `100/1s`."""
+    discard_event: EventType[Any] | str
+    """The type of an event to record when a job is discarded, with the job's payload."""
+    version: int
+    """A declaration never overwrites one with a higher version."""
+    completes_in_transaction: bool
+    """Says that the handler calls `complete`, so that batched deliveries get a row each."""
+
+
+class DeliveryOptions(Policy, total=False):
+    """The options of a subscription, apart from `batch`, which a batch handler takes itself."""
+
+    tenant: str
+    filter: str
+    """A JSON path such as `$.data.amount > 100`."""
+    coalesce: bool
+    pipelined: bool
+    """Claims several events of a key at once. Implies `in_order="block"` and `batch=500`."""
+    backfill: str
+    """Where a new subscription starts: `beginning`, an age such as `2d`, or a time."""
+
+
+class SubscriptionOptions(DeliveryOptions, total=False):
+    batch: int
+    """Stores up to this many deliveries as one batch, from 2 to 1,000."""
+
+
+class PeriodicOptions(TypedDict, total=False):
+    name: str
+    """Defaults to the name of the job kind."""
+    time_zone: str
+    priority: Literal["high", "normal", "low", "bulk"]
+    catch_up: Literal["skip", "once", "all"]
+    catch_up_max: int
+    version: int
+
+
+def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Arranges options as the engine reads them."""
+    rest = {key: value for key, value in options.items() if value is not None}
+
+    def take(*keys: str) -> dict[str, Any]:
+        return {key: rest.pop(key) for key in keys if key in rest}
+
+    policy = take("queue", "max_attempts", "priority", "backoff")
+    if not isinstance(policy.get("backoff", ""), str):
+        waits = (
+            policy["backoff"] if isinstance(policy["backoff"], Sequence) else [policy["backoff"]]
+        )
+        policy["backoff"] = ",".join(f"{round(seconds('backoff', w) * 1000)}ms" for w in waits)
+    if "timeout" in rest:
+        policy["timeout_ms"] = round(seconds("timeout", rest.pop("timeout"), 0.001, DAY) * 1000)
+    policy["lanes"] = take("in_order", "running_max", "rate")
+    if "lanes" in rest:
+        policy["lanes"]["by"] = rest.pop("lanes")
+    if "discard_event" in rest:
+        rest["discard_event"] = type_name(rest["discard_event"])
+    return {"name": name, "policy": policy, **rest}

@@ -1,0 +1,1 @@
+"""Errors, outcomes, durations, threads and databases, which all other folders use."""

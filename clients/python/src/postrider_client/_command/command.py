@@ -1,0 +1,118 @@
+"""The worker command: its options, and the processes that it runs."""
+
+import argparse
+import json
+import re
+import sys
+import threading
+from collections.abc import Callable, Iterable
+from dataclasses import asdict
+from datetime import datetime
+from pathlib import Path
+from typing import Any, cast
+
+from .._app.app import DEADLINE, GRACE, App, RunOptions
+from .._base.errors import invalid
+from .._handlers.call import log_by_default
+from .._handlers.signals import exit_despite_threads
+from .reload import Sources
+from .supervised import Supervised, supervisor_link
+from .supervisor import Supervisor
+
+UNITS = {"kb": 10**3, "mb": 10**6, "gb": 10**9, "kib": 2**10, "mib": 2**20, "gib": 2**30}
+
+
+def count(text: str) -> int:
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError(f"must be a whole number from 1, got {text!r}")
+    return int(text)
+
+
+def size(text: str) -> int:
+    parts = re.fullmatch(r"(\d+(?:\.\d+)?) ?([a-z]+)", text.lower())
+    if not parts or not (result := round(float(parts[1]) * UNITS.get(parts[2], 0))):
+        raise argparse.ArgumentTypeError(f"must be a size such as 512MiB or 2GiB, got {text!r}")
+    return result
+
+
+def queue(text: str) -> tuple[str, int | None]:
+    name, has_limit, limit = text.partition("=")
+    return name, int(limit) if has_limit else None
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    def add(flag: str, explanation: str, **settings: Any) -> None:
+        parser.add_argument(flag, help=explanation, default=None, **settings)
+
+    add("--concurrency", "jobs at once in each queue (10)", type=int, metavar="N")
+    only = {"type": queue, "action": "append", "dest": "queues", "metavar": "NAME[=N]"}
+    add("--queue", "run only this queue, N jobs at once; repeatable", **only)
+    add("--no-relay", "leave fan-out and maintenance to others", action="store_false", dest="relay")
+    add("--sinks", "also deliver to brokers and webhook endpoints", action="store_true")
+    add(
+        "--no-migrate", "do not install or upgrade the schema", action="store_false", dest="migrate"
+    )
+    add("--grace", "time for handlers to finish at a stop (20)", type=float, metavar="SECONDS")
+    add("--stuck-after", "time for an interrupted handler (600)", type=float, metavar="SECONDS")
+    add("--name", "the worker's name in the panel (host and process id)")
+    add("--once", "run what is due, print a report as JSON, and exit", action="store_true")
+    add("--deadline", "with --once, start no job after this (300)", type=float, metavar="SECONDS")
+
+    add(
+        "--processes", "run this many processes, and replace any that ends", type=count, metavar="N"
+    )
+    add("--max-jobs", "replace a process after this many jobs", type=count, metavar="N")
+    add("--max-memory", "replace a process above this, such as 512MiB", type=size, metavar="SIZE")
+    add("--reload", "restart when a Python file changes; for development", action="store_true")
+
+
+def run_options(parsed: dict[str, Any]) -> RunOptions:
+    options = {key: parsed[key] for key in RunOptions.__optional_keys__ if parsed[key] is not None}
+    if "queues" in options:
+        options["queues"] = dict(options["queues"])
+    return cast(RunOptions, options)
+
+
+def needs_supervisor(parsed: dict[str, Any]) -> bool:
+    return any(parsed[key] for key in ("processes", "max_jobs", "max_memory", "reload"))
+
+
+def work_once(parsed: dict[str, Any], load: Callable[[], App]) -> None:
+    if needs_supervisor(parsed):
+        raise invalid("--once", "excludes --processes, --max-jobs, --max-memory and --reload")
+
+    deadline = DEADLINE if parsed["deadline"] is None else parsed["deadline"]
+    report = load().run_once(deadline=deadline, **run_options(parsed))
+    sys.stdout.write(f"{json.dumps(asdict(report), default=datetime.isoformat)}\n")
+
+
+def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path]) -> None:
+    """Runs the app here, or supervises processes that do. `folders` may hold its code."""
+    if parsed["once"]:
+        work_once(parsed, load)
+        return
+    if parsed["deadline"] is not None:
+        raise invalid("--deadline", "needs --once")
+
+    link = supervisor_link()
+    if not link and needs_supervisor(parsed):
+        log_by_default()
+        sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None
+        sys.exit(Supervisor(parsed["processes"] or 1, sources).run())
+
+    app, options = load(), run_options(parsed)
+    if not link:
+        app.run(**options)
+        return
+
+    supervised = Supervised(link, app._sessions, parsed["max_jobs"], parsed["max_memory"])
+    app._on_ready, app._on_end = supervised.on_ready, supervised.on_end
+
+    code = 1
+    try:
+        app.run(**options)
+        code = 0
+    finally:
+        # A process that a thread keeps alive would run no jobs, and never be replaced.
+        grace = GRACE if parsed["grace"] is None else parsed["grace"]
+        exit_despite_threads(code, [threading.current_thread()], grace)

@@ -1,0 +1,1 @@
+"""Calls handlers, for an app and for a worker over HTTP alike."""

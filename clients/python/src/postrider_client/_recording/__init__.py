@@ -1,0 +1,1 @@
+"""Records events and enqueues jobs on the application's connections."""

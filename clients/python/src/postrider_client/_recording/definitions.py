@@ -1,0 +1,148 @@
+"""Job kinds and event types that know their payload's type."""
+
+from collections.abc import Callable, Iterable
+from typing import Any, Generic, Literal, TypeVar, Unpack
+from uuid import UUID
+
+from .._base.errors import InvalidError, reject_unknown
+from .._values.arrival import checked_payload
+from .._values.json import Encode, exact_float
+from .._values.models import Parser, parser
+from .drivers import AsyncConnection, Connection
+from .recorder import (
+    AsyncRecorder,
+    Enqueued,
+    EventOptions,
+    JobOptions,
+    NewJob,
+    Recorder,
+)
+from .status import Cancellation, JobStatus
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+
+class Definition:
+    def __init__(
+        self,
+        name: str,
+        parse: Parser,
+        schema: str,
+        encode: Encode | None,
+        parse_float: Callable[[str], object] = exact_float,
+    ) -> None:
+        self.name, self._parse, self._encode = name, parse, encode
+        self._parse_float = parse_float
+        self._recorder = Recorder(schema=schema, encode=encode)
+        self._async_recorder = AsyncRecorder(schema=schema, encode=encode)
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self.name!r})"
+
+    def _checked(self, value: object, place: Literal["arguments", "data"]) -> object:
+        """Refuses a payload that the handler could not parse, or would get as something else."""
+        return checked_payload(self._parse, value, place, self._encode, self._parse_float)
+
+
+class Kind(Definition, Generic[T, R]):
+    """What a `JobKind` is without its handler, which takes a `T` and returns an `R`."""
+
+    _parse_output: Parser | None = None
+
+    def enqueue(
+        self, connection: Connection, arguments: T | None = None, **options: Unpack[JobOptions]
+    ) -> Enqueued:
+        """Enqueues a job in the connection's transaction."""
+        return self._recorder.enqueue_many(connection, self._jobs([arguments], options))[0]
+
+    def enqueue_many(
+        self, connection: Connection, arguments: Iterable[T], **options: Unpack[JobOptions]
+    ) -> list[Enqueued]:
+        """Enqueues up to 10,000 jobs with the same options, in one statement."""
+        return self._recorder.enqueue_many(connection, self._jobs(arguments, options))
+
+    async def enqueue_async(
+        self, connection: AsyncConnection, arguments: T | None = None, **options: Unpack[JobOptions]
+    ) -> Enqueued:
+        jobs = self._jobs([arguments], options)
+        return (await self._async_recorder.enqueue_many(connection, jobs))[0]
+
+    async def enqueue_many_async(
+        self, connection: AsyncConnection, arguments: Iterable[T], **options: Unpack[JobOptions]
+    ) -> list[Enqueued]:
+        return await self._async_recorder.enqueue_many(connection, self._jobs(arguments, options))
+
+    def status(self, connection: Connection, job_id: int, *, tenant: str = "") -> JobStatus | None:
+        """Returns the state of a job of this kind and tenant, or None if there is no such job."""
+        return self._recorder.job_status(connection, job_id, tenant=tenant, kind=self.name)
+
+    def cancel(self, connection: Connection, job_id: int, *, tenant: str = "") -> Cancellation:
+        """Cancels a job of this kind and tenant in the connection's transaction."""
+        return self._recorder.cancel_job(connection, job_id, tenant=tenant, kind=self.name)
+
+    async def status_async(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
+    ) -> JobStatus | None:
+        return await self._async_recorder.job_status(
+            connection, job_id, tenant=tenant, kind=self.name
+        )
+
+    async def cancel_async(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
+    ) -> Cancellation:
+        return await self._async_recorder.cancel_job(
+            connection, job_id, tenant=tenant, kind=self.name
+        )
+
+    def _output_type(self) -> Any:
+        raise NotImplementedError
+
+    def _call_directly(self, **fields: Any) -> R:
+        """Calls the handler with a job of these fields, which no engine knows."""
+        raise NotImplementedError
+
+    def _output_parser(self) -> Parser:
+        """Reads the handler's return type on first use, because only a parent needs it."""
+        if self._parse_output is None:
+            try:
+                self._parse_output = parser(self._output_type())
+            except InvalidError as error:
+                hint = f"This is the return type of {self.name}. `model=object` gives plain JSON."
+                raise InvalidError(str(error), field="model", hint=hint) from None
+        return self._parse_output
+
+    def _jobs(self, arguments: Iterable[T | None], options: JobOptions) -> list[NewJob]:
+        try:
+            checked = [self._checked(each, "arguments") for each in arguments]
+        except InvalidError:
+            # Arguments that were passed as keywords, as in Celery, are the likelier mistake.
+            reject_unknown(options, JobOptions)
+            raise
+
+        return [{"kind": self.name, "arguments": each, **options} for each in checked]
+
+
+class EventType(Definition, Generic[T]):
+    """An event type, from `App.event`."""
+
+    def record(
+        self,
+        connection: Connection,
+        subject: str,
+        data: T | None = None,
+        **options: Unpack[EventOptions],
+    ) -> UUID:
+        """Records an event in the connection's transaction, and returns its id."""
+        checked = self._checked(data, "data")
+        return self._recorder.record(connection, self.name, subject, checked, **options)
+
+    async def record_async(
+        self,
+        connection: AsyncConnection,
+        subject: str,
+        data: T | None = None,
+        **options: Unpack[EventOptions],
+    ) -> UUID:
+        checked = self._checked(data, "data")
+        return await self._async_recorder.record(connection, self.name, subject, checked, **options)

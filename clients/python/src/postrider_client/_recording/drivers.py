@@ -1,0 +1,163 @@
+"""Runs a statement on the caller's connection.
+
+Every statement takes one JSON document and returns one, both as text, so a connection's codecs
+cannot change a value. A driver is imported only when one of its connections is passed.
+"""
+
+import inspect
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, cast
+
+from .._base.errors import invalid, translated
+from .._values.json import Encode, dumps
+
+if TYPE_CHECKING:
+    import asyncpg
+    import psycopg
+    import sqlalchemy
+    from sqlalchemy import orm
+    from sqlalchemy.ext import asyncio as async_orm
+
+
+class DbApiConnection(Protocol):
+    def cursor(self) -> Any: ...
+    def commit(self) -> None: ...
+
+
+Connection: TypeAlias = """(
+    DbApiConnection | sqlalchemy.Connection | orm.Session | orm.scoped_session[Any]
+)"""
+AsyncConnection: TypeAlias = """(
+    psycopg.AsyncConnection[Any]
+    | asyncpg.Connection[Any]
+    | asyncpg.pool.PoolConnectionProxy[Any]
+    | async_orm.AsyncConnection
+    | async_orm.AsyncSession
+    | async_orm.async_scoped_session[Any]
+)"""
+
+
+@dataclass(frozen=True)
+class Call:
+    """A SQL expression, and the document that it reads as `input`."""
+
+    expression: str
+    input: object = None
+    is_batch: bool = False
+    encode: Encode | None = None
+
+    def sql(self, placeholder: str) -> str:
+        source = f"cast(cast({placeholder} as text) as jsonb)"
+        return f"select to_json({self.expression})::text as output from {source} as input"
+
+
+def quote(schema: str) -> str:
+    """Quotes a schema name, and escapes whatever a driver could take for a placeholder."""
+    if not 0 < len(schema.encode()) <= 63:
+        raise invalid("schema", "must be 1 to 63 bytes long")
+    escaped = re.sub(r"\W", lambda match: f"\\+{ord(match[0]):06x}", schema)
+    return f'"{schema}"' if escaped == schema else f'U&"{escaped}"'
+
+
+def is_from(package: str, connection: object) -> bool:
+    return any(base.__module__.split(".")[0] == package for base in connection.__class__.__mro__)
+
+
+def is_async(connection: object) -> bool:
+    execute = getattr(connection, "execute", None)
+    return is_from("asyncpg", connection) or inspect.iscoroutinefunction(execute)
+
+
+def unsupported(connection: object) -> TypeError:
+    name = type(connection).__name__
+    return TypeError(f"expected a psycopg, SQLAlchemy or asyncpg connection or session, got {name}")
+
+
+def sqlalchemy_scalar(connection: Any, call: Call, document: str) -> Any:
+    from sqlalchemy import text
+
+    return connection.scalar(text(call.sql(":input")), {"input": document})
+
+
+def open_cursor(connection: Any) -> tuple[Any, str]:
+    """Returns a cursor and its placeholder, whichever factories the connection has."""
+    if not hasattr(connection, "cursor"):
+        raise unsupported(connection)
+    if not is_from("psycopg", connection):
+        return connection.cursor(), "%s"
+    from psycopg.rows import tuple_row
+
+    cursor = connection.cursor(row_factory=tuple_row)
+    is_raw = any(base.__name__.endswith("RawCursor") for base in cursor.__class__.__mro__)
+    return cursor, "$1" if is_raw else "%s"
+
+
+def run(connection: Any, call: Call) -> Any:
+    if is_async(connection):
+        raise TypeError("this connection is asynchronous: use AsyncRecorder, AsyncInbox or *_async")
+    document = dumps(call.input, encode=call.encode)
+    with translated(is_batch=call.is_batch):
+        if hasattr(connection, "scalar"):
+            return json.loads(sqlalchemy_scalar(connection, call, document))
+        cursor, placeholder = open_cursor(connection)
+        with cursor:
+            cursor.execute(call.sql(placeholder), [document])
+            row = cursor.fetchone()
+        return json.loads(row["output"] if isinstance(row, Mapping) else row[0])
+
+
+async def run_async(connection: Any, call: Call) -> Any:
+    if not is_async(connection):
+        if not hasattr(connection, "commit"):
+            raise unsupported(connection)
+        raise TypeError("this connection is synchronous: use Recorder, Inbox, or omit `_async`")
+    document = dumps(call.input, encode=call.encode)
+    with translated(is_batch=call.is_batch):
+        if hasattr(connection, "scalar"):
+            return json.loads(await sqlalchemy_scalar(connection, call, document))
+        if hasattr(connection, "fetchval"):
+            return json.loads(await connection.fetchval(call.sql("$1"), document))
+        cursor, placeholder = open_cursor(connection)
+        async with cursor:
+            await cursor.execute(call.sql(placeholder), [document])
+            return json.loads((await cursor.fetchone())[0])
+
+
+# A write that must commit with the caller's work is made only if two statements see the same
+# transaction id. That detects autocommit with any driver.
+TRANSACTION = Call("pg_current_xact_id()::text")
+
+
+def guarded(call: Call, transaction: str) -> Call:
+    is_same = f"{TRANSACTION.expression} = input ->> 'transaction'"
+    fields = {**cast(Mapping[str, object], call.input), "transaction": transaction}
+    expression = f"case when {is_same} then json_build_array({call.expression}) end"
+    return replace(call, expression=f"coalesce({expression}, '[]')", input=fields)
+
+
+def only(results: list[Any]) -> Any:
+    if not results:
+        raise invalid("connection", "is not in a transaction; begin one that also does the work")
+    return results[0]
+
+
+def run_in_transaction(connection: Any, call: Call) -> Any:
+    """Runs a call whose input is a mapping, unless it would commit by itself."""
+    return only(run(connection, guarded(call, run(connection, TRANSACTION))))
+
+
+async def run_in_transaction_async(connection: Any, call: Call) -> Any:
+    transaction = await run_async(connection, TRANSACTION)
+    return only(await run_async(connection, guarded(call, transaction)))
+
+
+def current_transaction(connection: Any) -> str:
+    """Returns the id of the connection's transaction, and refuses a connection without one."""
+    return str(run_in_transaction(connection, replace(TRANSACTION, input={})))
+
+
+async def current_transaction_async(connection: Any) -> str:
+    return str(await run_in_transaction_async(connection, replace(TRANSACTION, input={})))

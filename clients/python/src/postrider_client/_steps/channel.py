@@ -1,0 +1,129 @@
+"""The requests of one running job to the engine, and their replies.
+
+The engine knows a request only by its job's id. One that followed the job's answer could count for
+the next attempt, so the channel closes before that answer. Closing ends every open request.
+"""
+
+import asyncio
+import contextlib
+import itertools
+import threading
+from collections.abc import Callable
+from queue import SimpleQueue
+from typing import Any
+
+from .._base.errors import StepError
+from .._base.outcomes import Interrupted, StepFailed, Suspended, Unstorable
+from .failures import FailedAttempt
+from .flow import Flow
+
+Reply = dict[str, Any]
+Waiter = SimpleQueue[Reply] | asyncio.Future[Reply]
+
+# Shared by all jobs, so that a late reply matches no request of a later attempt.
+CALLS = itertools.count(1)
+
+
+class Channel:
+    """Any thread may use it. A request is the text of a JSON object, without `id` and `call`."""
+
+    def __init__(self, id_json: str, write: Callable[[str], None]) -> None:
+        self._id_json, self._write = id_json, write
+        self._lock = threading.Lock()
+        self._open: dict[int, Waiter] = {}
+        self._closed_because: str | None = None
+        self.flow = Flow()
+        self.is_suspended = False
+        self.failed_attempts: list[FailedAttempt] = []
+        self.cut_steps: list[str] = []
+        """The steps with attempts of their own that an interruption has stopped."""
+
+    def expects_another_run(self) -> bool:
+        """Returns whether a step with attempts of its own has ended this run, but not the job."""
+        is_retried = self.is_suspended and not all(each.is_last for each in self.failed_attempts)
+        return is_retried or bool(self.cut_steps)
+
+    def ask(self, request: str) -> Reply:
+        refuse_on_event_loop()
+        waiter: SimpleQueue[Reply] = SimpleQueue()
+        self._send(request, waiter)
+        return checked(waiter.get())
+
+    async def ask_async(self, request: str) -> Reply:
+        waiter: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
+        self._send(request, waiter)
+        return checked(await waiter)
+
+    def tell(self, request: str) -> None:
+        """Sends a request whose reply does not matter."""
+        self._send(request, SimpleQueue())
+
+    def take(self, reply: Reply) -> Waiter | None:
+        """Returns the waiter for a reply. A suspension counts even if that was cancelled."""
+        with self._lock:
+            waiter = self._open.pop(reply["call"], None)
+            if waiter is not None and reply["result"] == "suspended":
+                self.is_suspended = True
+        return waiter
+
+    def close(self, reason: str) -> None:
+        with self._lock:
+            self._closed_because = reason
+            unanswered, self._open = self._open, {}
+        if unanswered:
+            wake([(each, {"result": "closed", "error": reason}) for each in unanswered.values()])
+
+    def _send(self, request: str, waiter: Waiter) -> None:
+        with self._lock:
+            if self._closed_because:
+                raise Interrupted(self._closed_because)
+            call = next(CALLS)
+            self._open[call] = waiter
+            self._write(f'{request[:-1]},"id":{self._id_json},"call":{call}}}')
+
+
+def refuse_on_event_loop() -> None:
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return
+    raise RuntimeError(
+        "this call would block the event loop: await the method that ends in `_async`, such as "
+        "`step_async`, and read children with `async for`"
+    )
+
+
+def checked(reply: Reply) -> Reply:
+    match reply["result"]:
+        case "suspended":
+            raise Suspended
+        case "closed":
+            raise Interrupted(reply["error"])
+        case "failed":
+            raise (Unstorable if reply["permanent"] else StepError)(reply["error"])
+    return reply
+
+
+def raise_stored_failure(name: str, reply: Reply, cause: BaseException | None = None) -> None:
+    """Apart from `checked`, because a failure must wait for its turn as a result does."""
+    if reply["result"] == "step_failed":
+        raise StepFailed(name, reply["error"], reply["attempts"]) from cause
+
+
+def wake(replies: list[tuple[Waiter, Reply]]) -> None:
+    """Hands replies to their waiters, and wakes each event loop only once."""
+    by_loop: dict[asyncio.AbstractEventLoop, list[tuple[asyncio.Future[Reply], Reply]]] = {}
+    for waiter, reply in replies:
+        if isinstance(waiter, SimpleQueue):
+            waiter.put(reply)
+        else:
+            by_loop.setdefault(waiter.get_loop(), []).append((waiter, reply))
+    for loop, futures in by_loop.items():
+        with contextlib.suppress(RuntimeError):  # The loop is closed.
+            loop.call_soon_threadsafe(resolve, futures)
+
+
+def resolve(futures: list[tuple[asyncio.Future[Reply], Reply]]) -> None:
+    for future, reply in futures:
+        if not future.cancelled():
+            future.set_result(reply)

@@ -1,0 +1,1 @@
+"""Writes values and errors as text, and reads typed values back."""
