@@ -42,8 +42,9 @@ const BATCH_CHECKS: [(Rule, &str, &str); 2] = checks![
 ];
 
 /// The further checks of a schema with pipelining.
-const PIPELINING_CHECKS: [(Rule, &str, &str); 1] = checks![
+const PIPELINING_CHECKS: [(Rule, &str, &str); 2] = checks![
     Order "batch_has_its_keys" "the key hashes of ordered batches",
+    Stuck "floor_hides_no_job" "that claims see each job of a shared lane",
 ];
 
 /// The further checks of a schema with steps and groups.

@@ -72,6 +72,8 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
          update subscription set is_pipelined = true, sink = 'nats' where id = 102",
         &[("order", "jobs 8 and 10 of one key are running under two leases")],
     ),
+    ("call pg_temp.set_floor(7); update job set place = 0 where id = 9", &[]),
+    ("call pg_temp.set_floor(8)", &[("stuck", "job 7 lies below the floor")]),
     // Neither a lower place nor another lane puts a job ahead of an earlier event.
     ("update job set place = 0 where id = 9", &[]),
     (

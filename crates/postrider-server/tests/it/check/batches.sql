@@ -2,7 +2,8 @@
 -- `mail` has 1 to 3 pending and 4 to 6 completed. In the shared lane of `ledger`, 7 and 8 are
 -- running, and 9 and 10 of the same two keys are pending.
 set search_path = postrider;
-truncate subscription, event, fanout, job, job_history, job_attempt, lane, lane_call, session cascade;
+truncate subscription, event, fanout, job, job_history, job_attempt, lane, lane_call, session,
+  scan_position cascade;
 insert into subscription (id, name, globs, declared_globs, backoff, created_routing_version, lane_by,
   lane_running_max, lane_on_failure, batch_max) overriding system value
 values (101, 'mail', '{a}', '{a}', '{}', 1, null, null, null, 10),
@@ -31,5 +32,9 @@ update job set lane_id = shared_lane(102), place = id, key_hashes = '{1,0}' wher
 create or replace procedure pg_temp.start(row_id bigint) language sql as $$
   update job set state = 'running', lease_token = (select max(token) from lease), started_at = now(), attempt = 1
   where id = row_id
+$$;
+create or replace procedure pg_temp.set_floor(place bigint) language sql as $$
+  insert into scan_position (queue, unhandled)
+  values ('lane ' || shared_lane(102), int8multirange(int8range(place, null)))
 $$;
 call pg_temp.start(7);
