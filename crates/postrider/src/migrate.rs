@@ -318,11 +318,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 52;
+const FUNCTIONS_REVISION: i32 = 53;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x13b0_3598_33c9_688f;
+const FUNCTIONS_HASH: u64 = 0xe604_2239_f00c_2914;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -233,14 +233,19 @@ $$;
 -- them rows of their own. Returns those rows and their jobs, and when the next job is due.
 --
 -- A job that has failed starts alone, which shows whose fault a further failure is. Only a sink
--- repeats together what a crash has interrupted, because no event crashes it.
+-- repeats together what a crash has interrupted, because no event crashes it. No such job follows a
+-- lease: a rescue would blame it as the first of its own. `followed` has the leases that run here.
+drop function if exists {schema}.choose_in_own_lane(
+  bigint, bigint, integer, integer, boolean, boolean, timestamptz);
 create or replace function {schema}.choose_in_own_lane(
   lane bigint, before_seq bigint, most integer, surplus integer, takes_runs boolean, is_sink boolean,
-  at timestamptz, out row_ids bigint[], out job_ids bigint[], out next_due_at timestamptz)
+  at timestamptz, followed bigint[],
+  out row_ids bigint[], out job_ids bigint[], out next_due_at timestamptz)
   language plpgsql set plan_cache_mode = force_generic_plan set enable_sort = off as $$
 declare
   waiting no scroll cursor for
-    select j.ctid as address, j.event_seq, j.due_at, j.state,
+    select j.ctid as address, j.event_seq, j.due_at, j.state, j.lease_token,
+      j.last_error is not null as has_failed,
       j.last_error is not null
         and not (is_sink and j.last_error like 'attempt % died with its process %') as is_alone,
       lead(j.place) over (order by j.place, j.id) as next_place
@@ -255,9 +260,11 @@ begin
   job_ids := '{}';
 
   for r in waiting loop
+    continue when r.lease_token = any(followed) and not r.is_alone;
+
     next_due_at := r.due_at;
     exit when room = 0 or r.state <> 'pending' or r.due_at > at or r.event_seq >= before_seq
-      or r.is_alone and row_ids <> '{}';
+      or r.is_alone and row_ids <> '{}' or r.has_failed and followed <> '{}';
 
     select * into b from {schema}.job j where j.ctid = r.address for no key update skip locked;
     exit when not found;
@@ -286,13 +293,16 @@ end
 $$;
 
 -- Claims up to `most` jobs, or `surplus` more, in the lanes whose turn has come since a time.
--- Returns their lease, and when the next claim may find more.
+-- Returns their lease, and when the next claim may find more. In an own lane, the claim follows a
+-- lease only if the consumer `has_room` for that beside other keys.
 drop function if exists {schema}.claim_batches(
   uuid, integer, integer, integer, boolean, boolean, timestamptz, timestamptz);
+drop function if exists {schema}.claim_batches(
+  uuid, integer, integer, integer, boolean, boolean, timestamptz, timestamptz, bigint[]);
 create or replace function {schema}.claim_batches(
   session uuid, subscription integer, most integer, surplus integer, takes_runs boolean,
   is_sink boolean, since timestamptz, at timestamptz, may_follow bigint[] default '{}',
-  out lease_token bigint, out next_turn_at timestamptz)
+  has_room boolean default false, out lease_token bigint, out next_turn_at timestamptz)
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 #variable_conflict use_variable
 declare
@@ -307,6 +317,7 @@ declare
   shared record;
   has_read_shared boolean := false;
   busy_since timestamptz;
+  follows boolean;
   chosen record;
   due_at timestamptz;
   served_at timestamptz;
@@ -317,6 +328,8 @@ declare
   job_ids bigint[] := '{}';
   lane_ids bigint[] := '{}';
   empty_lanes bigint[] := '{}';
+  -- The lanes that keep their turn while jobs run there.
+  open_lanes bigint[] := array[shared_lane];
 
   -- For each of the other lanes that had their turn: its next state, and its slice of `job_ids`.
   served_lanes bigint[] := '{}';
@@ -359,10 +372,22 @@ begin
       end if;
       busy_since := shared.started_at[array_position(shared.key_hashes, (lane.id & 2147483647)::integer)];
 
+      follows := false;
+      if takes_runs and has_room and lane.running <> '{}' then
+        select bool_and(r.is_followed) is true into follows
+        from {schema}.running_rows(lane.running, may_follow) r;
+      end if;
+
       select * into chosen from {schema}.choose_in_own_lane(
-        lane.id, shared.place, case when busy_since is null and lane.running = '{}' then room else 0 end,
-        surplus, takes_runs, is_sink, at);
+        lane.id, shared.place,
+        case when busy_since is null and (lane.running = '{}' or follows) then room else 0 end,
+        surplus, takes_runs, is_sink, at, case when follows then may_follow else '{}' end);
       due_at := chosen.next_due_at;
+
+      -- A sink gets the next part of a long run while it sends the first.
+      if takes_runs and has_room and lane.running = '{}' and cardinality(chosen.job_ids) >= room then
+        open_lanes := open_lanes || lane.id;
+      end if;
 
       -- A lane that is kept back looks again later, the longer its key has run and the more lanes
       -- are in its position.
@@ -398,7 +423,7 @@ begin
   update {schema}.lane l
     set version = l.version + 1, in_order = false,
       (running, is_full, next_due_at, served_at) = (
-        select r.running, l.id <> shared_lane and r.running <> '{}', due_ats[nth], served_ats[nth]
+        select r.running, l.id <> all(open_lanes) and r.running <> '{}', due_ats[nth], served_ats[nth]
         from array_position(served_lanes, l.id) nth,
           lateral (select l.running || job_ids[slice_ends[nth] + 1 : slice_ends[nth + 1]] as running) r)
   where l.id = any(served_lanes);

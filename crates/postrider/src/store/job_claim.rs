@@ -158,6 +158,8 @@ pub(crate) struct ClaimRequest<'a> {
     pub(crate) may_pipeline: Vec<i32>,
     /// The tokens of leases whose runs may go on in this claim.
     pub(crate) may_follow: Vec<i64>,
+    /// Those of the subscriptions whose sink has room for more of one long run.
+    pub(crate) with_room: Vec<i32>,
     /// The maximum number of jobs or, in ordered lanes without batches, of lanes.
     pub(crate) most: usize,
     /// How many more jobs than `most` may come, so that a batch need not be split.
@@ -186,6 +188,7 @@ impl<'a> ClaimRequest<'a> {
             is_batched: false,
             may_pipeline: Vec::new(),
             may_follow: Vec::new(),
+            with_room: Vec::new(),
             most,
             surplus: 0,
             recent: None,
@@ -236,6 +239,7 @@ impl Store {
                     scan_bound: turn,
                     may_pipeline: &request.may_pipeline,
                     may_follow: &request.may_follow,
+                    with_room: &request.with_room,
                 })
             } else {
                 Query::from(sql::ClaimLanes {

@@ -56,7 +56,7 @@ const CASES: &[Case] = &[
     (
         "claim_batches",
         "session => '{S}', subscriptions => '{8,9}', jobs_max => 50, surplus => 0,
-         scan_bound => 'epoch', may_pipeline => '{8}', may_follow => '{7}'",
+         scan_bound => 'epoch', may_pipeline => '{8}', may_follow => '{7}', with_room => '{8}'",
         &["lane_turn"],
     ),
     ("lease_batches", "token => 7, with_keys => true", &["job_pkey"]),

@@ -9,6 +9,7 @@
 --   :scan_bound     timestamptz  the earliest turn to look for
 --   :may_pipeline   integer[]    the subscriptions whose consumer can take several jobs of a key
 --   :may_follow     bigint[]     the leases of those consumers whose keys the claim may take too
+--   :with_room      integer[]    those subscriptions whose sink has room for more of one long run
 --
 -- Indexes: lane_turn, job_place_in_lane. The backlog behind a lane's first jobs is never read.
 --
@@ -28,7 +29,7 @@ claimed as materialized (
   cross join lateral (select s.is_pipelined is true and s.id = any(:may_pipeline) as has_runs) r
   cross join {schema}.claim_batches(
     :session, s.id, :jobs_max, :surplus, r.has_runs, s.sink not in ('handler', 'pull'),
-    (select turn_at from pick), (select at from moment), :may_follow) c
+    (select turn_at from pick), (select at from moment), :may_follow, s.id = any(:with_room)) c
   where s.id = (select id from pick)
 )
 

@@ -36,6 +36,11 @@ pub(crate) trait Dispatcher: Send + Sync {
         Vec::new()
     }
 
+    /// Whether a key in its own lane may get a further claim's worth, and still leave others room.
+    fn has_room_for_run(&self) -> bool {
+        false
+    }
+
     /// Takes jobs of one lease. Each must be settled exactly once.
     fn dispatch(&self, jobs: Vec<JobWithSlot>);
 }

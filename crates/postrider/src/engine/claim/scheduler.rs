@@ -271,6 +271,9 @@ impl Scheduler {
                 shared.subscriptions.iter().copied().filter(keeps_order).collect();
             let leases = request.may_pipeline.iter().map(|id| dispatchers[id].leases_to_follow());
             request.may_follow = leases.flatten().collect();
+
+            let has_room = |id: &i32| dispatchers[id].has_room_for_run();
+            request.with_room = request.may_pipeline.iter().copied().filter(has_room).collect();
         } else if shape.in_lanes {
             let (jobs_per_lane, lanes) = shared.capacity.prefetch().limits(slots);
             request.depth = jobs_per_lane;

@@ -52,6 +52,11 @@ impl Chain {
         self.offered.iter().map(|lease| lease.token).collect()
     }
 
+    /// Counts the jobs of all leases, also of those that no claim may follow.
+    pub(super) fn unsettled(&self) -> usize {
+        self.leases.iter().map(|lease| lease.unsettled.load(Ordering::Acquire)).sum()
+    }
+
     /// Adds the lease of the latest claim, given one of its jobs.
     pub(super) fn add(&mut self, JobWithSlot { job, unsettled, .. }: &JobWithSlot) -> Link {
         let lease = Arc::new(ChainedLease {

@@ -133,6 +133,10 @@ impl Dispatcher for SerialDispatcher {
         self.runner.chain().offer()
     }
 
+    fn has_room_for_run(&self) -> bool {
+        self.runner.chain().unsettled() <= self.runner.limits.per_claim * 3 / 2
+    }
+
     fn dispatch(&self, jobs: Vec<JobWithSlot>) {
         let Some(first) = jobs.first() else { return };
         let link = self.runner.chain().add(first);

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use postrider::admin::KeyRef;
+use postrider::admin::{Erasure, KeyRef, Release};
 use postrider::{Handle, OnFailure, Settings, SinkKind};
+use postrider_testkit::wait_until;
 
 use super::order::{mixed, record};
 use super::pipelined::{Broker, backlog, to_broker};
 use super::{exceptions, fan_out};
-use crate::fixture::Fixture;
+use crate::fixture::{Fixture, PATIENCE};
 use crate::gate::Gate;
 use crate::support::eager;
 
@@ -28,6 +29,24 @@ async fn with_two_leases(broker: &Arc<Broker>, leases: [&str; 2]) -> (Fixture, H
     record(&fixture, second).await;
     fixture.wait_count(RUNNING, count(leases)).await;
     assert!(fixture.count(LEASES).await >= 2);
+    (fixture, engine)
+}
+
+/// Starts an engine whose broker hangs in its first call, with two full leases of the key `a` from
+/// its own lane. That lane has 1,600 jobs.
+async fn with_two_leases_apart(broker: &Arc<Broker>) -> (Fixture, Handle) {
+    let fixture = backlog(&to_broker(OnFailure::Block), &["a"], 1600).await;
+    let admin = fixture.admin().await;
+    let key = KeyRef { subscription: "s", tenant: "", key: "a" };
+    admin.pause_key(key, "to set it apart").await.unwrap();
+
+    let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
+    let shared = "select count(*) from postrider.job
+        where lane_id = postrider.shared_lane(subscription_id)";
+    fixture.wait_count(shared, 0).await;
+
+    admin.release_key(key, Release::Retry).await.unwrap();
+    fixture.wait_count(RUNNING, 1000).await;
     (fixture, engine)
 }
 
@@ -127,6 +146,95 @@ async fn a_run_goes_on_beside_a_key_that_is_set_apart() {
     engine.shutdown().await;
 
     assert_eq!((broker.sent("a"), broker.sent("p")), (vec![1, 1, 2], vec![]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_run_goes_on_in_its_own_lane_and_overtakes_no_refusal() {
+    for refused in [1, 500, 501, 1000] {
+        let broker = Broker::hanging(&[&format!("a:{refused}")], false);
+        let (fixture, engine) = with_two_leases_apart(&broker).await;
+        gate_of(&broker).open();
+        fixture.wait_finished().await;
+        engine.shutdown().await;
+
+        assert_eq!(broker.sent("a"), Vec::from_iter((1..=refused).chain(refused..=1600)));
+        assert_eq!(exceptions(&fixture).await, [format!("a:{refused} completed after 2")]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_claim_in_an_own_lane_follows_offered_leases_if_there_is_room_and_no_earlier_crash() {
+    let broker = Broker::hanging(&[], false);
+    let (fixture, engine) = with_two_leases_apart(&broker).await;
+
+    for (offered, has_room, error, follows) in [
+        (2, true, "null", 1),
+        (1, true, "null", 0),
+        (2, false, "null", 0),
+        (2, true, "'attempt 1 of 3 died with its process (a)'", 0),
+    ] {
+        fixture
+            .sql(&format!(
+                "begin; select postrider.keep_batches_whole(true);
+                 select pg_advisory_xact_lock(hashtextextended('postrider.claims', 1));
+                 update postrider.job set last_error = {error} where state = 'pending';
+                 update postrider.lane set is_full = false, served_at = now(), next_due_at = now()"
+            ))
+            .await;
+        let claim = format!(
+            "select count(lease_token) from postrider.claim_batches(
+               (select session_id from postrider.lease limit 1), 1, 500, 0, true, true, 'epoch',
+               now(), array(select token from postrider.lease order by 1 limit {offered}), {has_room})"
+        );
+        assert_eq!(fixture.count(&claim).await, follows, "{offered} {has_room} {error}");
+        fixture.sql("rollback").await;
+    }
+
+    gate_of(&broker).open();
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_run_in_its_own_lane_leaves_room_for_other_keys() {
+    let broker = Broker::hanging(&[], false);
+    let (fixture, engine) = with_two_leases_apart(&broker).await;
+    record(&fixture, ["b:1".into()]).await;
+
+    // The line takes in new claims between calls. These calls finish no lease.
+    wait_until("the other key is claimed", PATIENCE, async || {
+        let is_claimed = !broker.sent("b").is_empty()
+            || fixture.count(&format!("{RUNNING} and subject = 'b:1'")).await == 1;
+        gate_of(&broker).let_pass(usize::from(!is_claimed && broker.sent("a").len() < 400));
+        is_claimed.then_some(()).ok_or("it waits".to_owned())
+    })
+    .await;
+    assert!(fixture.count(RUNNING).await <= 1001);
+
+    gate_of(&broker).open();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+    assert_eq!(broker.sent("a"), Vec::from_iter(1..=1600));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erasure_takes_a_job_out_of_a_later_lease_and_its_key_goes_on() {
+    let broker = Broker::hanging(&[], false);
+    let (fixture, engine) = with_two_leases(&broker, ["a:1 a:2", "a:3 a:4 a:5"]).await;
+    let admin = fixture.admin().await;
+
+    let erasure = Erasure::of_subject("a:4");
+    let (erased, ()) = tokio::join!(admin.erase(&erasure, PATIENCE), async {
+        let asked = "select count(*) from postrider.job where cancel_requested_at is not null";
+        fixture.wait_count(asked, 1).await;
+        gate_of(&broker).open();
+    });
+    assert_eq!(erased.unwrap().counts.cancelled_jobs, 1);
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    // The engine may have sent the event before it heard of the erasure.
+    let sent = broker.sent("a");
+    assert!(sent == [1, 2, 3, 5] || sent == [1, 2, 3, 4, 5], "{sent:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
