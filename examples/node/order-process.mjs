@@ -9,7 +9,7 @@ const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 await pool.query("create table if not exists order_effect (order_id bigint, effect text)");
 await pool.query("create table if not exists order_effect_key (key uuid primary key)");
 
-const app = new App();
+const app = new App({ strict: true });
 const paid = app.event("payment.succeeded");
 const declined = app.event("payment.declined");
 

@@ -34,7 +34,7 @@ class Seat:
     number: int
 
 
-app = App()
+app = App(strict=True)
 paid = app.event("payment.succeeded")
 declined = app.event("payment.declined")
 

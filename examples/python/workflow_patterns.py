@@ -24,7 +24,7 @@ from postrider_client import App, ChildFailed, Discard, Job, StepFailed
 
 WEEK = timedelta(weeks=1)
 
-app = App()
+app = App(strict=True)
 approved = app.event("expense.approved")
 rejected = app.event("expense.rejected")
 changed = app.event("invoice.changed")

@@ -1,73 +1,9 @@
-import { markEndOfPackage } from "./base/location.js";
+// The entry for Node, which loads the reader of source only for an app without `strict`.
 
-export { App, type AppOptions, type RunOnceOptions, type RunOptions } from "./app/app.js";
-export type {
-  KindOptions,
-  PeriodicOptions,
-  Policy,
-  SubscriptionOptions,
-  TypeOptions,
-} from "./app/declarations.js";
-export type { DatabaseLogin, PasswordCallback } from "./app/passwords.js";
-export type { RunningBatch, RunningDelivery, RunningJob } from "./app/received.js";
-export type { RunReport } from "./app/run-report.js";
-export {
-  BackpressureError,
-  EngineError,
-  ForgottenError,
-  IdTakenError,
-  InvalidError,
-  PostriderError,
-  RejectedError,
-  SchemaError,
-  StaleError,
-  TooLargeError,
-  UndeclaredKindError,
-  UndeclaredTypeError,
-} from "./base/errors.js";
-export type { Database, Fleet } from "./base/fleet.js";
-export {
-  ChildFailed,
-  Discard,
-  Interrupted,
-  Retry,
-  Snooze,
-  StepFailed,
-  Suspended,
-} from "./base/outcomes.js";
-export type { Batch, Delivery, Hook, Job, Received } from "./handlers/messages.js";
-export type { SentrySdk } from "./handlers/sentry.js";
-export { type HandlerOptions, Worker, type WorkerOptions } from "./http/worker.js";
-export type { EventType, JobKind } from "./recording/definitions.js";
-export type { Transaction } from "./recording/drivers.js";
-export { type Event, parseEvent } from "./recording/events.js";
-export { type FirstTimeOptions, Inbox } from "./recording/inbox.js";
-export {
-  type Cancellation,
-  type Enqueued,
-  type EventOptions,
-  type GroupCancellation,
-  type GroupStatus,
-  type JobOptions,
-  type JobScope,
-  type JobStatus,
-  type NewEvent,
-  type NewJob,
-  Recorder,
-} from "./recording/recorder.js";
-export type {
-  ChildOptions,
-  Children,
-  ConditionOptions,
-  StepOptions,
-  Steps,
-  Stored,
-  WaitOptions,
-  WorkflowSteps,
-} from "./steps/methods.js";
-export { ExactNumber, parse, stringify } from "./values/json.js";
-export type { StandardSchema } from "./values/payloads.js";
-export type { Logger } from "./values/report.js";
+import "./public.js";
+import { provideSourceReader } from "./app/run.js";
 
-// In a bundle, the code from the first import to this line is the package's.
-markEndOfPackage();
+export * from "./public.js";
+
+// The comment keeps webpack from writing a further file.
+provideSourceReader(() => import(/* webpackMode: "eager" */ "./source-reader/guess.js"));

@@ -14,6 +14,7 @@ import "./program.js";
 import "./recorder.js";
 import "./sentry.js";
 import "./steps.js";
+import "./strict.js";
 import "./testing.js";
 import "./toolchains.js";
 import "./tracing.js";

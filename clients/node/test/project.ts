@@ -48,14 +48,14 @@ export async function createDatabase() {
 }
 
 /** An app with a database of its own. Any other schema than `SCHEMA` is not installed yet. */
-export async function project(t: TestContext, schema = SCHEMA) {
+export async function project(t: TestContext, schema = SCHEMA, strict = false) {
   const { url, drop } = await createDatabase();
   const db = new pg.Pool({ connectionString: url, options: `-c search_path=${schema}` });
   const env = { ...process.env, DATABASE_URL: url, POSTRIDER_SCHEMA: schema };
 
   const logged: string[] = [];
   const log = (line: string) => logged.push(line);
-  const app = new App({ databaseUrl: url, schema, logger: { warn: log, error: log } });
+  const app = new App({ databaseUrl: url, schema, strict, logger: { warn: log, error: log } });
 
   const rows = async (text: string) => (await db.query({ text, rowMode: "array" })).rows;
   const has = (text: string, expected: unknown[][]) => until(() => rows(text), expected);

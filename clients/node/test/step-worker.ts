@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { z } from "zod";
 import { Discard, type Received, Recorder, type RunningJob } from "../src/index.js";
-import { project } from "./project.js";
+import { project, SCHEMA } from "./project.js";
 import { until } from "./server.js";
 
 export const HOUR = 3_600_000;
@@ -22,8 +22,8 @@ export function gate() {
 }
 
 /** Declares the app. The caller starts it. */
-export async function stepWorker(t: TestContext) {
-  const own = await project(t);
+export async function stepWorker(t: TestContext, strict = false) {
+  const own = await project(t, SCHEMA, strict);
   const { schema, db, app, has } = own;
 
   const dated = z.object({ day: z.coerce.date() });
@@ -36,7 +36,7 @@ export async function stepWorker(t: TestContext) {
   const work = app.job<number>("work", policy, async (job) => {
     const handler = handlers[job.arguments] ?? assert.fail("no such handler");
 
-    // A `catch` is spared a suspension only if its function is called by its name.
+    // Without `strict`, a `catch` is spared a suspension only if its function is called by its name.
     Object.defineProperty(handler, "name", { value: "handler" });
     return await handler(job);
   });

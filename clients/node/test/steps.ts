@@ -217,7 +217,10 @@ test("steps", async (t) => {
     }
 
     assert.equal(`${seen.sort()}`, "caught under the lock,freed,true,true,true,unlocked");
-    assert.match(logged.join("\n"), /^the `catch` around \S+steps.js:\d+ gets the error Susp.*$/);
+    assert.notDeepEqual(logged, []);
+    for (const line of logged) {
+      assert.match(line, /^the `catch` around \S+steps.js:\d+ gets the error Suspended/);
+    }
   });
 
   await t.test("fail at a sleep or wait that cannot work, even if that is caught", async () => {

@@ -63,6 +63,10 @@ const LONG: Record<string, Toolchain> = {
   "webpack's ES module bundle": {
     script: `${COMPILE} && node webpack.cjs module && node dist/main.mjs`,
   },
+  "Rollup's single file": {
+    script: `${COMPILE} && rollup compiled/main.js --file dist/main.mjs -p node-resolve --silent
+      node dist/main.mjs`,
+  },
   vitest: {
     script: `echo 'export default { test: { setupFiles: "postrider-client/test-database" } }' \\
       >vitest.config.mjs && vitest run vitest.test.mjs`,

@@ -1,5 +1,6 @@
 // What the source around an `await` says about an error there, and how a suspension ends a run.
 
+import "../src/index.js";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobLine } from "../src/app/received.js";

@@ -1,4 +1,4 @@
-// A value arrives as it was sent, or is refused when it is sent.
+// With `strict`, a value arrives as it was sent, or is refused when it is sent.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,8 +7,9 @@ import fc from "fast-check";
 import type pg from "pg";
 import { z } from "zod";
 import { App, ExactNumber, InvalidError, parse, type RunningJob, stringify } from "../src/index.js";
+import { stringifyStrictly } from "../src/values/json.js";
 import { anyModel, anySample, type Sample } from "./generated.js";
-import { project } from "./project.js";
+import { project, SCHEMA } from "./project.js";
 import { until } from "./server.js";
 
 const IS_LONG = Boolean(process.env.POSTRIDER_TEST_LONG);
@@ -42,7 +43,10 @@ function handling({ app, db, has }: Project, name: string, handlers: Handler[]) 
   };
 }
 
-test("JSON is read as it was written, or is not written", () => {
+test("JSON is read as it was written, or is not written", (t) => {
+  process.env.POSTRIDER_STRICT = "1";
+  t.after(() => delete process.env.POSTRIDER_STRICT);
+
   const property = fc.property(anySample, ({ sent, arrives, isRefused }) => {
     if (isRefused) assert.throws(() => stringify(sent), InvalidError);
     else assert.deepEqual(parse(stringify(sent)), arrives);
@@ -81,7 +85,7 @@ withWorker(
     const isStorable = ({ isRefused }: Sample) => !isRefused;
     const samples = fc.sample(anySample.filter(isStorable), runs(30));
     const results = samples.map((): unknown[] => []);
-    const fitsProgress = (value: unknown) => stringify(value).length < 200;
+    const fitsProgress = (value: unknown) => stringifyStrictly(value).length < 200;
 
     const kind = app.job<number>("result", { backoff: [1] }, async (job) => {
       const { sent } = samples[job.arguments] as Sample;
@@ -183,7 +187,7 @@ withWorker("a step may return a response or errors", (own) => {
 });
 
 test("through a worker", async (t) => {
-  const own = await project(t);
+  const own = await project(t, SCHEMA, true);
   const checks = workerTests.map(({ name, declare }) => ({ name, check: declare(own) }));
   await own.app.start();
 

@@ -1,4 +1,4 @@
-"""A value arrives as it was sent, or is refused when it is sent."""
+"""With `strict`, a value arrives as it was sent, or is refused when it is sent."""
 
 import itertools
 import json
@@ -50,10 +50,10 @@ def kind_of(app: App, name: str, model: Any, function: Any = None) -> JobKind[An
     return app.job(name, max_attempts=1)(handler)
 
 
-def arrival(db: psycopg.Connection, model: Any, value: object) -> Any:
+def arrival(db: psycopg.Connection, model: Any, value: object, *, strict: bool = True) -> Any:
     """Does to the arguments what `enqueue`, the database and the worker do."""
-    kind = kind_of(App(), "any", model)
-    text = dumps(kind._checked(value, "arguments"))
+    kind = kind_of(App(strict=strict), "any", model)
+    text = kind._codec.dumps(kind._checked(value, "arguments"))
     try:
         [(stored,)] = db.execute("select %s::text::jsonb::text", [text])
     except psycopg.DataError as error:
@@ -210,6 +210,7 @@ Tree = TypeAliasType("Tree", "date | list[Tree]")  # type: ignore[misc, unused-i
 
 DAY = date(2027, 1, 2)
 REFUND = Refund.model_validate({"amount_cents": 5, "line_ids": "[1]"})
+MASKED = Loose(cents=0, secret=pydantic.SecretStr("*" * 10))
 # This hour occurs twice.
 REPEATED = datetime(2027, 10, 31, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Berlin"))
 
@@ -301,6 +302,63 @@ def test_a_secret_arrives_only_through_a_serializer(db: psycopg.Connection) -> N
     assert arrival(db, Login, Login(revealed=secret, excluded=secret)).revealed == secret
     with pytest.raises(InvalidError, match=r"arguments\.salary: this secret would arrive masked"):
         arrival(db, Login, Login(revealed=secret, excluded=None, salary=Salary("1")))
+
+
+@pytest.mark.parametrize(
+    ("model", "value", "expected", "warning"),
+    [
+        (Approve, Urgent(1, "late"), Approve(1), "arguments: this Urgent would arrive as Approve"),
+        (Note, {"text": "", "dya": 1}, {"text": ""}, "arguments.dya: would be lost"),
+        (
+            Loose,
+            Loose(cents=0, secret=pydantic.SecretStr("a")),
+            MASKED,
+            "Loose.secret: this secret",
+        ),
+    ],
+)
+def test_without_strict_a_lost_field_is_logged_once(
+    db: psycopg.Connection,
+    caplog: pytest.LogCaptureFixture,
+    model: Any,
+    value: object,
+    expected: object,
+    warning: str,
+) -> None:
+    for _ in range(2):
+        assert arrival(db, model, value, strict=False) == expected
+
+    [logged] = caplog.messages
+    assert logged.startswith(__file__)
+    assert f"with `strict=True`, this would be refused: {warning}" in logged
+
+
+def test_without_strict_a_changed_value_is_still_refused(db: psycopg.Connection) -> None:
+    with pytest.raises(InvalidError, match="this Reject would arrive as Approve"):
+        arrival(db, Approve | Reject, Reject(1), strict=False)
+
+
+def test_a_step_may_return_a_secret_only_without_strict(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def connect(job: Job[None]) -> int:
+        account = Loose(cents=0, anything=7, secret=pydantic.SecretStr("hidden"))
+        return int(job.step("account", lambda: account, model=Loose).anything)
+
+    for variable in ("", "1"):
+        monkeypatch.setenv("POSTRIDER_STRICT", variable)
+        app = App(DATABASE_URL, schema=project.schema)
+        kind = app.job("connect")(connect)
+        app.declare()
+        kind.enqueue(project.db)
+        Testing(app).run_due(raise_errors=False)
+
+    ended = project.rows("select state::text, output from job_history order by id")
+    assert ended == [("completed", 7), ("discarded", None)]
+
+    monkeypatch.setenv("POSTRIDER_STRICT", "please")
+    with pytest.raises(InvalidError, match="POSTRIDER_STRICT: must be 1 or 0"):
+        App()
 
 
 def test_other_readers_get_aliases_and_further_fields() -> None:

@@ -14,6 +14,7 @@ DATABASES = {
     }
 }
 INSTALLED_APPS = ["postrider_client.django", "shop"]
+POSTRIDER = {"STRICT": True}
 
 DEBUG = True
 DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { transaction } from "./db.js";
 
 export const DAY = 24 * 3_600_000;
-export const app = new App();
+export const app = new App({ strict: true });
 export const mailer = { send: (to: string, subject: string) => console.log(`${to}: ${subject}`) };
 
 const Order = z.object({ id: z.number(), email: z.email() });

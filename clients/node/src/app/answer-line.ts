@@ -30,7 +30,7 @@ export function answerLine(run: Run, ending: Ending | undefined, logger: Logger)
 
   const head = JSON.stringify({ type: "done", ...fields });
   if (ending.output === undefined || run.batch) return head;
-  return `${head.slice(0, -1)},"output":${outputJson(`${run}`, ending.output, logger)}}`;
+  return `${head.slice(0, -1)},"output":${outputJson(`${run}`, ending.output, logger, run.rules)}}`;
 }
 
 function commonFields(run: Run, logger: Logger): object {

@@ -6,6 +6,7 @@ import { isGeneratorFunction } from "node:util/types";
 import { DAY, milliseconds } from "../base/duration.js";
 import { invalid, rejectUnknown } from "../base/errors.js";
 import { checkFleet, type Fleet, fleetOfEnvironment } from "../base/fleet.js";
+import { Rules, strictOfEnvironment } from "../base/strict.js";
 import { checkBatch } from "../handlers/batch.js";
 import { flushHooks } from "../handlers/hooks.js";
 import type { Delivery, Hook, Received } from "../handlers/messages.js";
@@ -13,8 +14,8 @@ import { SentryReporter, type SentrySdk } from "../handlers/sentry.js";
 import { runUntilSignal, SharedSignals } from "../handlers/signals.js";
 import { EventType, JobKind } from "../recording/definitions.js";
 import { Recorder } from "../recording/recorder.js";
-import { stringify } from "../values/json.js";
-import { checkSchema, checkStored, type StandardSchema, validated } from "../values/payloads.js";
+import { stringifyStrictly } from "../values/json.js";
+import { checkSchema, type StandardSchema, toStore, validated } from "../values/payloads.js";
 import type { Logger } from "../values/report.js";
 import {
   declaration,
@@ -32,7 +33,7 @@ import {
   type RunningDelivery,
   type RunningJob,
 } from "./received.js";
-import type { Handler } from "./run.js";
+import { type Handler, loadSourceReader } from "./run.js";
 import { type RunReport, toRunReport } from "./run-report.js";
 import { Session, type Work } from "./session.js";
 
@@ -49,6 +50,11 @@ export interface AppOptions {
   schema?: string | undefined;
   /** Defaults to the POSTRIDER_FLEET variables. */
   fleet?: Fleet | undefined;
+  /**
+   * Turns on the rules that programs of earlier versions cannot keep. Set it in every new app.
+   * Defaults to POSTRIDER_STRICT.
+   */
+  strict?: boolean | undefined;
   /** Defaults to standard error. */
   logger?: Logger;
   /** Gets each failed attempt: `import * as Sentry from "@sentry/node"`. */
@@ -117,10 +123,11 @@ export class App {
   readonly #database: Target;
   readonly #fleet: Fleet | undefined;
   readonly #logger: Logger;
+  readonly #rules: Rules;
   readonly #recorder: Recorder;
   readonly #reporter: SentryReporter | undefined;
   readonly #types = new Map<string, object>();
-  readonly #periodic = new Map<string, { declared: object; check(): Promise<void> }>();
+  readonly #periodic = new Map<string, () => Promise<object>>();
   readonly #handled = new Map<string, Handled>();
   readonly #hooks: Hook[] = [];
   readonly #sessions = new Set<Session>();
@@ -150,7 +157,8 @@ export class App {
     if (options.fleet !== undefined) checkFleet(options.fleet);
     this.#fleet = options.fleet;
     this.#logger = options.logger ?? new Console(process.stderr);
-    this.#recorder = new Recorder({ schema });
+    this.#rules = new Rules(options.strict ?? strictOfEnvironment(), this.#logger);
+    this.#recorder = new Recorder({ schema, strict: this.#rules.isStrict });
 
     const { sentry } = options;
     this.#reporter = sentry === undefined ? undefined : new SentryReporter(sentry, jobIdOfDelivery);
@@ -174,7 +182,7 @@ export class App {
       check,
       version,
     });
-    return new EventType(name, data, this.#recorder);
+    return new EventType(name, data, this.#recorder, this.#rules);
   }
 
   /** Declares a job kind and its handler, whose result is stored as the job's output. */
@@ -200,7 +208,7 @@ export class App {
       handler: { call, written: handle },
       completesInTransaction,
     });
-    return new JobKind(name, schema, this.#recorder);
+    return new JobKind(name, schema, this.#recorder, this.#rules);
   }
 
   /** Declares a subscription to event types, or to globs such as `order.*`, and its handler. */
@@ -259,9 +267,11 @@ export class App {
     const { catchUp, catchUpMax, ...rest } = more;
     rejectUnknown(rest);
     const schedule = { cron, time_zone: timeZone, catch_up: catchUp, catch_up_max: catchUpMax };
-    const declared = { name, kind: kind.name, arguments: args, priority, version, ...schedule };
-    const check = () => checkStored(kind.schema, args, `${name}: arguments`);
-    this.#add(this.#periodic, name, { declared, check });
+    const declare = async () => {
+      const [stored] = await toStore(kind.schema, [args], `${name}: arguments`, this.#rules);
+      return { name, kind: kind.name, arguments: stored, priority, version, ...schedule };
+    };
+    this.#add(this.#periodic, name, declare);
   }
 
   /** Runs a hook around each handler. */
@@ -458,8 +468,10 @@ export class App {
   }
 
   async #session(flags: string[], handled: Handled[], settings: object, more: Partial<Work> = {}) {
-    const periodic = [...this.#periodic.values()];
-    for (const { check } of periodic) await check();
+    // Now, because a deployment may replace the package's files while the worker runs.
+    if (!this.#rules.isStrict) await loadSourceReader();
+
+    const periodic = await Promise.all([...this.#periodic.values()].map((declare) => declare()));
     const declaredIn = (section: Handled["section"]) =>
       handled.filter((each) => each.section === section).map((each) => each.declared);
     const batchHandlers = handled.flatMap((each) => (each.takesBatch ? [each.declared.name] : []));
@@ -467,7 +479,7 @@ export class App {
       .filter((each) => each.completesInTransaction)
       .map((each) => each.declared.name);
 
-    const start = stringify({
+    const start = stringifyStrictly({
       type: "start",
       protocol: 1,
       ...settings,
@@ -480,11 +492,20 @@ export class App {
       batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
       completes_in_transaction: completing.length > 0 ? completing : undefined,
       backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
-      periodic: periodic.map((each) => each.declared),
+      periodic,
     });
     const handlers = new Map(handled.map(({ declared, handler }) => [declared.name, handler]));
     const [database, hooks, logger] = [this.#database, this.#hooks, this.#logger];
-    return new Session({ database, flags, start, handlers, hooks, logger, ...more });
+    return new Session({
+      database,
+      flags,
+      start,
+      handlers,
+      hooks,
+      logger,
+      rules: this.#rules,
+      ...more,
+    });
   }
 }
 

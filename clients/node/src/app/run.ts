@@ -5,16 +5,17 @@
 
 import { type Database, onlyInDatabase, toDatabase } from "../base/fleet.js";
 import { Interrupted, Suspended } from "../base/outcomes.js";
+import { Rules, stemOf } from "../base/strict.js";
 import { within, withSpanHook } from "../handlers/hooks.js";
 import type { Delivery, Hook, Job } from "../handlers/messages.js";
 import { atEndOfTurn, Scope, type StrayEvent } from "../handlers/scope.js";
 import type { Ending } from "../handlers/verdict.js";
 import { runInTransaction, type Transaction } from "../recording/drivers.js";
-import { awaitHandler, pathOf } from "../source-reader/unwinding.js";
+import type { Leaver } from "../steps/calls.js";
 import { Checkpoints } from "../steps/checkpoints.js";
 import type { LineId, Requests } from "../steps/requests.js";
-import type { Uses } from "../steps/watched.js";
-import { completedOutput, describe, type Logger } from "../values/report.js";
+import { isError } from "../values/losses.js";
+import { completedOutput, describe, type Logger, membersOf } from "../values/report.js";
 import { DeliveryOf, JobOf, jobIdOf, RunningBatchOf, type WorkLine } from "./received.js";
 
 export interface Handler {
@@ -33,14 +34,31 @@ export interface Shared {
   handlers: ReadonlyMap<string, Handler>;
   hooks: readonly Hook[];
   logger: Logger;
+  /** Those of the environment by default. */
+  rules?: Rules;
   requests: Requests;
   onStrayError(run: Run, event: StrayEvent): void;
 }
 
 type End = (ending: Ending) => void;
 
-/** The places of which the log has warned. */
-const warnedCatches = new Set<string>();
+/** How deep a suspension may be wrapped, and still count as passed on. */
+const CAUSES_MAX = 10;
+
+type SourceReader = typeof import("../source-reader/guess.js");
+
+let provider: (() => Promise<SourceReader>) | undefined;
+let sourceReader: Promise<SourceReader> | undefined;
+
+export function provideSourceReader(load: () => Promise<SourceReader>): void {
+  provider = load;
+}
+
+/** Loads what an app without `strict` needs for its suspensions. */
+export function loadSourceReader(): Promise<SourceReader> {
+  sourceReader ??= provider?.();
+  return sourceReader ?? Promise.reject(new Error("import the package by its name"));
+}
 
 export class Run {
   readonly id: LineId;
@@ -48,6 +66,7 @@ export class Run {
   readonly message: Job | Delivery;
   readonly batch: RunningBatchOf | undefined;
   readonly scope: Scope;
+  readonly rules: Rules;
 
   /** Made by the first step. */
   checkpoints: Checkpoints | undefined;
@@ -79,6 +98,7 @@ export class Run {
     this.name = line.type === "job" ? line.kind : line.subscription;
     this.#line = line;
     this.#shared = shared;
+    this.rules = shared.rules ?? new Rules(undefined, shared.logger);
 
     if (line.type === "batch") {
       this.batch = new RunningBatchOf(line, this, this.#handler.isPipelined);
@@ -149,31 +169,18 @@ export class Run {
     this.scope.conclude({ ...verdict, stepFailures: this.checkpoints?.runner.stepFailures });
   }
 
-  /** Ends the run while the handler still waits, unless it must get the error. Returns which. */
-  leaveHandler(halt: Error, uses: Uses): boolean {
-    const { isCaught, caughtAt, hasCleanup } = pathOf(
-      halt,
-      uses,
-      this.#handler.written,
-      this.#hasHandlerSettled,
-    );
-    if (!isCaught) return false;
+  async loadLeaver(): Promise<Leaver> {
+    const { shouldLeave } = await loadSourceReader();
 
-    if (!hasCleanup) {
-      this.#leave?.({ thrown: halt });
-      return true;
-    }
+    return (halt, uses) => {
+      const { written } = this.#handler;
+      const hasSettled = this.#hasHandlerSettled;
+      const handler = { name: this.name, written, hasSettled, awaiter: awaitHandler.name };
 
-    const isNoFailure = halt instanceof Suspended || halt instanceof Interrupted;
-    if (caughtAt === undefined || !isNoFailure) return false;
-
-    const warning =
-      `the \`catch\` around ${caughtAt} gets the error ${halt.name}, since \`${this.name}\` may ` +
-      "have something to free there. That is no failure: begin the `catch` with " +
-      "`if (error instanceof Suspended || error instanceof Interrupted) throw error`";
-    if (!warnedCatches.has(warning)) this.#shared.logger.warn(warning);
-    warnedCatches.add(warning);
-    return false;
+      const isLeft = shouldLeave(halt, uses, handler, this.rules);
+      if (isLeft) this.#leave?.({ thrown: halt });
+      return isLeft;
+    };
   }
 
   async complete(tx: Transaction, output: unknown): Promise<void> {
@@ -183,7 +190,7 @@ export class Run {
     this.#completesItself = true;
     const call = `complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
-    await this.callHeld(tx, call, { output: completedOutput(output) });
+    await this.callHeld(tx, call, { output: completedOutput(output, this.rules) });
     this.isInTransaction = true;
   }
 
@@ -270,7 +277,22 @@ export class Run {
     // Node reports a rejection that the handler's last lines have left only after this turn.
     // But the next job may block the event loop as this one did, and would delay the answer.
     this.hasThrown = "thrown" in ending;
+    this.#reportSwallowed(ending);
     this.#afterSteps(() => (this.scope.hasBlocked ? finish() : atEndOfTurn(finish)));
+  }
+
+  /** A handler that goes on after a suspension has taken it for a result or a failure. */
+  #reportSwallowed(ending: Ending): void {
+    const halt = this.checkpoints?.calls.halt;
+    if (!(halt instanceof Suspended) || !this.rules.isStrict) return;
+    if ("thrown" in ending && isCausedBy(ending.thrown, halt)) return;
+
+    this.rules.warn(
+      `\`${this.name}\` has swallowed the error Suspended (${halt.message}). That is no failure, ` +
+        "and the handler will run again. Begin each `catch` with " +
+        "`if (error instanceof Suspended || error instanceof Interrupted) throw error`",
+      `${this.name} swallows ${stemOf(halt.message.split("`")[1] ?? "")}`,
+    );
   }
 
   #afterSteps(next: () => void): void {
@@ -308,4 +330,20 @@ export class Run {
     this.fault = error;
     this.#shared.onStrayError(this, event);
   }
+}
+
+async function awaitHandler(result: unknown, end: End): Promise<void> {
+  try {
+    end({ output: await result });
+  } catch (thrown) {
+    end({ thrown });
+  }
+}
+
+function isCausedBy(thrown: unknown, origin: Error, depth = 0): boolean {
+  if (thrown === origin) return true;
+  if (!isError(thrown) || depth === CAUSES_MAX) return false;
+
+  const inner = [thrown.cause, ...membersOf(thrown)];
+  return inner.some((each) => isCausedBy(each, origin, depth + 1));
 }

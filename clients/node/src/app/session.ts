@@ -6,6 +6,7 @@
 import { EngineError } from "../base/errors.js";
 import { Interrupted } from "../base/outcomes.js";
 import { writeNow } from "../base/platform.js";
+import type { Rules } from "../base/strict.js";
 import { waitForAll } from "../base/timers.js";
 import type { Hook } from "../handlers/messages.js";
 import { loopClock, Scope, type StrayEvent, stolenMsMax } from "../handlers/scope.js";
@@ -50,6 +51,7 @@ export interface Work {
   handlers: ReadonlyMap<string, Handler>;
   hooks: readonly Hook[];
   logger: Logger;
+  rules: Rules;
   stuckAfterMs?: number;
   onReady?: (() => void) | undefined;
 }

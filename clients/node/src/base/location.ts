@@ -21,7 +21,7 @@ interface Mark extends Position {
 const INSTALLED_FILE = /postrider-client[\\/]dist[\\/]/;
 const THIS_FILE = /base[\\/]location\.[jt]s$/;
 
-/** Where the package's first module was evaluated. `index.ts` imports this module first. */
+/** Where the package's first module was evaluated. `public.ts` imports this module first. */
 const start = positionOfCaller(positionOfCaller);
 let end: Mark | undefined;
 

@@ -32,6 +32,10 @@ function allFrames(error: Error): string[] {
   return lines.filter((line) => FRAME.test(line));
 }
 
+export function applicationFrameOf(error: Error): string | undefined {
+  return allFrames(error).find((frame) => ownerOf(frame) === "application");
+}
+
 /**
  * Returns the application's frames, and then those of libraries and Node, each innermost first.
  * Leaves out the package's frames, and those of Node that called the package.

@@ -4,6 +4,7 @@
 // once, even if its handler ignores an interruption, until the worker gives up on it.
 
 import { Discard, Interrupted, Retry, Snooze } from "../base/outcomes.js";
+import { Rules } from "../base/strict.js";
 import type { BatchOf } from "../handlers/batch.js";
 import type { Delivery } from "../handlers/messages.js";
 import { Scope, stolenMsMax } from "../handlers/scope.js";
@@ -174,7 +175,7 @@ export class Attempt {
       this.#interrupted.signal.throwIfAborted();
       const output = await scope.run(() => handle(this.#interrupted.signal), fail);
       if (storeOutputs && output !== undefined)
-        outcome.outputJson = outputJson(name, output, logger);
+        outcome.outputJson = outputJson(name, output, logger, new Rules(undefined, logger));
     } catch (thrown) {
       ending = { thrown };
       outcome = this.#outcome(thrown);

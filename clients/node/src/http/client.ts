@@ -1,7 +1,7 @@
 // Requests to the pull API.
 
 import { invalid, RejectedError } from "../base/errors.js";
-import { parse, stringify } from "../values/json.js";
+import { parse, stringifyStrictly } from "../values/json.js";
 
 const TIMEOUT_MS = 10_000;
 const LATE_MS = 1_000;
@@ -30,7 +30,12 @@ export class Api {
   /** Describes a request for another thread. */
   request(method: "POST" | "DELETE", path: string, body?: object): RequestInit & { url: string } {
     const url = new URL(path, this.#url).href;
-    return { url, method, headers: [...this.#headers], body: body ? stringify(body) : null };
+    return {
+      url,
+      method,
+      headers: [...this.#headers],
+      body: body ? stringifyStrictly(body) : null,
+    };
   }
 
   /** Sends a request. After any error but `RejectedError`, it may succeed later. */
@@ -57,7 +62,7 @@ export class Api {
     const response = await fetch(new URL(path, this.#url), {
       ...options,
       headers: this.#headers,
-      body: body ? stringify(body) : null,
+      body: body ? stringifyStrictly(body) : null,
       redirect: "manual",
     }).catch((error) => {
       throw new Error(`${host}: ${error.cause?.code ?? error.cause?.message ?? error.message}`);

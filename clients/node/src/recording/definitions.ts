@@ -1,5 +1,6 @@
 // Job kinds and event types that know their payload's type.
 
+import type { Rules } from "../base/strict.js";
 import { type StandardSchema, toStore } from "../values/payloads.js";
 import type { Transaction } from "./drivers.js";
 import type { Event } from "./events.js";
@@ -23,11 +24,13 @@ export class JobKind<Input = unknown> {
   readonly name: string;
   readonly schema: StandardSchema<Input, unknown> | undefined;
   readonly #recorder: Recorder;
+  readonly #rules: Rules;
 
-  constructor(name: string, schema: JobKind<Input>["schema"], recorder: Recorder) {
+  constructor(name: string, schema: JobKind<Input>["schema"], recorder: Recorder, rules: Rules) {
     this.name = name;
     this.schema = schema;
     this.#recorder = recorder;
+    this.#rules = rules;
   }
 
   /** Enqueues a job in the transaction. */
@@ -35,7 +38,7 @@ export class JobKind<Input = unknown> {
     tx: Transaction,
     ...[args, options]: Payload<Input, JobOptions>
   ): Promise<Enqueued> {
-    const [stored] = await toStore(this.schema, [args], "arguments");
+    const [stored] = await toStore(this.schema, [args], "arguments", this.#rules);
     return this.#recorder.enqueue(tx, this.name, stored, options);
   }
 
@@ -45,7 +48,7 @@ export class JobKind<Input = unknown> {
     all: readonly Input[],
     options?: JobOptions,
   ): Promise<Enqueued[]> {
-    const stored = await toStore(this.schema, all, "arguments");
+    const stored = await toStore(this.schema, all, "arguments", this.#rules);
     const jobs = stored.map((args) => ({ ...options, kind: this.name, arguments: args }));
     return this.#recorder.enqueueMany(tx, jobs);
   }
@@ -69,11 +72,18 @@ export class EventType<Input = unknown, Output = Input> {
   readonly name: string;
   readonly schema: StandardSchema<Input, Output> | undefined;
   readonly #recorder: Recorder;
+  readonly #rules: Rules;
 
-  constructor(name: string, schema: EventType<Input, Output>["schema"], recorder: Recorder) {
+  constructor(
+    name: string,
+    schema: EventType<Input, Output>["schema"],
+    recorder: Recorder,
+    rules: Rules,
+  ) {
     this.name = name;
     this.schema = schema;
     this.#recorder = recorder;
+    this.#rules = rules;
   }
 
   /** Returns whether an event has this type, as after a wait for several definitions. */
@@ -87,7 +97,7 @@ export class EventType<Input = unknown, Output = Input> {
     subject: string,
     ...[data, options]: Payload<Input, EventOptions>
   ): Promise<string> {
-    const [stored] = await toStore(this.schema, [data], "data");
+    const [stored] = await toStore(this.schema, [data], "data", this.#rules);
     return this.#recorder.record(tx, this.name, subject, stored, options);
   }
 }

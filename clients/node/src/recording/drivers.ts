@@ -4,7 +4,7 @@
 // parsers cannot change a value.
 
 import { invalid, translate } from "../base/errors.js";
-import { parse, stringify } from "../values/json.js";
+import { parse, stringifyStrictly } from "../values/json.js";
 
 /**
  * A client or transaction of pg, Prisma, Drizzle, Knex, postgres.js or Kysely, in this order. For
@@ -77,7 +77,7 @@ export async function execute(tx: Transaction, command: string): Promise<void> {
 
 /** Evaluates a SQL expression, which reads the given document as `input`. */
 export async function run<T>(tx: Transaction, expression: string, input?: unknown): Promise<T> {
-  const document = stringify(input);
+  const document = stringifyStrictly(input);
   const parts = [
     `select to_json(${expression})::text as output from cast(`,
     "::text as jsonb) as input",

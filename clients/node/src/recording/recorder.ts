@@ -3,6 +3,7 @@
 import { isDate, isUint8Array } from "node:util/types";
 import { milliseconds } from "../base/duration.js";
 import { invalid } from "../base/errors.js";
+import { Rules } from "../base/strict.js";
 import { written } from "../values/json.js";
 import { quote, run, runExact, type Transaction } from "./drivers.js";
 import { activeTrace, withTrace } from "./opentelemetry.js";
@@ -95,9 +96,9 @@ const JOB = "(input ->> 'id')::bigint, coalesce(input ->> 'tenant', ''), input -
 const DURATIONS = new Set(["delay", "uniqueFor", "debounce", "debounceMax"]);
 
 /** Converts an option to the form that the batch functions read. */
-function convert(name: string, value: unknown): unknown {
+function convert(name: string, value: unknown, rules: Rules): unknown {
   if (value === undefined || value === null) return value;
-  if (name === "arguments" || name === "data") return written(value, name);
+  if (name === "arguments" || name === "data") return written(value, name, rules);
   if (name.endsWith("Ms")) return `${milliseconds(name, value as number)} milliseconds`;
   if (DURATIONS.has(name) && typeof value === "number") {
     throw invalid(name, `is called ${name}Ms, and takes milliseconds`);
@@ -110,26 +111,37 @@ function convert(name: string, value: unknown): unknown {
   return Buffer.from(value).toString("hex");
 }
 
-function element(item: NewEvent | NewJob): object {
+function element(item: NewEvent | NewJob, rules: Rules): object {
   const sqlName = (name: string) => name.replace(/Ms$/, "").replace(/[A-Z]/g, "_$&").toLowerCase();
-  const fields = Object.entries(item).map(([name, value]) => [sqlName(name), convert(name, value)]);
+  const fields: [string, unknown][] = [];
+
+  // Loops, because a stack has ten frames, which must reach the application.
+  for (const [name, value] of Object.entries(item)) {
+    fields.push([sqlName(name), convert(name, value, rules)]);
+  }
   return Object.fromEntries(fields);
 }
 
 /** Returns the input of a batch function, whose events or jobs continue the active trace. */
-export function elements(items: readonly (NewEvent | NewJob)[]): object[] {
+export function elements(items: readonly (NewEvent | NewJob)[], rules: Rules): object[] {
   const trace = activeTrace();
-  if (!trace) return items.map(element);
+  const all: object[] = [];
 
-  return items.map((item) => element({ ...item, headers: withTrace(item.headers, trace) }));
+  for (const item of items) {
+    all.push(element(trace ? { ...item, headers: withTrace(item.headers, trace) } : item, rules));
+  }
+  return all;
 }
 
 /** Records events and enqueues jobs. It holds no connection. */
 export class Recorder {
   readonly #schema: string;
+  readonly #rules: Rules;
 
-  constructor(options: { schema?: string } = {}) {
+  /** `strict` defaults to POSTRIDER_STRICT. */
+  constructor(options: { schema?: string; strict?: boolean | undefined } = {}) {
     this.#schema = quote(options.schema);
+    this.#rules = new Rules(options.strict);
   }
 
   /** Records an event and returns its id. Without `data`, the payload is `{}`. */
@@ -146,7 +158,7 @@ export class Recorder {
 
   /** Records up to 10,000 events in one statement. */
   async recordMany(tx: Transaction, events: readonly NewEvent[]): Promise<string[]> {
-    return run(tx, `${this.#schema}.record_many(input)`, elements(events));
+    return run(tx, `${this.#schema}.record_many(input)`, elements(events, this.#rules));
   }
 
   /** Enqueues a job. Without `args`, its arguments are `{}`. */
@@ -164,7 +176,7 @@ export class Recorder {
   async enqueueMany(tx: Transaction, jobs: readonly NewJob[]): Promise<Enqueued[]> {
     const rows = `select json_build_object('id', job_id, 'result', result)
       from ${this.#schema}.enqueue_many(input) order by batch_place`;
-    return run(tx, `array(${rows})`, elements(jobs));
+    return run(tx, `array(${rows})`, elements(jobs, this.#rules));
   }
 
   /** Returns the state, progress and result of an enqueued job, or null if there is none. */

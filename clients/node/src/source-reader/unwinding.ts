@@ -10,7 +10,6 @@
 // promises, as with `.finally`, so it is in doubt unless each function calls the next by its name.
 
 import { readFileSync } from "node:fs";
-import type { Ending } from "../handlers/verdict.js";
 import type { Uses } from "../steps/watched.js";
 import {
   type Enclosure,
@@ -22,14 +21,21 @@ import {
 } from "./enclosure.js";
 
 const FRAMES_MAX = 200;
-const LOOKS_FOR_FAILURE = /(Step|Child)Failed/;
+
+export interface AwaitedHandler {
+  /** The application's own function. */
+  written: object;
+  hasSettled: boolean;
+  /** The name of the function that awaits it. A stack trace that reaches that is complete. */
+  awaiter: string;
+}
 
 /** What an error would run on its way out of a handler. */
 export interface Path {
   /** Whether a `catch` would run that does not expect the error. */
   isCaught: boolean;
-  /** Where the innermost such `catch` is, leaving out those that look for a step's failure. */
-  caughtAt: string | undefined;
+  /** Where any `catch` is. */
+  catchesAt: string[];
   /** Whether something would be freed, or might be. */
   hasCleanup: boolean;
 }
@@ -44,45 +50,34 @@ interface Source {
 /** By script and position. */
 const enclosures = new Map<string, Expression | undefined>();
 
-/** Awaits a handler. A stack trace that reaches this function is complete. */
-export async function awaitHandler(result: unknown, end: (ending: Ending) => void): Promise<void> {
-  try {
-    end({ output: await result });
-  } catch (thrown) {
-    end({ thrown });
-  }
-}
-
 /**
  * Returns the path of an error that the calling asynchronous function would throw now. The caller
  * must have resumed from an `await`, and `used` is what its promise's own methods have added.
  */
-export function pathOf(error: Error, used: Uses, handler: object, hasSettled: boolean): Path {
+export function pathOf(error: Error, used: Uses, awaited: AwaitedHandler): Path {
+  const { written: handler, hasSettled, awaiter } = awaited;
   const awaiting = callSites().filter((site) => site.isAsync?.());
-  const end = awaiting.findIndex((site) => site.getFunctionName() === awaitHandler.name);
+  const end = awaiting.findIndex((site) => site.getFunctionName() === awaiter);
   const sites = end < 0 ? awaiting : awaiting.slice(0, end);
 
   // A trace also ends at a `Promise.all` that another member has rejected.
   const isComplete = end >= 0 || (hasSettled && isCombinator(sites.at(-1)));
-  const path: Path = { isCaught: false, caughtAt: undefined, hasCleanup: !isComplete };
+  const path: Path = { isCaught: false, catchesAt: [], hasCleanup: !isComplete };
 
   const expected = RegExp(error.name === "Suspended" ? "Suspended" : "Interrupted|[aA]borted");
   const add = (enclosure: Enclosure | undefined, site: NodeJS.CallSite | undefined) => {
     if (!enclosure || enclosure.hasCleanup) path.hasCleanup = true;
 
     for (const clause of enclosure?.catches ?? []) {
-      if (expected.test(clause) || FREES.test(clause)) {
-        path.hasCleanup = true;
-        continue;
-      }
+      path.catchesAt.push(site ? `${site.getFileName()}:${site.getLineNumber()}` : "its call");
 
-      path.isCaught = true;
-      if (LOOKS_FOR_FAILURE.test(clause)) continue;
-      path.caughtAt ??= site ? `${site.getFileName()}:${site.getLineNumber()}` : "its call";
+      if (expected.test(clause) || FREES.test(clause)) path.hasCleanup = true;
+      else path.isCaught = true;
     }
   };
 
-  add(used, isCombinator(sites[0]) ? sites[1] : sites[0]);
+  const catches = used.catches.map((callback) => `${callback}`);
+  add({ catches, hasCleanup: used.hasCleanup }, isCombinator(sites[0]) ? sites[1] : sites[0]);
 
   const outermost = sites.at(-1);
   const own = end >= 0 && outermost ? sourceOfHandler(handler, outermost) : undefined;
@@ -101,10 +96,10 @@ export function pathOf(error: Error, used: Uses, handler: object, hasSettled: bo
     }
 
     const isBesideHandler = site.getFileName() === outermost?.getFileName();
-    const awaited = enclosureOf(site, isBesideHandler ? own : undefined);
-    add(awaited, site);
+    const enclosure = enclosureOf(site, isBesideHandler ? own : undefined);
+    add(enclosure, site);
 
-    if (awaited && !callsIt(awaited) && mayHideCleanup()) path.hasCleanup = true;
+    if (enclosure && !callsIt(enclosure) && mayHideCleanup()) path.hasCleanup = true;
     callee = site.getFunctionName()?.split(".").at(-1) ?? "";
   }
 

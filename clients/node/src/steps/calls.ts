@@ -6,6 +6,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { invalid, PostriderError } from "../base/errors.js";
 import { Discard, StepFailed, Suspended } from "../base/outcomes.js";
+import type { Rules } from "../base/strict.js";
 import type { Transaction } from "../recording/drivers.js";
 import {
   checkedText,
@@ -18,9 +19,14 @@ import {
 } from "./requests.js";
 import { Uses, Watched } from "./watched.js";
 
+/** Ends the run while the handler still waits, unless it must get the error. Returns which. */
+export type Leaver = (halt: Error, uses: Uses) => boolean;
+
 /** The run to which the steps belong. */
 export interface Owner {
   readonly id: LineId;
+  /** Of its kind or subscription. */
+  readonly name: string;
   readonly scope: {
     /** The step whose work is running, if any. */
     readonly step: string | undefined;
@@ -35,8 +41,8 @@ export interface Owner {
   readonly isInTransaction: boolean;
   /** Fails the attempt, whatever the handler does. */
   fault: Error | undefined;
-  /** Ends the run while the handler still waits, unless it must get the error. Returns which. */
-  leaveHandler(halt: Error, uses: Uses): boolean;
+  readonly rules: Rules;
+  loadLeaver(): Promise<Leaver>;
   expectAnotherRun(): void;
   callHeld(tx: Transaction, call: string, input: object, opened?: string): Promise<unknown>;
 }
@@ -57,7 +63,7 @@ export interface Step {
 }
 
 export class Calls {
-  /** The error that has ended this run in one of its steps, and that no `catch` should get. */
+  /** The error that has ended this run in one of its steps, for which nothing should compensate. */
   halt: Error | undefined;
   /** Whether the timeout came during a step with attempts of its own. */
   hasStepTimedOut = false;
@@ -141,9 +147,10 @@ export class Calls {
 
       if (!this.halt || error !== this.halt) {
         this.#failures.push({ name, error, uses });
-      } else if (!isInStep) {
+      } else if (!isInStep && !this.#owner.rules.isStrict) {
+        const leave = await this.#owner.loadLeaver();
         await untilAwaited(uses);
-        if (this.#owner.leaveHandler(this.halt, uses)) return new Promise<never>(() => {});
+        if (leave(this.halt, uses)) return new Promise<never>(() => {});
       }
 
       watched.markAsHandled();

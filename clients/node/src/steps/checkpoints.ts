@@ -6,6 +6,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { DAY, milliseconds, millisecondsLeft } from "../base/duration.js";
 import { invalid, rejectUnknown } from "../base/errors.js";
+import { stemOf } from "../base/strict.js";
 import type { Event } from "../recording/events.js";
 import { parse } from "../values/json.js";
 import { type Logger, storableProgress } from "../values/report.js";
@@ -133,8 +134,9 @@ export class Checkpoints {
       if (this.#owner.isInTransaction) throw invalid("progress", "report it before `complete`");
 
       const isQueued = this.#unsentProgress !== undefined;
-      const storable = storableProgress(progress);
-      this.#unsentProgress = checkedJson("progress", storable, PROGRESS_BYTES_MAX);
+      const { rules } = this.#owner;
+      const storable = storableProgress(progress, rules);
+      this.#unsentProgress = checkedJson("progress", storable, rules, PROGRESS_BYTES_MAX);
 
       const send = () => {
         const latest = this.#unsentProgress;
@@ -150,11 +152,26 @@ export class Checkpoints {
   async #check(step: Step): Promise<unknown> {
     const { name } = step;
     const found = await this.runner.check(step);
-    if (!found) return (await this.#askAlone({ type: "not_yet", name }))?.output;
+    if (!this.#holds(name, found)) return (await this.#askAlone({ type: "not_yet", name }))?.output;
 
-    const result = resultJson(name, found);
+    const result = resultJson(name, found, this.#owner.rules);
     await this.calls.ask({ type: "save", name }, result);
     return parse(result);
+  }
+
+  /** An empty array is truthy, but is what a query gives when it has found nothing. */
+  #holds(name: string, found: unknown): boolean {
+    if (!Array.isArray(found) || found.length > 0) return Boolean(found);
+
+    const { rules } = this.#owner;
+    if (rules.isStrict) return false;
+
+    rules.warn(
+      `the check of \`${name}\` returned an empty array, which ends the wait. ` +
+        'With `strict: true` it means "not yet"',
+      `${this.#owner.name} checks ${stemOf(name)}`,
+    );
+    return true;
   }
 
   async #children(
@@ -163,7 +180,7 @@ export class Checkpoints {
     items: Iterable<unknown>,
     options: ChildOptions = {},
   ): Promise<ChildrenOf> {
-    const parts = partsOf(kind, items, options);
+    const parts = partsOf(kind, items, options, this.#owner.rules);
 
     const counts = await this.#asWait(name, async () => {
       for await (const { request, jobsJson } of parts) {

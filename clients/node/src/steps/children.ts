@@ -5,6 +5,7 @@
 
 import { invalid, rejectUnknown } from "../base/errors.js";
 import { ChildFailed, Discard } from "../base/outcomes.js";
+import type { Rules } from "../base/strict.js";
 import { elements } from "../recording/recorder.js";
 import { checkSchema, type StandardSchema, toStore, validated } from "../values/payloads.js";
 import type { ChildKind, ChildOptions, Children } from "./methods.js";
@@ -25,6 +26,7 @@ export function partsOf(
   kind: ChildKind,
   items: Iterable<unknown>,
   options: ChildOptions,
+  rules: Rules,
 ): AsyncIterable<Part> {
   const { detached, output, key, priority, maxAttempts, delayMs, headers, ...rest } = options;
   rejectUnknown(rest);
@@ -32,13 +34,14 @@ export function partsOf(
 
   const { name, schema } = typeof kind === "string" ? { name: kind } : { ...kind };
   const given = Object.entries({ key, priority, maxAttempts, delayMs, headers });
-  const [common] = elements([
-    { ...Object.fromEntries(given), kind: checkedText("kind", name, NAME_BYTES_MAX) },
-  ]);
+  const [common] = elements(
+    [{ ...Object.fromEntries(given), kind: checkedText("kind", name, NAME_BYTES_MAX) }],
+    rules,
+  );
 
   const write = async (item: unknown) => {
-    const [stored] = await toStore(schema, [item], "arguments");
-    return checkedJson("arguments", { ...common, arguments: stored });
+    const [stored] = await toStore(schema, [item], "arguments", rules);
+    return checkedJson("arguments", { ...common, arguments: stored }, rules);
   };
 
   const request: Request = { type: "children", detached: checkedFlag("detached", detached) };

@@ -118,7 +118,7 @@ export interface Steps {
   /**
    * Returns once the time has passed since the first call with this name.
    * Until then it ends the run, and the handler will run again.
-   * @throws {Suspended} unless a `catch` would get that, and nothing must be freed.
+   * @throws {Suspended} which each `catch` must pass on.
    */
   readonly sleep: (name: string, durationMs: number) => Promise<void>;
   /**
@@ -151,7 +151,7 @@ export interface WorkflowSteps {
   ) => Promise<EventOf<Types extends readonly unknown[] ? Types[number] : Types> | null>;
   /**
    * Calls `check` now, and after each such event, until it returns a truthy value. Stores and
-   * returns that value, or null after the timeout.
+   * returns that value, or null after the timeout. With `strict`, an empty array is not truthy.
    */
   readonly waitUntil: <T>(
     name: string,

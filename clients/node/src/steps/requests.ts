@@ -4,6 +4,7 @@
 
 import { isDate } from "node:util/types";
 import { invalid } from "../base/errors.js";
+import type { Rules } from "../base/strict.js";
 import { stringifyResult } from "../values/json.js";
 
 export const NAME_BYTES_MAX = 255;
@@ -121,8 +122,13 @@ export function checkedTime(field: string, time: Date): string {
   throw invalid(field, "must be a valid Date in the years 1 to 9999");
 }
 
-export function checkedJson(field: string, value: unknown, bytesMax = OUTPUT_BYTES_MAX): string {
-  const text = stringifyResult(value, field);
+export function checkedJson(
+  field: string,
+  value: unknown,
+  rules: Rules,
+  bytesMax = OUTPUT_BYTES_MAX,
+): string {
+  const text = stringifyResult(value, field, rules);
   if (Buffer.byteLength(text) <= bytesMax) return text;
   throw invalid(field, `is longer than ${bytesMax} bytes`);
 }

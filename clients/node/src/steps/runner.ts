@@ -1,11 +1,12 @@
 // Does the work of a run's steps, and stores their results and failures.
 //
 // A step with attempts of its own gives the handler only its last failure. An earlier one, its
-// timeout, and an error in storing its result all end the run, so that no `catch` compensates for
+// timeout, and an error in storing its result all end the run, so that no step compensates for
 // work that will be tried again.
 
 import { InvalidError, PostriderError } from "../base/errors.js";
 import { Discard, Snooze, StepFailed, Suspended } from "../base/outcomes.js";
+import type { Rules } from "../base/strict.js";
 import { openTransaction, type Transaction } from "../recording/drivers.js";
 import { parse } from "../values/json.js";
 import { describe, failure, isPermanent, type Logger } from "../values/report.js";
@@ -120,6 +121,7 @@ export class StepRunner {
     const result = resultJson(
       name,
       await (hasOwnAttempts ? this.#attempt(step) : this.#enter(step)),
+      this.#owner.rules,
     );
     await save(result);
     if (connection) await this.#stopTimer(step);
@@ -209,9 +211,9 @@ export class StepRunner {
   }
 }
 
-export function resultJson(name: string, result: unknown): string {
+export function resultJson(name: string, result: unknown, rules: Rules): string {
   try {
-    return checkedJson("output", result);
+    return checkedJson("output", result, rules);
   } catch (error) {
     throw unstorable(name, error as Error);
   }

@@ -4,7 +4,7 @@ type Callback<Value, Result> = ((value: Value) => Result | PromiseLike<Result>) 
 
 /** What a handler has done with a promise. */
 export class Uses {
-  readonly catches: string[] = [];
+  readonly catches: object[] = [];
   hasCleanup = false;
   isAwaited = false;
   /** Whether another promise was derived, whose uses cannot be seen. */
@@ -50,7 +50,7 @@ export class Watched<T> extends Promise<T> {
     rejected?: Callback<unknown, B>,
   ): Promise<A | B> {
     if (fulfilled && isBuiltIn(fulfilled)) this.#uses?.onForward?.(fulfilled);
-    if (rejected && !isBuiltIn(rejected)) this.#uses?.catches.push(`${rejected}`);
+    if (rejected && !isBuiltIn(rejected)) this.#uses?.catches.push(rejected);
 
     const hasOwnCallback = [fulfilled, rejected].some((each) => each && !isBuiltIn(each));
     if (hasOwnCallback && this.#uses) this.#uses.isChained = true;

@@ -5,7 +5,9 @@
 
 import { randomUUID } from "node:crypto";
 import { InvalidError } from "../base/errors.js";
-import { lossIn, summarized, unwrapped } from "./losses.js";
+import { applicationFrameOf } from "../base/stack.js";
+import { Rules, STRICT } from "../base/strict.js";
+import { isAlwaysRefused, lossIn, summarized, unwrapped } from "./losses.js";
 
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
 /** Not whole strings: matching one with millions of escapes would overflow the stack. */
@@ -13,6 +15,12 @@ const ESCAPE_QUOTE_OR_NUMBER = /\\["\\]|"|-?\d[\d.e+-]*/gi;
 /** Matches wherever a number may have more digits than a `number` holds, and in some strings. */
 const LONG_NUMBER = /(^|[:,[\s])-?([\d.]{16}|[\d.]+e)/i;
 const INTEGER = /^-?\d+$/;
+/** SQL can read a smaller number as a `bigint`, but only without `.0`. */
+const BIGINT_COLUMN_MAX = 2 ** 63;
+const LARGE_NUMBER =
+  "is a number beyond 2^53, which is stored as an integer, and without a schema arrives as a " +
+  "`bigint`. With `strict: true` it gets `.0` and stays a number; pass a `bigint` for an integer";
+const FIELD = /^[a-z_]{1,40}$/i;
 
 /** A JSON number with more digits than a `number` holds. */
 export class ExactNumber {
@@ -39,24 +47,30 @@ export class Written {
 
 /** Like `JSON.stringify`, but writes `bigint` and `ExactNumber`, and rejects what JSON loses. */
 export function stringify(value: unknown): string {
-  return write(value, "value");
+  return write(value, "value", new Rules());
+}
+
+/** Writes a document of the package's own, in which the payloads are already `Written`. */
+export function stringifyStrictly(value: unknown): string {
+  return write(value, "value", STRICT);
 }
 
 /** Writes a payload now, so that later changes to it do not count. Errors begin with `field`. */
-export function written(payload: unknown, field: string): Written | undefined {
+export function written(payload: unknown, field: string, rules: Rules): Written | undefined {
   if (payload === undefined || payload instanceof Written) return payload;
-  return new Written(write(payload, field));
+  return new Written(write(payload, field, rules));
 }
 
 /**
  * Writes what a handler or step returns. That is often just what its last call returned, as with
  * `fetch` or `Promise.allSettled`, so responses and errors are summarized instead of refused.
  */
-export function stringifyResult(result: unknown, field = "output"): string {
-  return write(result, field, summarized);
+export function stringifyResult(result: unknown, field: string, rules: Rules): string {
+  return write(result, field, rules, true);
 }
 
-function write(root: unknown, field: string, adapt?: (value: object) => object): string {
+function write(root: unknown, field: string, rules: Rules, isResult = false): string {
+  const adapt = isResult ? summarized : undefined;
   const verbatim: string[] = [];
   let marker = "";
 
@@ -79,6 +93,24 @@ function write(root: unknown, field: string, adapt?: (value: object) => object):
     return error;
   }
 
+  /** Shows only the keys that look like fields, because others may be data. */
+  function warn(key: string, problem: string): void {
+    const shown = [...keys, key].slice(1).map((each) => (FIELD.test(each) ? each : "*"));
+    const message = `${[field, ...shown].join(".")} ${problem}`;
+
+    const here = new Error();
+    Error.captureStackTrace(here, write);
+    rules.warn(message, message, applicationFrameOf(here));
+  }
+
+  function writeLarge(key: string, large: number): string {
+    const text = withFraction(large);
+    if (isResult || Math.abs(large) >= BIGINT_COLUMN_MAX || rules.isStrict) return text;
+
+    warn(key, LARGE_NUMBER);
+    return text.slice(0, -".0".length);
+  }
+
   function convert(this: Record<string, unknown>, key: string, given: unknown): unknown {
     // `given` is what `toJSON` made of the value, and applications define that for `bigint` too.
     const original = this[key];
@@ -94,11 +126,13 @@ function write(root: unknown, field: string, adapt?: (value: object) => object):
     const value = typeof given === "object" && given !== null ? unwrapped(given, adapt) : given;
     if (typeof value === "bigint") return mark(`${value}`);
 
-    const problem = lossIn(value, original, containers.length === 0);
-    if (problem) throw refusal(key, problem);
+    const isRoot = containers.length === 0;
+    const problem = lossIn(value, original, isRoot);
+    if (problem && (rules.isStrict || isAlwaysRefused(value, isRoot))) throw refusal(key, problem);
+    if (problem) warn(key, `${problem}. With \`strict: true\`, this would be refused`);
 
     if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
-      return mark(withFraction(value));
+      return mark(writeLarge(key, value));
     }
     if (typeof value === "object" && value !== null) {
       containers.push(value);
@@ -125,6 +159,12 @@ function withFraction(large: number): string {
   const [mantissa = "", exponent] = Math.abs(large).toExponential().split("e");
   const places = mantissa.replace(".", "").padEnd(Number(exponent) + 1, "0");
   return `${large < 0 ? "-" : ""}${places}.0`;
+}
+
+/** Returns the `number` that was stored as this integer, if any was. */
+export function asLargeNumber(integer: bigint): number | undefined {
+  const large = Number(integer);
+  return Number.isFinite(large) && withFraction(large) === `${integer}.0` ? large : undefined;
 }
 
 /** Returns a number's significant digits. */

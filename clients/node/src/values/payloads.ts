@@ -1,7 +1,8 @@
 // Checks payloads with any library that implements Standard Schema, such as zod or valibot.
 
 import { invalid } from "../base/errors.js";
-import { parse, stringify, type Written, written } from "./json.js";
+import type { Rules } from "../base/strict.js";
+import { asLargeNumber, copied, parse, stringifyStrictly, type Written, written } from "./json.js";
 
 type Result<Output> =
   { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
@@ -33,27 +34,60 @@ export async function validated(
 ): Promise<unknown> {
   const result = await schema["~standard"].validate(value);
   if (!result.issues) return result.value;
-  const { message = "is invalid", path = [] } = result.issues[0] ?? {};
-  const keys = path.map((part) => String(typeof part === "object" ? part.key : part));
-  throw invalid([place, ...keys].join("."), message);
+
+  const converted = withLargeNumbers(value, result.issues);
+  if (converted) return await validated(schema, converted.value, place);
+
+  const [issue = { message: "is invalid" }] = result.issues;
+  throw invalid([place, ...keysOf(issue)].join("."), issue.message);
 }
 
-/** Refuses a payload unless the handler, which gets it as JSON, would get what was meant. */
-export async function checkStored(
-  schema: StandardSchema | undefined,
-  payload: unknown,
-  place: string,
-): Promise<void> {
-  await toStore(schema, [payload], place);
+function keysOf({ path = [] }: Issue): string[] {
+  return path.map((part) => String(typeof part === "object" ? part.key : part));
 }
 
-/** Checks payloads like `checkStored`, and returns them as they were at the call. */
+/**
+ * Returns a copy in which each refused `bigint` that stands for a `number` is that again, if there is
+ * any. A sender without `strict` stores a large `number` as an integer.
+ */
+function withLargeNumbers(value: unknown, issues: readonly Issue[]) {
+  const root = { value: copied(value) };
+  let isChanged = false;
+
+  // The issue of a union names only the union.
+  const places = issues.map((issue) => ["value", ...keysOf(issue)]);
+  const parts = places.map((keys) => ({
+    parent: at(root, keys.slice(0, -1)),
+    key: `${keys.at(-1)}`,
+  }));
+
+  for (const { parent, key } of parts) {
+    if (!isObject(parent) || !Object.hasOwn(parent, key)) continue;
+
+    const part = parent[key];
+    const large = typeof part === "bigint" ? asLargeNumber(part) : undefined;
+    if (large !== undefined) {
+      parent[key] = large;
+      isChanged = true;
+    } else if (isObject(part)) {
+      for (const inner of Object.keys(part)) parts.push({ parent: part, key: inner });
+    }
+  }
+
+  return isChanged ? root : undefined;
+}
+
+/**
+ * Returns payloads as they were at the call. Refuses one unless the handler, which gets it as JSON,
+ * would get what was meant.
+ */
 export async function toStore(
   schema: StandardSchema | undefined,
   payloads: readonly unknown[],
   place: string,
+  rules: Rules,
 ): Promise<(Written | undefined)[]> {
-  const all = Array.from(payloads, (payload) => written(payload, place));
+  const all = Array.from(payloads, (payload) => written(payload, place, rules));
   if (!schema) return all;
 
   for (const [index, json] of all.entries()) {
@@ -78,7 +112,9 @@ async function checkArrival(
   const doubtful = conversions.filter(
     ({ path, value }) => value === null || !isSameJson(at(arrived, path), value),
   );
-  if (doubtful.length > 0) await checkSameReading(schema, payload, arrived, doubtful, place);
+  if (json && doubtful.length > 0) {
+    await checkSameReading(schema, { payload, json }, arrived, doubtful, place);
+  }
 }
 
 /** A part of a payload that JSON gives another type, and the value that is stored for it. */
@@ -113,7 +149,7 @@ function conversionsIn(payload: unknown, stored: unknown): Conversion[] {
 /** Refuses a part that the schema reads differently after JSON, such as by a fallback. */
 async function checkSameReading(
   schema: StandardSchema,
-  payload: unknown,
+  { payload, json }: { payload: unknown; json: Written },
   arrived: unknown,
   conversions: Conversion[],
   place: string,
@@ -128,7 +164,7 @@ async function checkSameReading(
   if (!lost) return;
 
   // A transform that reads the clock or is random gives no two equal results.
-  const again = await readingOf(schema, parse(stringify(payload)));
+  const again = await readingOf(schema, parse(json.text));
   if (!isSameJson(at(again?.value, lost.path), at(arrived, lost.path))) return;
 
   throw invalid(
@@ -140,7 +176,8 @@ async function checkSameReading(
 
 async function readingOf(schema: StandardSchema, value: unknown) {
   try {
-    return { value: await validated(schema, value, "") };
+    const result = await schema["~standard"].validate(value);
+    return result.issues ? undefined : result;
   } catch {
     return undefined;
   }
@@ -157,7 +194,7 @@ function at(root: unknown, path: readonly string[]): unknown {
 /** A transform may return what JSON cannot hold. Such values cannot be compared, so they pass. */
 function isSameJson(first: unknown, second: unknown): boolean {
   try {
-    return first === second || stringify(first) === stringify(second);
+    return first === second || stringifyStrictly(first) === stringifyStrictly(second);
   } catch {
     return true;
   }

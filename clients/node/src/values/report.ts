@@ -3,6 +3,7 @@
 import { inspect } from "node:util";
 import { Discard, Retry, StepFailed } from "../base/outcomes.js";
 import { framesOf } from "../base/stack.js";
+import type { Rules } from "../base/strict.js";
 import { stringifyResult, Written } from "./json.js";
 import { isError } from "./losses.js";
 
@@ -23,9 +24,9 @@ export interface Logger {
 }
 
 /** Returns an output, or a note on why it is not stored: the work must not be repeated for it. */
-export function outputJson(job: string, output: unknown, logger: Logger): string {
+export function outputJson(job: string, output: unknown, logger: Logger, rules: Rules): string {
   try {
-    const text = stringifyResult(output);
+    const text = stringifyResult(output, "output", rules);
     if (!fitsJsonb(text)) throw new RangeError(NOT_JSONB);
     if (Buffer.byteLength(text) <= OUTPUT_BYTES_MAX) return text;
     throw new RangeError(`it is longer than ${OUTPUT_BYTES_MAX} bytes`);
@@ -37,16 +38,16 @@ export function outputJson(job: string, output: unknown, logger: Logger): string
 }
 
 /** Returns the output for `complete`. Text that `jsonb` refuses would undo the job's work. */
-export function completedOutput(output: unknown): Written | undefined {
+export function completedOutput(output: unknown, rules: Rules): Written | undefined {
   if (output === undefined || output === null) return undefined;
 
-  const text = stringifyResult(output);
+  const text = stringifyResult(output, "output", rules);
   return new Written(fitsJsonb(text) ? text : JSON.stringify({ output_not_stored: NOT_JSONB }));
 }
 
 /** Returns a report of progress. Text that `jsonb` refuses would fail every attempt. */
-export function storableProgress(progress: unknown): Written {
-  const text = stringifyResult(progress, "progress");
+export function storableProgress(progress: unknown, rules: Rules): Written {
+  const text = stringifyResult(progress, "progress", rules);
   return new Written(fitsJsonb(text) ? text : JSON.stringify({ progress_not_stored: NOT_JSONB }));
 }
 
@@ -132,7 +133,7 @@ function headline(error: Error): string {
   return message ? `${nameOf(error)}: ${message}` : nameOf(error);
 }
 
-function membersOf(error: Error): unknown[] {
+export function membersOf(error: Error): unknown[] {
   // Under Jest, the errors that Node makes are no instances of the global classes.
   const isGroup = error instanceof AggregateError || error.name === "AggregateError";
   return isGroup && "errors" in error && Array.isArray(error.errors) ? error.errors : [];

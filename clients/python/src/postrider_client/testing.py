@@ -20,7 +20,6 @@ from ._recording import drivers
 from ._recording.definitions import EventType
 from ._recording.drivers import AsyncConnection, Connection
 from ._recording.event import Event, to_event
-from ._values.json import loads
 
 __all__ = ["EnqueuedJob", "Run", "Testing", "temporary_database"]
 
@@ -196,7 +195,7 @@ class Testing:
 
     def _select(self, text: str, field: str, payload: str, of: Any) -> list[dict[str, Any]]:
         """Keeps the entries of a name or definition, and parses their payload with the latter."""
-        entries = loads(text, parse_float=self.app._parse_float)
+        entries = self.app._codec.loads(text)
         selected = [
             each for each in entries if of is None or each[field] == getattr(of, "name", of)
         ]

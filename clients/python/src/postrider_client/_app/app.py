@@ -15,6 +15,7 @@ from .._base.duration import DAY, Duration, seconds
 from .._base.errors import invalid, reject_unknown
 from .._base.fleet import Fleet, fleet_of_environment
 from .._base.platform import terminate_self
+from .._base.strict import is_strict
 from .._handlers.call import Call, Handler, Hook, Hooks, log, log_by_default
 from .._handlers.kinds import JobKind
 from .._handlers.messages import Batch, Delivery, Job, check_batch
@@ -27,7 +28,7 @@ from .._handlers.signals import (
 )
 from .._recording.definitions import EventType
 from .._recording.drivers import quote
-from .._values.json import Encode, dumps, exact_float
+from .._values.json import Codec, Encode, exact_float
 from .._values.models import annotated_parser, parser, unchanged
 from .declarations import DeliveryOptions, PeriodicOptions, Policy, SubscriptionOptions, declaration
 from .passwords import PasswordCallback
@@ -69,6 +70,9 @@ class App:
     POSTRIDER_FLEET variables. Nothing connects until `run`, `running`, `serve` or `declare`.
 
     If the URL has no password, the engine gets one from `password`, which runs in a thread.
+
+    `strict` turns on the rules that programs of earlier versions cannot keep. Set it in every new
+    app. It defaults to POSTRIDER_STRICT.
     """
 
     def __init__(
@@ -80,6 +84,7 @@ class App:
         password: PasswordCallback | None = None,
         parse_float: Callable[[str], object] = exact_float,
         encode: Encode | None = None,
+        strict: bool | None = None,
     ) -> None:
         if not isinstance(fleet, Fleet | None):
             raise invalid("fleet", 'must be like Fleet(file="fleet.txt")')
@@ -90,7 +95,7 @@ class App:
         self._password = password
         self.schema = schema or os.environ.get("POSTRIDER_SCHEMA") or "postrider"
         quote(self.schema)
-        self._parse_float, self._encode = parse_float, encode
+        self._codec = Codec(encode, parse_float, is_strict(strict))
         self._declared: dict[str, dict[str, dict[str, Any]]]
         self._declared = {"types": {}, "kinds": {}, "subscriptions": {}, "periodic": {}}
         self._backfills: dict[str, str] = {}
@@ -138,7 +143,7 @@ class App:
         version: int = 1,
     ) -> EventType[Any]:
         """Declares an event type. Only an `external` one can reach customers' endpoints."""
-        defined = EventType[Any](name, parser(model), self.schema, self._encode, self._parse_float)
+        defined = EventType[Any](name, parser(model), self.schema, self._codec)
         exposure = "external" if external else "internal"
         fields = {"description": description, "schema": json_schema, "check": check}
         self._declare("types", {"name": name, "exposure": exposure, "version": version, **fields})
@@ -164,7 +169,7 @@ class App:
                 completes_in_transaction=completes,
             )
             self._handle("kinds", declared, handler)
-            kind = JobKind[T, R](name, parse, self.schema, self._encode, self._parse_float)
+            kind = JobKind[T, R](name, parse, self.schema, self._codec)
             functools.update_wrapper(kind, function, updated=[])
             kind.function = function
             return kind
@@ -396,7 +401,7 @@ class App:
             line["batch_handlers"] = batch_handlers
         if completing := [name for name, each in handlers.items() if each.completes_in_transaction]:
             line["completes_in_transaction"] = completing
-        return dumps(line, encode=self._encode)
+        return self._codec.dumps(line)
 
     def _handlers_of(self, queues: Mapping[str, object] | None) -> dict[str, Handler]:
         declared = self._declared["kinds"] | self._declared["subscriptions"]
@@ -435,8 +440,7 @@ class App:
             start,
             handlers,
             self._hooks,
-            self._parse_float,
-            self._encode,
+            self._codec,
             on_end=self._on_end,
             on_ready=self._on_ready,
             stuck_after=stuck_after,

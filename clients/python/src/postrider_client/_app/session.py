@@ -29,7 +29,7 @@ from .._recording.drivers import quote
 from .._steps.channel import Reply, Waiter, wake
 from .._steps.flow import ENDED
 from .._steps.lease import Lease
-from .._values.json import Encode, loads
+from .._values.json import Codec
 from .passwords import Passwords
 from .program import Program, failure
 from .verdict import answer_line
@@ -60,8 +60,7 @@ class Work:
     start: str
     handlers: Mapping[str, Handler]
     hooks: Hooks
-    parse_float: Callable[[str], object]
-    encode: Encode | None
+    codec: Codec
     on_end: Callable[[Call], None] | None = None
     """Learns of each call that has ended, in its thread."""
     on_ready: Callable[[], None] | None = None
@@ -176,7 +175,7 @@ class Session:
             # What follows the last line break was cut off by the engine's death.
             lines = chunk.split(b"\n")[:-1]
             try:
-                messages = loads(b"[%b]" % b",".join(lines), parse_float=self._work.parse_float)
+                messages = self._work.codec.loads(b"[%b]" % b",".join(lines))
             except RecursionError:
                 messages = [self._parse(line) for line in lines]
             coroutines = [call for message in messages if (call := self._take(message))]
@@ -188,7 +187,7 @@ class Session:
 
     def _parse(self, line: bytes) -> Any:
         try:
-            return loads(line, parse_float=self._work.parse_float)
+            return self._work.codec.loads(line)
         except RecursionError:
             error = "the payload is nested too deeply for Python"
             if ids := REPLY_IDS.match(line):
@@ -279,8 +278,7 @@ class Session:
         message.database = to_database(database, self._main) if database else self._main
         message._lease = Lease(
             self._schema,
-            work.encode,
-            work.parse_float,
+            work.codec,
             fields["id"],
             fields.get("job_id", fields["id"]),
             database and database["name"],
@@ -317,7 +315,7 @@ class Session:
             return
 
         lease.close(ENDED)
-        line = answer_line(call, self._work.encode)
+        line = answer_line(call, self._work.codec)
         call.report()
         if self._work.on_end:
             self._work.on_end(call)

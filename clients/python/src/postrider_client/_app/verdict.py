@@ -7,14 +7,14 @@ from .._base.outcomes import STOPS, Interrupted, Snooze, StepFailed, Suspended
 from .._handlers.call import Call, log
 from .._handlers.messages import Delivery
 from .._steps.failures import FailedAttempt
-from .._values.json import Encode
+from .._values.json import Codec
 from .._values.report import cut
 
 # For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six.
 ERRORS_BYTES_MAX = 2_500_000
 
 
-def answer_line(call: Call, encode: Encode | None) -> str:
+def answer_line(call: Call, codec: Codec) -> str:
     lease = call.message._held()
     if lease.opened:
         note_failed_steps(call, lease.opened.failed_attempts)
@@ -51,7 +51,7 @@ def answer_line(call: Call, encode: Encode | None) -> str:
         return json.dumps(fields)
 
     head = json.dumps({**fields, "type": "done"})
-    return head if call.batch else f'{head[:-1]},"output":{call.output_json(encode)}}}'
+    return head if call.batch else f'{head[:-1]},"output":{call.output_json(codec)}}}'
 
 
 def note_failed_steps(call: Call, attempts: list[FailedAttempt]) -> None:

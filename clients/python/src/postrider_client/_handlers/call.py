@@ -17,7 +17,7 @@ from .._base.fleet import MAIN
 from .._base.outcomes import STOPS
 from .._steps.failures import logged_failure, unwrapped
 from .._values.annotations import call_problem
-from .._values.json import Encode, dumps
+from .._values.json import Codec, dumps
 from .._values.report import cut, describe
 from .loop import BLOCK_LOGGED, BLOCK_MIN, CURRENT, Usage, Watch, Watched, is_ctrl_c
 from .messages import Batch, Delivery, Job
@@ -298,10 +298,10 @@ class Call:
             self.note_failure(error.with_traceback(stack))
         self.report()
 
-    def output_json(self, encode: Encode | None) -> str:
+    def output_json(self, codec: Codec) -> str:
         """Returns the output, or a note on why it is not stored: the work must not be repeated."""
         try:
-            text = dumps(self.output, encode=encode)
+            text = codec.dumps(self.output)
             if len(text) > OUTPUT_BYTES_MAX:
                 raise InvalidError(f"it is longer than {OUTPUT_BYTES_MAX} bytes")
         except Exception as problem:

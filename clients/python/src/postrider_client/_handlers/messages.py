@@ -82,12 +82,12 @@ class Message(ChildMethods):
     def report_progress(self, value: object) -> None:
         """Stores up to 1 KiB of JSON, for `Recorder.job_status` and operators."""
         if lease := self._lease_for_progress():
-            lease.channel.ask(requests.progress(value, lease.encode))
+            lease.channel.ask(requests.progress(value, lease.codec))
 
     async def report_progress_async(self, value: object) -> None:
         """Like `report_progress`, in a coroutine."""
         if lease := self._lease_for_progress():
-            await lease.channel.ask_async(requests.progress(value, lease.encode))
+            await lease.channel.ask_async(requests.progress(value, lease.codec))
 
     def _lease_for_steps(self) -> Lease | None:
         """Returns None for a message that a test has built."""

@@ -28,7 +28,7 @@ from .._handlers.loop import Watch, Watched
 from .._handlers.messages import Batch, Delivery, Job, check_batch, to_delivery, to_job
 from .._handlers.monitoring import flush
 from .._handlers.signals import exit_now, run_until_signal
-from .._values.json import copied, exact_float, loads
+from .._values.json import DEFAULT_CODEC, copied, exact_float, loads
 from .acknowledgements import RECEIPTS_MAX, Answers
 from .attempt import DONE, RETURNED, STOPPING, Attempt, Outcome
 from .client import Api, UnavailableError, backoff
@@ -432,7 +432,7 @@ class Worker:
             attempt.timer.cancel()
         is_stored = self._stores_outputs and not source.handler.takes_batch
         if outcome is DONE and is_stored and attempt.call.output is not None:
-            output = loads(attempt.call.output_json(None), parse_float=Decimal)
+            output = loads(attempt.call.output_json(DEFAULT_CODEC), parse_float=Decimal)
         self._answers.add(outcome, (attempt, output, partial(self._release, source)))
 
     def _release(self, source: Source, attempt: Attempt) -> None:

@@ -1,12 +1,12 @@
 """Job kinds and event types that know their payload's type."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any, Generic, Literal, TypeVar, Unpack
 from uuid import UUID
 
 from .._base.errors import InvalidError, reject_unknown
 from .._values.arrival import checked_payload
-from .._values.json import Encode, exact_float
+from .._values.json import Codec
 from .._values.models import Parser, parser
 from .drivers import AsyncConnection, Connection
 from .recorder import (
@@ -24,25 +24,19 @@ R = TypeVar("R")
 
 
 class Definition:
-    def __init__(
-        self,
-        name: str,
-        parse: Parser,
-        schema: str,
-        encode: Encode | None,
-        parse_float: Callable[[str], object] = exact_float,
-    ) -> None:
-        self.name, self._parse, self._encode = name, parse, encode
-        self._parse_float = parse_float
-        self._recorder = Recorder(schema=schema, encode=encode)
-        self._async_recorder = AsyncRecorder(schema=schema, encode=encode)
+    def __init__(self, name: str, parse: Parser, schema: str, codec: Codec) -> None:
+        self.name, self._parse, self._codec = name, parse, codec
+        self._recorder = Recorder(schema=schema, encode=codec.encode, strict=codec.strict)
+        self._async_recorder = AsyncRecorder(
+            schema=schema, encode=codec.encode, strict=codec.strict
+        )
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.name!r})"
 
     def _checked(self, value: object, place: Literal["arguments", "data"]) -> object:
         """Refuses a payload that the handler could not parse, or would get as something else."""
-        return checked_payload(self._parse, value, place, self._encode, self._parse_float)
+        return checked_payload(self._parse, value, place, self._codec)
 
 
 class Kind(Definition, Generic[T, R]):

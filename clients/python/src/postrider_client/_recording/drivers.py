@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, cast
 
 from .._base.errors import invalid, translated
-from .._values.json import Encode, dumps
+from .._values.json import DEFAULT_CODEC, Codec
 
 if TYPE_CHECKING:
     import asyncpg
@@ -47,7 +47,7 @@ class Call:
     expression: str
     input: object = None
     is_batch: bool = False
-    encode: Encode | None = None
+    codec: Codec = DEFAULT_CODEC
 
     def sql(self, placeholder: str) -> str:
         source = f"cast(cast({placeholder} as text) as jsonb)"
@@ -98,7 +98,7 @@ def open_cursor(connection: Any) -> tuple[Any, str]:
 def run(connection: Any, call: Call) -> Any:
     if is_async(connection):
         raise TypeError("this connection is asynchronous: use AsyncRecorder, AsyncInbox or *_async")
-    document = dumps(call.input, encode=call.encode)
+    document = call.codec.dumps(call.input)
     with translated(is_batch=call.is_batch):
         if hasattr(connection, "scalar"):
             return json.loads(sqlalchemy_scalar(connection, call, document))
@@ -114,7 +114,7 @@ async def run_async(connection: Any, call: Call) -> Any:
         if not hasattr(connection, "commit"):
             raise unsupported(connection)
         raise TypeError("this connection is synchronous: use Recorder, Inbox, or omit `_async`")
-    document = dumps(call.input, encode=call.encode)
+    document = call.codec.dumps(call.input)
     with translated(is_batch=call.is_batch):
         if hasattr(connection, "scalar"):
             return json.loads(await sqlalchemy_scalar(connection, call, document))

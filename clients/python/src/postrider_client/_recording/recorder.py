@@ -18,7 +18,8 @@ from uuid import UUID
 
 from .._base.duration import Duration, seconds
 from .._base.errors import invalid
-from .._values.json import Encode, loads
+from .._base.strict import is_strict
+from .._values.json import Codec, Encode, loads
 from .drivers import AsyncConnection, Call, Connection, quote, run, run_async
 from .propagation import add_trace
 from .status import Cancellation, GroupCancellation, GroupStatus, JobState, JobStatus
@@ -119,19 +120,21 @@ def status(model: type[Status], rows: list[str]) -> Status | None:
 
 
 class BaseRecorder:
-    def __init__(self, *, schema: str = "postrider", encode: Encode | None = None) -> None:
-        self._schema, self._encode = quote(schema), encode
+    def __init__(
+        self, *, schema: str = "postrider", encode: Encode | None = None, strict: bool | None = None
+    ) -> None:
+        self._schema, self._codec = quote(schema), Codec(encode, strict=is_strict(strict))
 
     def _record(self, events: Iterable[NewEvent]) -> Call:
         batch = [element(event) for event in events]
         add_trace(batch)
-        return Call(f"{self._schema}.record_many(input)", batch, len(batch) > 1, self._encode)
+        return Call(f"{self._schema}.record_many(input)", batch, len(batch) > 1, self._codec)
 
     def _enqueue(self, jobs: Iterable[NewJob]) -> Call:
         batch = [element(job) for job in jobs]
         add_trace(batch)
         rows = f"select json_build_array(job_id, result) from {self._schema}.enqueue_many(input)"
-        return Call(f"array({rows} order by batch_place)", batch, len(batch) > 1, self._encode)
+        return Call(f"array({rows} order by batch_place)", batch, len(batch) > 1, self._codec)
 
     def _lock_key(self, key: str, tenant: str) -> Call:
         return Call(f"{self._schema}.lock_key(input ->> 0, input ->> 1)", [key, tenant])

@@ -80,7 +80,7 @@ class ChildStep:
     def _jobs(self, lease: Lease) -> Iterator[str]:
         """Writes on demand, because a later run gets its reply after the first request."""
         kind = self._kind
-        encode = lease.encode if isinstance(kind, str) else kind._encode
+        codec = lease.codec if isinstance(kind, str) else kind._codec
 
         shared = element({**self._options, "detached": None})
         shared["kind"] = kind if isinstance(kind, str) else kind.name
@@ -90,7 +90,7 @@ class ChildStep:
             arguments = item if isinstance(kind, str) else kind._checked(item, "arguments")
             job = shared if arguments is None else {**shared, "arguments": arguments}
             try:
-                yield requests.output(job, encode)
+                yield requests.output(job, codec)
             except TooLargeError as error:
                 raise Unstorable(f"step `{self._name}`: arguments: {error}") from error
 

@@ -11,7 +11,6 @@ from typing import Any
 
 from .._base.platform import run_on_new_loop
 from .._recording.definitions import Kind
-from .._values.json import dumps, loads
 from .._values.report import describe
 from .children import Page
 
@@ -63,4 +62,4 @@ class InlineChildren:
             }
 
     def _as_json(self, value: object) -> Any:
-        return loads(dumps(value, encode=self.kind._encode), parse_float=self.kind._parse_float)
+        return self.kind._codec.loads(self.kind._codec.dumps(value))

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from .._base.fleet import MAIN
 from .._base.outcomes import Interrupted
 from .._recording.drivers import Call
-from .._values.json import Encode, storable_output
+from .._values.json import Codec, storable_output
 from .channel import Channel
 
 HELD = "(input ->> 'job')::bigint, (input ->> 'token')::bigint"
@@ -30,8 +30,7 @@ class Lease:
     """What a handler needs for its steps, and to complete its job in its own transaction."""
 
     schema: str
-    encode: Encode | None
-    parse_float: Callable[[str], object]
+    codec: Codec
     id: int | str
     """What the engine calls the job."""
     job_id: int
@@ -75,7 +74,7 @@ class Lease:
 
     def completion(self, output: object) -> Call:
         self.completes_itself = True
-        fields = {} if output is None else {"output": storable_output(output, self.encode)}
+        fields = {} if output is None else {"output": storable_output(output, self.codec)}
         return self._call(f"complete({HELD}, input -> 'output')", **fields)
 
     def completion_of(self, job_ids: list[int]) -> Call:
@@ -94,4 +93,4 @@ class Lease:
         if self.database:
             sql = ONLY_IN_DATABASE.format(main=MAIN, schema=self.schema, expression=sql)
             fields["database"] = self.database
-        return Call(sql, {"job": self.job_id, "token": self.token, **fields}, encode=self.encode)
+        return Call(sql, {"job": self.job_id, "token": self.token, **fields}, codec=self.codec)

@@ -7,7 +7,7 @@ from json.encoder import encode_basestring_ascii
 
 from .._base.duration import DAY, Duration, seconds, seconds_left
 from .._base.errors import TooLargeError, invalid
-from .._values.json import Encode, dumps
+from .._values.json import Codec
 
 # Together they keep a line below 16 MiB. The engine applies its own, lower limits.
 TEXT_MAX = 4096
@@ -32,8 +32,8 @@ def text(field: str, value: object) -> str:
     return encode_basestring_ascii(value)
 
 
-def output(value: object, encode: Encode | None) -> str:
-    written = dumps(value, encode=encode)
+def output(value: object, codec: Codec) -> str:
+    written = codec.dumps(value)
     if len(written) > OUTPUT_BYTES_MAX:
         raise TooLargeError(f"{len(written)} bytes of JSON are too many; store a reference instead")
     return written
@@ -128,5 +128,5 @@ def results(name: str, first: int) -> str:
     return f'{{"type":"results","name":{text("name", name)},"from":{first}}}'
 
 
-def progress(value: object, encode: Encode | None) -> str:
-    return f'{{"type":"progress","output":{output(value, encode)}}}'
+def progress(value: object, codec: Codec) -> str:
+    return f'{{"type":"progress","output":{output(value, codec)}}}'

@@ -7,22 +7,21 @@ from typing import Any
 from .._base.errors import InvalidError, TooLargeError
 from .._base.outcomes import Unstorable
 from .._values.arrival import check_result
-from .._values.json import exact_float, loads
+from .._values.json import DEFAULT_CODEC
 from .._values.models import parser
 from . import requests
 from .lease import Lease
 
 
 class StepWork:
-    __slots__ = ("_encode", "_function", "_parse", "_parse_float", "misuse", "name")
+    __slots__ = ("_codec", "_function", "_parse", "misuse", "name")
 
     def __init__(
         self, lease: Lease | None, name: str, function: Callable[[], object], model: Any
     ) -> None:
         self.name, self._function = name, function
         self._parse = None if model is Any else parser(model)
-        self._parse_float = lease.parse_float if lease else exact_float
-        self._encode = lease.encode if lease else None
+        self._codec = lease.codec if lease else DEFAULT_CODEC
         self.misuse: Exception | None = None
         """An error about how the step was called, which is no failure of its work."""
 
@@ -41,9 +40,9 @@ class StepWork:
 
     def written(self, value: object) -> str:
         try:
-            result = requests.output(value, self._encode)
+            result = requests.output(value, self._codec)
             if self._parse:
-                check_result(self._parse, value, result, self._parse_float)
+                check_result(self._parse, value, result, self._codec)
         except (InvalidError, TooLargeError) as error:
             raise self.unstorable(error) from error
         return result
@@ -53,7 +52,7 @@ class StepWork:
         return Unstorable(f"step `{self.name}`: cannot store its result: {error}")
 
     def read(self, result: str) -> Any:
-        return self.parsed(loads(result, parse_float=self._parse_float))
+        return self.parsed(self._codec.loads(result))
 
     def parsed(self, value: object) -> Any:
         return self._parse(value, f"step `{self.name}`: result") if self._parse else value

@@ -8,12 +8,13 @@ a `datetime` where the type is `Any`.
 import dataclasses
 import functools
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Mapping, Set
+from collections.abc import Collection, Iterable, Mapping, Set
 from decimal import Decimal
 from types import NoneType
-from typing import Any, Literal, TypeVar, get_args, get_origin
+from typing import Any, Literal, NamedTuple, TypeVar, get_args, get_origin
 
 from .._base.errors import InvalidError, invalid
+from .._base.strict import is_strict, refuse_if_strict
 from .annotations import (
     field_types,
     has_fields,
@@ -22,7 +23,7 @@ from .annotations import (
     substituted,
     type_variables,
 )
-from .json import SECRET_ADVICE, Encode, Verbatim, dumps, loads
+from .json import SECRET_ADVICE, Codec, Verbatim, is_secret
 from .models import SCALARS, Parser, TypedParser
 
 SEQUENCES = (list, tuple, deque)
@@ -34,12 +35,18 @@ Parts = Iterable[tuple[object, Any, Any]]
 """The keys of a container, each with what was sent and what arrived."""
 
 
+class Rules(NamedTuple):
+    allows_more: bool
+    """Whether a value may have fields that its declared type lacks."""
+    strict: bool | None
+    """Whether to refuse a lost field or secret, which a reader may never need."""
+
+
 def checked_payload(
     parse: Parser,
     value: object,
     name: Literal["arguments", "data"],
-    encode: Encode | None,
-    parse_float: Callable[[str], object],
+    codec: Codec,
 ) -> object:
     """Returns what to send for a job's arguments or an event's data."""
     if not isinstance(parse, TypedParser):
@@ -47,10 +54,11 @@ def checked_payload(
     if value is None:
         return without_payload(parse, name)
 
-    text = dumps(value, encode=encode)
-    arrived = parse(loads(text, parse_float=parse_float), name)
+    text = codec.dumps(value)
+    arrived = parse(codec.loads(text), name)
     # An event has other readers too, which get the fields that its type lacks.
-    compare(value, arrived, Place(None, parse.model, name), allows_more=name == "data")
+    rules = Rules(allows_more=name == "data", strict=codec.strict)
+    compare(value, arrived, Place(None, parse.model, name), rules)
     return Verbatim(text)
 
 
@@ -65,19 +73,18 @@ def without_payload(parse: TypedParser, name: str) -> Verbatim | None:
     return Verbatim("null") if is_null else None
 
 
-def check_result(
-    parse: Parser, value: object, text: str, parse_float: Callable[[str], object]
-) -> None:
+def check_result(parse: Parser, value: object, text: str, codec: Codec) -> None:
     """Checks a step's result, which is written as `text`. Its model may pick some fields."""
     if not isinstance(parse, TypedParser):
         return
 
     try:
-        arrived = parse(loads(text, parse_float=parse_float), "result")
+        arrived = parse(codec.loads(text), "result")
     except Exception:
         # Reading it fails too, and a corrected model can then use the stored result.
         return
-    compare(value, arrived, Place(None, parse.model, "result"), allows_more=True)
+    rules = Rules(allows_more=True, strict=codec.strict)
+    compare(value, arrived, Place(None, parse.model, "result"), rules)
 
 
 @dataclasses.dataclass
@@ -129,21 +136,20 @@ class Place:
         return any(each in (Any, object) or isinstance(each, TypeVar) for each in self.types)
 
 
-def compare(whole_sent: Any, whole_arrived: Any, whole: Place, *, allows_more: bool) -> None:
-    """`allows_more` admits fields that the declared type lacks."""
+def compare(whole_sent: Any, whole_arrived: Any, whole: Place, rules: Rules) -> None:
     # No recursion, because JSON can be nested more deeply than Python's calls.
     pending = [(whole_sent, whole_arrived, whole)]
     for sent, arrived, place in pending:
-        if type(sent) is not type(arrived) and is_converted(sent, arrived, place, allows_more):
+        if type(sent) is not type(arrived) and is_converted(sent, arrived, place, rules):
             continue
 
-        for key, sent_part, part in parts(sent, arrived, place, allows_more):
+        for key, sent_part, part in parts(sent, arrived, place, rules):
             kind = type(part)
             if kind not in SCALARS or kind is not type(sent_part) or part != sent_part:
                 pending.append((sent_part, part, Place(place, arrived, key)))
 
 
-def is_converted(sent: Any, arrived: Any, place: Place, allows_more: bool) -> bool:
+def is_converted(sent: Any, arrived: Any, place: Place, rules: Rules) -> bool:
     """Judges a change of type. Returns whether the declaration asks for it, or raises."""
     if place.is_untyped():
         # pydantic writes NaN as null, and reads the text of a `Json` field.
@@ -159,8 +165,10 @@ def is_converted(sent: Any, arrived: Any, place: Place, allows_more: bool) -> bo
         return not is_sequence and not (isinstance(sent, Mapping) and isinstance(arrived, Mapping))
 
     if is_record(sent) and class_of(type(sent)) is not class_of(type(arrived)):
-        if exact or not allows_more or not isinstance(sent, class_of(type(arrived))):
+        if exact or not isinstance(sent, class_of(type(arrived))):
             raise changed_type(sent, arrived, place)
+        if not rules.allows_more:
+            refuse_if_strict(rules.strict, changed_type(sent, arrived, place))
     elif not any(accepts(each, arrived) for each in declared):
         # Another member of a union serves if it is equal, as a `str` is to a `StrEnum`.
         # Fractions do not, because floats and decimals cannot be mixed in a sum.
@@ -170,12 +178,12 @@ def is_converted(sent: Any, arrived: Any, place: Place, allows_more: bool) -> bo
     return False
 
 
-def parts(sent: Any, arrived: Any, place: Place, allows_more: bool) -> Parts:
+def parts(sent: Any, arrived: Any, place: Place, rules: Rules) -> Parts:
     """Pairs the parts of a container. Compares any other value, and returns no parts."""
     if isinstance(arrived, SEQUENCES) and isinstance(sent, SEQUENCES):
         return items(sent, arrived, place)
     if isinstance(arrived, Mapping) and isinstance(sent, Mapping):
-        return entries(sent, arrived, place, allows_more)
+        return entries(sent, arrived, place, rules)
     if is_record(arrived):
         names = field_names(sent, arrived)
         return [(n, getattr(sent, n, ABSENT), getattr(arrived, n, ABSENT)) for n in names]
@@ -186,7 +194,11 @@ def parts(sent: Any, arrived: Any, place: Place, allows_more: bool) -> Parts:
     if isinstance(arrived, (*SEQUENCES, Set)) or is_equal(sent, arrived):
         return ()
     if hasattr(sent, "get_secret_value"):
-        raise invalid(str(place), f"this secret would arrive masked; {SECRET_ADVICE}")
+        problem = f"this secret would arrive masked; {SECRET_ADVICE}"
+        # Writing has already warned of the usual mask.
+        if is_secret(arrived) or is_strict(rules.strict):
+            refuse_if_strict(rules.strict, invalid(str(place), problem))
+        return ()
     raise (
         changed_value(place) if type(sent) is type(arrived) else changed_type(sent, arrived, place)
     )
@@ -199,7 +211,7 @@ def items(sent: Collection[Any], arrived: Collection[Any], place: Place) -> Part
 
 
 def entries(
-    sent: Mapping[Any, Any], arrived: Mapping[Any, Any], place: Place, allows_more: bool
+    sent: Mapping[Any, Any], arrived: Mapping[Any, Any], place: Place, rules: Rules
 ) -> Parts:
     if sent.keys() <= arrived.keys():
         return [(key, item, arrived[key]) for key, item in sent.items()]
@@ -209,9 +221,10 @@ def entries(
         keys = [(KEY, old, new) for _, old, new in items(sent.keys(), arrived.keys(), place)]
         return [*keys, *items(sent.values(), arrived.values(), place)]
 
-    if not allows_more:
+    if not rules.allows_more:
         lost = next(key for key in sent if key not in arrived)
-        raise invalid(f"{place}.{lost}", "would be lost; add it to the type, or leave it out")
+        problem = "would be lost; add it to the type, or leave it out"
+        refuse_if_strict(rules.strict, invalid(f"{place}.{lost}", problem))
     return [(key, item, arrived[key]) for key, item in sent.items() if key in arrived]
 
 

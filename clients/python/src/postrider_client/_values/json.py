@@ -12,6 +12,7 @@ from typing import Any
 from uuid import UUID, uuid4
 
 from .._base.errors import InvalidError, invalid
+from .._base.strict import refuse_if_strict
 
 Encode = Callable[[Any], object]
 
@@ -39,6 +40,10 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
 
     `encode` converts any other value, or raises `TypeError`.
     """
+    return write(value, encode, None)
+
+
+def write(value: object, encode: Encode | None, strict: bool | None) -> str:
     verbatim: list[str] = []
     models: list[tuple[Any, object]] = []
 
@@ -85,7 +90,7 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
 
     if models and MASK in text:
         for model, written in models:
-            refuse_masked_secrets(model, written)
+            refuse_masked_secrets(model, written, strict)
 
     if "e+" in text:
         text = STRING_OR_LARGE_FLOAT.sub(without_exponent, text)
@@ -101,7 +106,7 @@ def refuse_repeated_keys(pairs: list[tuple[str, object]]) -> None:
         raise ValueError('two keys of a dictionary are the same text, as 1 and "1" are')
 
 
-def refuse_masked_secrets(model: Any, written: object) -> None:
+def refuse_masked_secrets(model: Any, written: object, strict: bool | None) -> None:
     """Compares a pydantic model's JSON with its Python form, which still has the secrets."""
     parts = [(type(model).__name__, model.model_dump(by_alias=True), written)]
     for place, value, part in parts:
@@ -113,7 +118,8 @@ def refuse_masked_secrets(model: Any, written: object) -> None:
         elif isinstance(value, Iterable) and isinstance(part, list):
             parts += [(f"{place}.*", *pair) for pair in zip(value, part, strict=False)]
         elif part == MASK and is_secret(value):
-            raise invalid(place, f"this secret would be stored as {MASK}; {SECRET_ADVICE}")
+            problem = f"this secret would be stored as {MASK}; {SECRET_ADVICE}"
+            refuse_if_strict(strict, invalid(place, problem))
 
 
 def is_secret(value: Any) -> bool:
@@ -125,14 +131,6 @@ def is_secret(value: Any) -> bool:
 def without_exponent(match: re.Match[str]) -> str:
     """PostgreSQL turns 1e+16 into an integer, but keeps a written fraction."""
     return f"{Decimal(match[1]):f}.0" if match[1] else match[0]
-
-
-def storable_output(output: object, encode: Encode | None) -> object:
-    """Returns a job's output, or a note if it has text that would abort the transaction."""
-    text = dumps(output, encode=encode)
-    if any(ESCAPE.findall(text)):
-        return {"output_not_stored": "PostgreSQL cannot store NUL or half a surrogate pair"}
-    return Verbatim(text)
 
 
 def exact_float(text: str) -> float | Decimal:
@@ -156,6 +154,33 @@ def loads(text: str | bytes, *, parse_float: Callable[[str], object] = exact_flo
     if not isinstance(text, str):
         text = text.decode(json.detect_encoding(text), "surrogatepass")
     return decoder(parse_float).decode(text)
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class Codec:
+    """How an app or a recorder writes and reads its values."""
+
+    encode: Encode | None = None
+    parse_float: Callable[[str], object] = exact_float
+    strict: bool | None = None
+    """None leaves it to POSTRIDER_STRICT."""
+
+    def dumps(self, value: object) -> str:
+        return write(value, self.encode, self.strict)
+
+    def loads(self, text: str | bytes) -> Any:
+        return loads(text, parse_float=self.parse_float)
+
+
+DEFAULT_CODEC = Codec()
+
+
+def storable_output(output: object, codec: Codec) -> object:
+    """Returns a job's output, or a note if it has text that would abort the transaction."""
+    text = codec.dumps(output)
+    if any(ESCAPE.findall(text)):
+        return {"output_not_stored": "PostgreSQL cannot store NUL or half a surrogate pair"}
+    return Verbatim(text)
 
 
 @functools.lru_cache(maxsize=8)

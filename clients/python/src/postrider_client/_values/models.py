@@ -26,7 +26,7 @@ from .annotations import (
     type_variables,
     unwrapped,
 )
-from .json import dumps, loads
+from .json import Codec, loads
 from .pydantic import readable
 
 Parser = Callable[[Any, str], Any]
@@ -191,7 +191,7 @@ def is_written_as(result: Any, value: Any) -> bool:
     try:
         again, given = (
             json.dumps(each, sort_keys=True, default=float)
-            for each in (loads(dumps(result)), value)
+            for each in (loads(Codec(strict=True).dumps(result)), value)
         )
     except (TypeError, ValueError):
         return False

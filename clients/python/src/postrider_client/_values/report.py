@@ -9,16 +9,15 @@ import os
 import sysconfig
 import traceback
 from collections.abc import Iterator
-from pathlib import Path
 
 from .._base.outcomes import Discard, Retry
+from .._base.strict import PACKAGE
 
 # The engine stores 4,096 bytes, and may put a sentence in front.
 BYTES_MAX = 3900
 LINE_MAX = 500
 ERRORS_MAX = 8
 
-PACKAGE = f"{Path(__file__).parents[1]}{os.sep}"
 STANDARD_LIBRARY = (f"{sysconfig.get_path('stdlib')}{os.sep}", "<frozen ")
 LIBRARY_FOLDERS = (f"{os.sep}site-packages{os.sep}", f"{os.sep}dist-packages{os.sep}")
 

@@ -12,10 +12,9 @@ from django.db import DEFAULT_DB_ALIAS, connections
 from .._base.fleet import MAIN, Database
 
 SETTINGS: dict[str, Any] = getattr(settings, "POSTRIDER", {})
-if unknown := SETTINGS.keys() - {"DATABASE", "SCHEMA", "FLEET", "ALIASES", "PASSWORD"}:
-    raise ImproperlyConfigured(
-        f"POSTRIDER takes DATABASE, SCHEMA, FLEET, ALIASES and PASSWORD, not {', '.join(unknown)}"
-    )
+KEYS = ("DATABASE", "SCHEMA", "FLEET", "ALIASES", "PASSWORD", "STRICT")
+if unknown := SETTINGS.keys() - KEYS:
+    raise ImproperlyConfigured(f"POSTRIDER takes {', '.join(KEYS)}, not {', '.join(unknown)}")
 DATABASE: str = SETTINGS.get("DATABASE", DEFAULT_DB_ALIAS)
 ALIASES: Mapping[str, str] | Callable[[Database], str] = SETTINGS.get("ALIASES", {})
 if not isinstance(ALIASES, Mapping) and not callable(ALIASES):

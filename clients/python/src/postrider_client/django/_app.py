@@ -59,7 +59,10 @@ def has_uncommitted_rows(connection: BaseDatabaseWrapper) -> bool:
 
 
 app = DjangoApp(
-    schema=SETTINGS.get("SCHEMA"), fleet=SETTINGS.get("FLEET"), password=SETTINGS.get("PASSWORD")
+    schema=SETTINGS.get("SCHEMA"),
+    fleet=SETTINGS.get("FLEET"),
+    password=SETTINGS.get("PASSWORD"),
+    strict=SETTINGS.get("STRICT"),
 )
 app.around(_request.like_a_request)
 app.around(_request.like_an_async_request)
