@@ -75,6 +75,56 @@ const CORRECTIONS: &[Exception] = &[
     },
 ];
 
+const NEEDS_STRICT: &str =
+    "it demands that a value is refused which right programs of 0.1.1 store; `strict` does that";
+
+/// Tests that demand a refusal which broke programs of an earlier release.
+const WITHDRAWN_REFUSALS: &[Exception] = &[
+    Exception {
+        suite: (69, Python),
+        test: "test_values::test_these_are_refused[list-value1-arguments[0]: this Urgent would \
+               arrive as Approve]",
+        fails_with: "DID NOT RAISE",
+        reason: NEEDS_STRICT,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_values::test_these_are_refused[Note-value5-arguments.dya: would be lost]",
+        fails_with: "DID NOT RAISE",
+        reason: NEEDS_STRICT,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_values::test_a_secret_that_would_be_masked_is_refused[Loose]",
+        fails_with: "DID NOT RAISE",
+        reason: NEEDS_STRICT,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_values::test_a_secret_that_would_be_masked_is_refused[Any]",
+        fails_with: "DID NOT RAISE",
+        reason: NEEDS_STRICT,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_values::test_a_secret_arrives_only_through_a_serializer",
+        fails_with: "DID NOT RAISE",
+        reason: NEEDS_STRICT,
+    },
+    Exception {
+        suite: (69, Node),
+        test: "JSON is read as it was written, or is not written",
+        fails_with: "Property failed",
+        reason: NEEDS_STRICT,
+    },
+    Exception {
+        suite: (69, Node),
+        test: "through a worker > arguments and payloads arrive as they were sent, or are refused",
+        fails_with: "Missing expected rejection",
+        reason: NEEDS_STRICT,
+    },
+];
+
 /// Tests that rely on something that was never promised. Each reason says what.
 const DETAILS: &[Exception] = &[
     Exception {
@@ -94,6 +144,12 @@ const DETAILS: &[Exception] = &[
         test: "steps > suspend their job quietly, whatever the handler does then",
         fails_with: "gets the error Suspended",
         reason: "it demands an empty log, which now warns of each `catch` that gets a suspension",
+    },
+    Exception {
+        suite: (69, Node),
+        test: "steps > suspend their job, and leave nothing held",
+        fails_with: "is deprecated",
+        reason: "it demands one line of log, which now warns of every `catch` around a suspension",
     },
 ];
 
@@ -125,5 +181,5 @@ const KNOWN_BREAKS: &[Exception] = &[
 ];
 
 pub(super) fn all() -> impl Iterator<Item = &'static Exception> {
-    [CORRECTIONS, DETAILS, KNOWN_BREAKS].into_iter().flatten()
+    [CORRECTIONS, WITHDRAWN_REFUSALS, DETAILS, KNOWN_BREAKS].into_iter().flatten()
 }
