@@ -31,8 +31,17 @@ def alternatives(annotation: object) -> list[str]:
         return [name for part in typing.get_args(annotation) for name in alternatives(part)]
     if isinstance(annotation, str | typing.ForwardRef):
         text = str(getattr(annotation, "__forward_arg__", annotation))
-        return [name.strip("()\n ") for name in text.split("|")]
-    return [re.sub(r"postrider_client\._\w+\.([a-z_]+\.)?", "", inspect.formatannotation(annotation))]
+        # Only a bar outside of brackets separates members.
+        return [plain(name) for name in re.split(r"\|(?![^\[]*])", text)]
+    return [plain(inspect.formatannotation(annotation))]
+
+
+def plain(name: str) -> str:
+    """Gives a type the same name whether or not it was written as a string."""
+    name = re.sub(r"postrider_client\._\w+\.([a-z_]+\.)?|typing\.|collections\.abc\.|~", "", name)
+    name = re.sub(r"Union\[(.*), (\w+)]", r"\1 | \2", name.strip("()\n "))
+    # Private types stand in for these two in the modules below their own.
+    return re.sub(r"\bKind\[", "JobKind[", name.replace("AnyEventType", "EventType[Any]"))
 
 
 def options(item: str, declared: typing.Any) -> None:

@@ -77,13 +77,21 @@ async fn assert_passes(schema: i32, language: Language) {
     let top_level = |exception: &&Exception| exception.test.split(" > ").next().unwrap();
     let excepted = BTreeSet::from_iter(exceptions.iter().map(top_level));
     let alone = excepted.clone().into_iter().map(Selection::Only);
+    let mut selections = alone.chain([Selection::AllBut(excepted)]);
+
+    // Every run of Node executes all hooks, of which some install tools into the shared copy.
+    let mut results = Results::default();
+    if language == Language::Node
+        && let Some(first) = selections.next()
+    {
+        results.add("", suite.run(&first).await);
+    }
+
     let mut runs = JoinSet::new();
-    for selection in alone.chain([Selection::AllBut(excepted)]) {
+    for selection in selections {
         let suite = Arc::clone(&suite);
         runs.spawn(async move { suite.run(&selection).await });
     }
-
-    let mut results = Results::default();
     for run in runs.join_all().await {
         results.add("", run);
     }

@@ -151,6 +151,12 @@ const DETAILS: &[Exception] = &[
         fails_with: "is deprecated",
         reason: "it demands one line of log, which now warns of every `catch` around a suspension",
     },
+    Exception {
+        suite: (69, Node),
+        test: "the order process has each effect once, wherever it is killed",
+        fails_with: "is deprecated",
+        reason: "it demands no warning of its `catch`, although that is skipped for a suspension",
+    },
 ];
 
 /// Tests that demand a right result, which programs of that release no longer get. These are faults
