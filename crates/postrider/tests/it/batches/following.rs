@@ -184,7 +184,8 @@ async fn a_claim_in_an_own_lane_follows_offered_leases_if_there_is_room_and_no_e
         let claim = format!(
             "select count(lease_token) from postrider.claim_batches(
                (select session_id from postrider.lease limit 1), 1, 500, 0, true, true, 'epoch',
-               now(), array(select token from postrider.lease order by 1 limit {offered}), {has_room})"
+               now(), array(select token from postrider.lease order by 1 limit {offered}),
+               {has_room})"
         );
         assert_eq!(fixture.count(&claim).await, follows, "{offered} {has_room} {error}");
         fixture.sql("rollback").await;
@@ -198,17 +199,22 @@ async fn a_claim_in_an_own_lane_follows_offered_leases_if_there_is_room_and_no_e
 async fn a_run_in_its_own_lane_leaves_room_for_other_keys() {
     let broker = Broker::hanging(&[], false);
     let (fixture, engine) = with_two_leases_apart(&broker).await;
+
+    // Ends gather for 100 ms. So the first call is settled at once, which gives the lane a turn.
+    let aged = "select count(*) from postrider.lease where now() - claimed_at > '200 ms'";
+    fixture.wait_count(aged, 2).await;
+    gate_of(&broker).let_pass(1);
     record(&fixture, ["b:1".into()]).await;
 
     // The line takes in new claims between calls. These calls finish no lease.
     wait_until("the other key is claimed", PATIENCE, async || {
         let is_claimed = !broker.sent("b").is_empty()
             || fixture.count(&format!("{RUNNING} and subject = 'b:1'")).await == 1;
-        gate_of(&broker).let_pass(usize::from(!is_claimed && broker.sent("a").len() < 400));
+        gate_of(&broker).let_pass(usize::from(!is_claimed && broker.sent("a").len() < 200));
         is_claimed.then_some(()).ok_or("it waits".to_owned())
     })
     .await;
-    assert!(fixture.count(RUNNING).await <= 1001);
+    assert_eq!(fixture.count(&format!("{RUNNING} and subject = 'a:1001'")).await, 0);
 
     gate_of(&broker).open();
     fixture.wait_finished().await;
