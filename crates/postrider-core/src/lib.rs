@@ -56,7 +56,7 @@ pub use lanes::{LANE_RUNNING_MAX, LaneBy, Lanes, OnFailure, Rate};
 #[doc(hidden)]
 pub use names::unknown_name;
 pub use new_job::{ARGUMENTS_BYTES_MAX, NewJob, Unique};
-pub use outcome::{HandlerError, IntoOutcome, Outcome};
+pub use outcome::{HandlerError, IntoOutcome, Outcome, Suspended};
 pub use policy::{Policy, Priority};
 pub use settings::Settings;
 pub use sink::{

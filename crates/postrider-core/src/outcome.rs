@@ -73,7 +73,36 @@ impl HandlerError {
     pub fn is_permanent(&self) -> bool {
         self.permanent
     }
+
+    /// Whether the error is [`Suspended`], or was caused by it. That is no failure, so pass it on
+    /// and do not compensate for it.
+    ///
+    /// ```
+    /// use postrider_core::{HandlerError, Suspended};
+    /// assert!(HandlerError::from(Suspended).is_suspension());
+    /// assert!(!HandlerError::retry(Suspended.to_string()).is_suspension());
+    /// ```
+    #[must_use]
+    pub fn is_suspension(&self) -> bool {
+        let first: &(dyn Error + 'static) = &*self.cause;
+        std::iter::successors(Some(first), |error| (*error).source())
+            .any(<dyn Error>::is::<Suspended>)
+    }
 }
+
+/// The error that ends a run whose job sleeps, waits, or will try a step again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Suspended;
+
+impl fmt::Display for Suspended {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(
+            "the job is suspended until its sleep or wait is over, or its step is tried again",
+        )
+    }
+}
+
+impl Error for Suspended {}
 
 impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for HandlerError {
     fn from(cause: E) -> Self {

@@ -158,7 +158,7 @@ fn generate(random: &mut Random, depth: u32, may_wait: bool) -> Box<Part> {
         });
     }
 
-    // A job has one wait at a time, so only one of two concurrent parts may have any.
+    // Workers of 0.2.0 have one wait at a time, so only one of two concurrent parts may have any.
     let is_together = random.one_in(4);
     let first_waits = random.one_in(2);
     let first = generate(random, depth - 1, may_wait && (!is_together || first_waits));

@@ -37,6 +37,7 @@ pub async fn run(url: &str, names: &[&str]) -> Result<String, Box<dyn Error + Se
     client.batch_execute(TABLES).await?;
     let for_handlers = Arc::new(database.connect().await?);
     let engine = Engine::builder(database)
+        .strict(true)
         .declare(EventType::new("product.renamed")?)
         .subscribe(Subscription::new("search.index", ["product.**"])?.coalesce(), move |delivery| {
             index(Arc::clone(&for_handlers), delivery)

@@ -9,6 +9,8 @@ use std::pin::Pin;
 use std::time::Duration;
 use std::{env, fmt};
 
+use futures_util::future::{join_all, try_join_all};
+use futures_util::stream::{FuturesUnordered, TryStreamExt as _};
 use postrider::{
     Backoff, Batch, Database, Delivery, Engine, EventType, HandlerError, Headers, Job,
 };
@@ -55,14 +57,17 @@ enum Action {
     Hold {},
     InAttempt { in_attempt: i32, does: Vec<Self> },
     Try { r#try: Vec<Self>, catch: Vec<Self> },
-    Together { together: Box<[Self; 2]> },
+    Sequence { sequence: Vec<Self> },
+    Together { together: Vec<Self>, style: Option<u8> },
+    PauseMs { pause_ms: u64 },
     Step(Step),
     StepKey { step_key: String },
     Sleep { sleep: String, hours: u64 },
     Wait(Waiting),
-    WaitUntil { wait_until: String, hours: u64, result: String },
+    WaitUntil(Condition),
     Call { call: String, child: Value, detached: Option<bool> },
     Map { map: String, children: Vec<Value> },
+    Race { race: String, branches: Vec<Branch> },
     Progress { progress: String },
     Transaction { transaction: Vec<Self> },
     Write { write: String },
@@ -101,6 +106,21 @@ struct Waiting {
     filter: Option<String>,
     #[serde(default)]
     without_tenant: bool,
+}
+
+#[derive(Deserialize)]
+struct Condition {
+    #[serde(rename = "wait_until")]
+    name: String,
+    hours: u64,
+    result: String,
+    gate: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Branch {
+    name: String,
+    does: Vec<Action>,
 }
 
 #[derive(Default, Deserialize)]
@@ -231,14 +251,15 @@ impl<'a> Run<'a> {
                 return self.perform_all(does).await;
             }
             Action::InAttempt { .. } => {}
-            Action::Try { r#try, catch } => {
-                if self.perform_all(r#try).await.is_err() {
-                    self.perform_all(catch).await?;
-                }
-            }
-            Action::Together { together } => {
-                let (first, second) = together.split_at(1);
-                tokio::try_join!(self.perform_all(first), self.perform_all(second))?;
+            Action::Try { r#try, catch } => match self.perform_all(r#try).await {
+                Err(error) if error.is_suspension() => return Err(error),
+                Err(_) => _ = self.perform_all(catch).await?,
+                Ok(_) => {}
+            },
+            Action::Sequence { sequence } => return self.perform_all(sequence).await,
+            Action::Together { together, style } => self.together(together, *style).await?,
+            Action::PauseMs { pause_ms } => {
+                tokio::time::sleep(Duration::from_millis(*pause_ms)).await;
             }
 
             Action::Step(step) => self.step(step).await?,
@@ -247,13 +268,12 @@ impl<'a> Run<'a> {
             }
             Action::Sleep { sleep, hours } => steps.sleep(sleep, span(*hours)).await?,
             Action::Wait(waiting) => self.wait(waiting).await?,
-            Action::WaitUntil { wait_until, hours, result } => {
-                self.wait_until(wait_until, result, span(*hours)).await?;
-            }
+            Action::WaitUntil(condition) => self.wait_until(condition).await?,
             Action::Call { call, child, detached } => {
                 self.call(call, child, *detached == Some(true)).await?;
             }
             Action::Map { map, children } => self.map(map, children).await?,
+            Action::Race { race, branches } => self.race(race, branches).await?,
             Action::Progress { progress } => {
                 steps.report_progress(&Datum::of(Some(progress))?).await?;
             }
@@ -293,6 +313,26 @@ impl<'a> Run<'a> {
             Work::Delivery(delivery) => Ok(delivery.is_last_attempt()),
             Work::Batch(_) => Err("this action needs a job or a delivery".into()),
         }
+    }
+
+    async fn together(self, actions: &'a [Action], style: Option<u8>) -> Result<(), HandlerError> {
+        let branches = Vec::from_iter(actions.chunks(1).map(|action| self.perform_all(action)));
+        let _outcomes: Vec<Outcome> = match style.unwrap_or_default() {
+            0 => try_join_all(branches).await?,
+            1 => FuturesUnordered::from_iter(branches).try_collect().await?,
+            _ => join_all(branches).await.into_iter().collect::<Result<_, _>>()?,
+        };
+        Ok(())
+    }
+
+    async fn race(self, name: &'a str, branches: &'a [Branch]) -> Result<(), HandlerError> {
+        let mut race = self.steps.race(name);
+        for branch in branches {
+            race = race.branch(&branch.name, self.perform_all(&branch.does));
+        }
+
+        report(self.name, "winners", format!("{name}: {}", race.await?.branch));
+        Ok(())
     }
 
     async fn step(self, step: &'a Step) -> Result<(), HandlerError> {
@@ -336,19 +376,16 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    async fn wait_until(
-        self,
-        name: &str,
-        result: &str,
-        timeout: Duration,
-    ) -> Result<(), HandlerError> {
+    async fn wait_until(self, condition: &Condition) -> Result<(), HandlerError> {
+        let Condition { name, hours, result, gate } = condition;
         let check = async {
-            let found = is_released(self.name)?.then_some(Datum::of(Some(result))?);
+            let gate = gate.as_deref().unwrap_or(self.name);
+            let found = is_released(gate)?.then_some(Datum::of(Some(result))?);
             report(self.name, "effects", name);
             Ok(found)
         };
 
-        let wait = Wait::new("test.signal", self.name, timeout);
+        let wait = Wait::new("test.signal", self.name, span(*hours));
         self.report_result(&self.steps.wait_until(name, wait, check).await?)
     }
 
@@ -542,6 +579,7 @@ pub(crate) async fn work() -> Result<(), Box<dyn Error + Send + Sync>> {
     let batches = Subscription::new("test.batches", ["test.batched", "test.both"])?.batch(10);
 
     let builder = Engine::builder(Database::new(&env::var("DATABASE_URL")?)?)
+        .strict(true)
         .declare(EventType::new("test.signal")?)
         .declare(EventType::new("test.card.declined")?)
         .declare(EventType::new("test.single")?)

@@ -45,6 +45,7 @@ pub async fn run(url: &str, count: usize) -> Result<(), Box<dyn Error + Send + S
     client.batch_execute(TABLE).await?;
     let for_mirror = database.clone();
     let engine = Engine::builder(database)
+        .strict(true)
         .declare(EventType::new("payment.received")?)
         .subscribe_in_transaction(payments("billing.ledger")?, |delivery, transaction| {
             Box::pin(async move {

@@ -68,6 +68,7 @@ pub async fn worker(database: Database) -> Result<EngineBuilder, Box<dyn Error +
     let for_orders = database.clone();
     let for_tickets = database.clone();
     Ok(Engine::builder(database)
+        .strict(true)
         .declare(EventType::new("order.placed")?)
         .declare(EventType::new("payment.succeeded")?)
         .declare(EventType::new("payment.declined")?)

@@ -44,6 +44,7 @@ pub async fn run(url: &str, deposits: &[i64]) -> Result<Vec<i64>, Box<dyn Error 
     let mut client = database.connect().await?;
     client.batch_execute(TABLE).await?;
     let engine = Engine::builder(database)
+        .strict(true)
         .declare(EventType::new("account.deposited")?)
         .subscribe_in_transaction(
             Subscription::new("balance", ["account.deposited"])?,

@@ -42,6 +42,7 @@ pub async fn run(url: &str) -> Result<(Uuid, Uuid), Box<dyn Error + Send + Sync>
     client.batch_execute(TABLE).await?;
     // An event type is declared once, by whichever service owns it.
     let engine = Engine::builder(database)
+        .strict(true)
         .declare(EventType::new(OrderPlaced::TYPE)?.description("An order was placed."))
         .migrate_on_start()
         .start()

@@ -41,6 +41,7 @@ pub async fn run(url: &str, texts: &[&str]) -> Result<usize, Box<dyn Error + Sen
     client.batch_execute(TABLES).await?;
     let for_handler = database.clone();
     let engine = Engine::builder(database)
+        .strict(true)
         .handle(Kind::named(Refresh::KIND)?, move |job| refresh(for_handler.clone(), job))
         .migrate_on_start()
         .start()

@@ -33,7 +33,7 @@ pub use consume::pull::{
     NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledDelivery, PulledJob, Receipt,
     ReceiptStatus, Refusal, WORKER_JOBS_MAX,
 };
-pub use consume::{Batch, Children, Delivery, FailedAttempt, Job, Steps};
+pub use consume::{Batch, Children, Delivery, FailedAttempt, Job, Race, Steps, Winner};
 pub use lifecycle::Handle;
 pub use observer::Observer;
 pub use pipe::Pipe;

@@ -33,6 +33,8 @@ mod periodic;
 #[cfg(feature = "engine")]
 mod store;
 #[cfg(feature = "engine")]
+mod strict;
+#[cfg(feature = "engine")]
 pub mod testing;
 #[cfg(feature = "webhook")]
 pub mod webhook;
@@ -43,7 +45,7 @@ pub use postrider_core::{
     BATCH_MAX, Backoff, Check, Event, EventType, Exposure, Glob, Globs, HandlerError, Headers,
     IntoOutcome, Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent, NewJob,
     OnFailure, Origin, Outcome, Payload, Policy, Priority, REPLAY_ID_HEADER, Rate, Setting,
-    SettingKind, Settings, Settled, SinkKind, SinkName, SinkType, Source, Subscription,
+    SettingKind, Settings, Settled, SinkKind, SinkName, SinkType, Source, Subscription, Suspended,
     TraceContext, TypeName, TypeSchema, Unique, Uuid, input, text,
 };
 #[doc(hidden)]
@@ -60,7 +62,7 @@ pub use connect::{Database, DatabaseLogin, Fleet, FleetDatabase, FleetList, Pass
 pub use engine::{ATTEMPT_BUCKETS_MS, Children, Counts, FailedAttempt, Job, Observer, Pipe, Steps};
 #[cfg(feature = "engine")]
 pub use engine::{
-    Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, RunReport, Trouble,
+    Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Race, RunReport, Trouble, Winner,
 };
 #[cfg(feature = "engine")]
 pub use master_keys::MasterKeys;

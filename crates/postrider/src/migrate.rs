@@ -276,6 +276,7 @@ const FUNCTIONS: &[&str] = &[
     function!("groups"),
     function!("group_cancel"),
     function!("children"),
+    function!("races"),
     function!("job_control"),
     function!("erase_rows"),
     function!("erase_steps"),
@@ -318,11 +319,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 53;
+const FUNCTIONS_REVISION: i32 = 54;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xe604_2239_f00c_2914;
+const FUNCTIONS_HASH: u64 = 0xd9e2_fe78_b759_fad0;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

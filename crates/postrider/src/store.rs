@@ -127,7 +127,7 @@ pub(crate) use job_claim::{
     AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, JobPayload,
 };
 pub(crate) use job_settle::{JobToEnd, JobToReschedule, Settled, Whereabouts};
-pub(crate) use job_step::{FinishedStep, NextRound, Waited, Woken};
+pub(crate) use job_step::{FinishedStep, NextRound, StoredSteps, Waited, Woken};
 pub(crate) use job_step_failure::{Forgives, StepAttempts};
 use kept_plans::Way;
 pub(crate) use kept_plans::{KeptPlans, PlansKeptBy};

@@ -16,7 +16,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let admin = Admin::connect(&database, &Schema::default()).await?.with_sinks([file.clone()]);
     let archive = Subscription::new("archive", ["order.**"])?.sink(file.kind, [("path", path)]);
     admin.declare_subscriptions(&[archive]).await?;
-    let engine = Engine::builder(database).sink(file).start().await?;
+    let engine = Engine::builder(database).strict(true).sink(file).start().await?;
 
     eprintln!("archiving order events until Ctrl-C");
     let stop = async {

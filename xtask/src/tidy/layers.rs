@@ -12,7 +12,7 @@ const ROOT: &str = "crates/postrider/src/";
 /// The modules of each layer, lowest first.
 const LAYERS: &[&[&str]] = &[
     &["error", "jitter"],
-    &["schema", "master_keys", "periodic"],
+    &["schema", "master_keys", "periodic", "strict"],
     &["fields", "sql"],
     &["record", "model"],
     &["inbox", "connect", "webhook"],

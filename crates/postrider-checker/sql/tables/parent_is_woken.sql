@@ -8,4 +8,7 @@ from {steps} w
 join {schema}.job j on j.id = w.job_id
 left join {schema}.job_group g on (g.tenant, g.name) = (w.tenant, w.subject) and g.finished_at is null
 where w.kind = 'children' and w.finished_at is null and j.state = 'pending'
-  and j.due_at between greatest(now(), w.due_at - interval '1 second') and now() + interval '100 years'
+  and j.due_at between now() and now() + interval '100 years'
+  and (j.due_at >= w.due_at - interval '1 second' or w.subject_hash is not null and exists (
+    select from {schema}.job_step x where x.job_id = j.id and x.finished_at is null
+      and x.due_at between now() and j.due_at + interval '1 second'))

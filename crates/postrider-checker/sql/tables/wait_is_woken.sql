@@ -1,4 +1,4 @@
--- A job that is suspended until its deadline has no event that would end its wait, unless the wake-up is
+-- A job that is suspended until a deadline has no event that would end one of its waits, unless the wake-up is
 -- under way. An event from over a day before the wait may have expired under an earlier retention.
 -- A condition's `since` is its last check. Waits with a filter, and jobs that a move holds, are left out.
 with waiting as materialized (
@@ -7,7 +7,9 @@ with waiting as materialized (
       (select event_retention from {schema}.setting), (select min(retention) from {schema}.retention_rule))) as since
   from {steps} w join {schema}.job j on j.id = w.job_id
   where w.finished_at is null and w.subject_hash is not null and w.due_at > now()
-    and j.state = 'pending' and j.due_at > greatest(now(), w.due_at - interval '1 second')
+    and j.state = 'pending' and j.due_at > now()
+    and exists (select from {schema}.job_step x where x.job_id = j.id and x.finished_at is null
+      and x.due_at between now() and j.due_at + interval '1 second')
     and j.due_at < now() + interval '100 years'
     and w.kind is distinct from 'children' and w.selection -> 'filter' is null
 ), missed as (

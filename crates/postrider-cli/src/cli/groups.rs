@@ -32,7 +32,7 @@ Example:
 const CLOSE_HELP: &str = "\
 Once all jobs of a closed group have ended, an engine records one event with the
 group's name as its subject and the counts as its data. An unknown name is a
-group without jobs, which finishes at once. It is refused if an unfinished group
+group without jobs, which finishes at once. It is refused if an open group
 has that name, and --tenant was plainly forgotten here or for its jobs.
 
 Example:

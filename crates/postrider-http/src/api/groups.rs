@@ -92,7 +92,7 @@ struct GroupToClose {
 ///
 /// Once its jobs have ended, one event is recorded with their counts. Closing it again changes
 /// nothing. An unknown name is a group without jobs, which finishes at once. It is refused if an
-/// unfinished group has that name, and the tenant was plainly forgotten in one of the calls.
+/// open group has that name, and the tenant was plainly forgotten in one of the calls.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/groups/close", tag = "groups",
     request_body = GroupToClose,

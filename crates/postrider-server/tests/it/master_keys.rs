@@ -61,7 +61,10 @@ async fn the_doctor_fails_for_each_sort_of_secret_that_the_keys_do_not_open() {
         expect(&report.json(), "master key", "problem", &[&found, "this process has only"]);
         assert_eq!(report.out.matches("need the master key").count(), 1, "{report:?}");
     }
-    expect(&examine("").await.code(1).json(), "master key", "problem", &["none is set here"]);
+    expect(&examine("").await.json(), "master key", "warning", &["none is set here"]);
+    let mut strict = program.command(&["doctor", "--json"]);
+    strict.env_remove("POSTRIDER_MASTER_KEY").env("POSTRIDER_STRICT", "1");
+    expect(&end(strict).await.code(1).json(), "master key", "problem", &["none is set"]);
     expect(&examine("short").await.code(1).json(), "master key", "problem", &["would not start"]);
 
     // The keys of running engines count too.

@@ -76,7 +76,7 @@ begin
 end
 $$;
 
--- Rejects the closing of an empty group that was plainly meant for another tenant's unfinished one:
+-- Rejects the closing of an empty group that was plainly meant for another tenant's open one:
 -- only one of the two has a tenant, or theirs differ only in case and blanks. Other tenants may use
 -- the same name.
 create or replace function {schema}.check_group_tenant(closing {schema}.job_group) returns void
@@ -91,10 +91,11 @@ begin
 
   select g.tenant into meant from (
     select o.id, o.tenant from {schema}.job_group o
-    where o.name = closing.name and o.name <> '' and o.finished_at is null and closing.tenant = ''
+    where o.name = closing.name and o.name <> '' and o.finished_at is null and o.closed_at is null
+      and closing.tenant = ''
     union all
     select o.id, o.tenant from {schema}.job_group o
-    where o.name = closing.name and o.name <> '' and o.finished_at is null
+    where o.name = closing.name and o.name <> '' and o.finished_at is null and o.closed_at is null
       and lower(btrim(o.tenant) collate "C") in ('', lower(btrim(closing.tenant) collate "C"))) g
   where g.id <> closing.id and (select true from {schema}.group_member m
     where m.group_id = g.id limit 1) limit 1;

@@ -58,8 +58,13 @@ begin
     held_until = held_until - span;
 
   -- A deadline in the past would not wait for the fan-out of the events that were recorded since.
-  update {schema}.job_step set due_at = greatest(due_at - span, clock_timestamp())
-    where finished_at is null and kind is distinct from 'failure';
+  -- Those that pass keep their order, which decides a race.
+  update {schema}.job_step s
+    set due_at = greatest(s.due_at - span, clock.at + w.place * interval '1 microsecond')
+    from clock_timestamp() clock(at), (
+      select job_id, name, rank() over (partition by job_id order by due_at) as place
+      from {schema}.job_step where finished_at is null and kind is distinct from 'failure') w
+    where (s.job_id, s.name) = (w.job_id, w.name);
   update {schema}.lane_call set due_at = due_at - span;
   update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
   update {schema}.fanout_failure set retry_at = retry_at - span;

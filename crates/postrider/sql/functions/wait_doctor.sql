@@ -35,8 +35,11 @@ begin
   loop
     continue when w.due_at <= now() or w.subject_hash = any(called) or not exists (
       select from {schema}.job j
-      where j.id = w.job_id and j.state = 'pending'
-        and j.due_at > greatest(now(), w.due_at - interval '1 second'));
+      where j.id = w.job_id and j.state = 'pending' and j.due_at > now()
+        and exists (
+          select from {schema}.job_step x
+          where x.job_id = j.id and x.finished_at is null
+            and x.due_at between now() and j.due_at + interval '1 second'));
 
     if {schema}.is_wait_over(w) then
       return next w.job_id;

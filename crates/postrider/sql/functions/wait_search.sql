@@ -61,6 +61,19 @@ begin
 end
 $$;
 
+-- Returns whether an event has ended one of a job's waits.
+create or replace function {schema}.has_had_event(job bigint, seq bigint) returns boolean
+  language plpgsql stable as $$
+begin
+  -- The row comparison and the order make the plan use job_step_to_renumber, so that it does not
+  -- read all steps of the job.
+  return seq is not null and (
+    select s.event_seq = seq and s.job_id = job from {schema}.job_step s
+    where (s.event_seq, s.job_id) >= (seq, job) and s.event_seq is not null
+    order by s.event_seq, s.job_id limit 1) is true;
+end
+$$;
+
 -- Returns the event if it can end a wait, and otherwise null. `own_seq` is that of the job's own
 -- event.
 create or replace function {schema}.unused_event(
@@ -69,13 +82,7 @@ create or replace function {schema}.unused_event(
 declare
   e {schema}.event;
 begin
-  -- The row comparison and the order make the plan use job_step_to_renumber, so that it does not
-  -- read all steps of the job.
-  if seq = own_seq or (
-    select s.event_seq = seq and s.job_id = w.job_id from {schema}.job_step s
-    where (s.event_seq, s.job_id) >= (seq, w.job_id) and s.event_seq is not null
-    order by s.event_seq, s.job_id limit 1)
-  then
+  if seq = own_seq or {schema}.has_had_event(w.job_id, seq) then
     return null;
   end if;
 

@@ -1,5 +1,5 @@
--- Sleeps, and waits for events, conditions and children. A suspended job is snoozed until its
--- deadline, and `wake_waits` makes it due earlier.
+-- Sleeps, and waits for events, conditions and children. A suspended job is snoozed until the
+-- first deadline of its open waits, and `wake_waits` makes it due earlier for any of them.
 --
 -- A fan-out only notes its events in `wait_feed`, and a new wait only leaves a `wait_call`. They
 -- cannot see each other, but `wake_waits` runs alone and comes after both: whichever it handles
@@ -240,8 +240,8 @@ begin
   select j.subscription_id, j.lane_id into woken from {schema}.job j
     where j.id = w.job_id and j.state = 'pending' and judged.verdict = 'over'
       for no key update skip locked;
-  -- The job may have run since its wait was read.
-  if not found or not exists (
+  -- The job may have run since its wait was read, and another of its waits may have got the event.
+  if not found or {schema}.has_had_event(w.job_id, (judged.event).seq) or not exists (
       select from {schema}.job_step s
       where s.job_id = w.job_id and s.name = w.name and {schema}.is_same_wait(s, w)) then
     c.created_at := case when judged.verdict = 'searching' then now() else c.created_at end;

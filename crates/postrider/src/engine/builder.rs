@@ -52,6 +52,8 @@ pub struct EngineBuilder {
     pub(crate) checks_database: bool,
     migrate: bool,
     poll_only: bool,
+    /// `None` leaves it to the environment.
+    strict: Option<bool>,
     failure_hooks: FailureHooks,
     /// The last invalid setting. The builder's methods cannot fail, so the start reports it.
     problem: Option<Error>,
@@ -90,6 +92,7 @@ impl EngineBuilder {
             checks_database: true,
             migrate: false,
             poll_only: false,
+            strict: None,
             failure_hooks: FailureHooks::default(),
             problem: None,
             keys: None,
@@ -102,6 +105,16 @@ impl EngineBuilder {
     #[must_use]
     pub fn schema(mut self, schema: Schema) -> Self {
         self.schema = schema;
+        self
+    }
+
+    /// Turns on the rules that programs for earlier versions cannot keep: a sleep or wait inside a
+    /// step fails the attempt, and a job waits for the steps that its handler has left running in
+    /// other tasks. Without it, the log warns once of each such place. Defaults to the variable
+    /// `POSTRIDER_STRICT`.
+    #[must_use]
+    pub fn strict(mut self, is_strict: bool) -> Self {
+        self.strict = Some(is_strict);
         self
     }
 

@@ -68,9 +68,13 @@ impl Wait {
         Self { types, subject: None, timeout, since: None, filter: None, without_tenant: false }
     }
 
+    pub(crate) fn is_sleep(&self) -> bool {
+        self.subject.is_none()
+    }
+
     /// Returns the wait's `job_step.selection`, which a sleep and a plain wait do not have.
     pub(crate) fn selection(&self) -> Result<Option<Value>, Invalid> {
-        if self.subject.is_none() {
+        if self.is_sleep() {
             return Ok(None);
         }
         if !(1..=TYPES_MAX).contains(&self.types.len()) {

@@ -42,6 +42,21 @@ pub(crate) struct FinishedStep {
     pub(crate) is_unhandled: bool,
 }
 
+/// A sleep or wait that an earlier run has begun.
+pub(crate) struct OpenWait {
+    pub(crate) name: String,
+    pub(crate) is_sleep: bool,
+}
+
+/// What the earlier runs of a job have stored.
+#[derive(Default)]
+pub(crate) struct StoredSteps {
+    /// In the order of their ends.
+    pub(crate) finished: Vec<FinishedStep>,
+    /// In the order of their deadlines.
+    pub(crate) open: Vec<OpenWait>,
+}
+
 impl FinishedStep {
     fn of(row: &Row) -> Result<Self, Error> {
         let name: String = row.try_get("name")?;
@@ -81,10 +96,17 @@ pub(crate) struct Woken {
 }
 
 impl Store {
-    /// A job's finished steps, in the order of their ends.
-    pub(crate) async fn load_steps(&self, job: JobLease) -> Result<Vec<FinishedStep>, Error> {
-        let rows = self.query(sql::StepLoad { job_id: &job.job_id, token: &job.token }).await?;
-        rows.iter().map(FinishedStep::of).collect()
+    pub(crate) async fn load_steps(&self, job: JobLease) -> Result<StoredSteps, Error> {
+        let mut steps = StoredSteps::default();
+        for row in self.query(sql::StepLoad { job_id: &job.job_id, token: &job.token }).await? {
+            if row.try_get("is_open")? {
+                let name = row.try_get("name")?;
+                steps.open.push(OpenWait { name, is_sleep: row.try_get("is_sleep")? });
+            } else {
+                steps.finished.push(FinishedStep::of(&row)?);
+            }
+        }
+        Ok(steps)
     }
 
     pub(crate) async fn report_progress(
@@ -120,6 +142,38 @@ impl Store {
             is_condition: &is_condition,
         };
         Waited::of(&self.only_row(query).await?)
+    }
+
+    /// Looks at an open wait again. It lasts no time if an event that came before its deadline may
+    /// still be on its way.
+    pub(crate) async fn review_wait(&self, job: JobLease, name: &str) -> Result<Waited, Error> {
+        let query = sql::WaitReview { job_id: &job.job_id, token: &job.token, name: &name };
+        Waited::of(&self.only_row(query).await?)
+    }
+
+    pub(crate) async fn leave_wait(&self, job: JobLease, name: &str) -> Result<(), Error> {
+        let query = sql::WaitLeave { job_id: &job.job_id, token: &job.token, name: &name };
+        self.query(query).await.map(drop)
+    }
+
+    /// Stores the result of a race, and ends the steps at which its `losers` stand.
+    pub(crate) async fn end_race(
+        &self,
+        job: JobLease,
+        name: &str,
+        result: &RawValue,
+        took: Duration,
+        losers: &[String],
+    ) -> Result<(), Error> {
+        let query = sql::RaceEnd {
+            job_id: &job.job_id,
+            token: &job.token,
+            name: &name,
+            output: &Json(result),
+            duration_us: &micros(took),
+            losers: &losers,
+        };
+        self.query(query).await.map(drop)
     }
 
     /// Makes some jobs due whose event has come.

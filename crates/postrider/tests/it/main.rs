@@ -59,7 +59,6 @@ mod health;
 mod inbox;
 mod inbox_ids;
 mod inbox_transactions;
-mod interruptions;
 mod job_context;
 mod job_search;
 mod jobs;

@@ -573,6 +573,7 @@ const CALLS: &[&str] = &[
     "children_results",
     "children_start",
     "groups_finish",
+    "race_end",
     "run_end",
     "step_fail",
     "steps_handled",
@@ -581,6 +582,8 @@ const CALLS: &[&str] = &[
     "step_save",
     "steps_save",
     "wait_begin",
+    "wait_leave",
+    "wait_review",
     "waits_wake",
 ];
 

@@ -1,11 +1,13 @@
 //! Steps, waits, groups, and what an application can do with its jobs.
 
 mod attempts;
+mod beside;
 mod children;
 mod conditions;
 mod control;
 mod groups;
 pub(crate) mod killed;
+mod races;
 mod removal;
 mod selections;
 mod stored;
@@ -112,15 +114,4 @@ async fn a_step_whose_call_is_dropped_before_its_result_can_be_called_again() {
     let fixture = declared().await;
     assert_eq!(fixture.after("select enqueue('k')", handler).await, ["pending 1 once more"]);
     assert_eq!(fixture.after("select advance_time('1 hour')", handler).await, ["completed 2 1"]);
-}
-
-#[tokio::test]
-async fn a_wait_inside_a_step_fails_while_it_lasts_and_ends_once_its_event_is_there() {
-    let handler = async |job: Job<Value>| job.steps().run("outer", waits_for_x(job.clone())).await;
-    let fixture = declared().await;
-    let ends = fixture.after("select enqueue('k')", handler).await;
-    assert!(ends[0].starts_with("pending 1 step `w`: is inside a step"), "{ends:?}");
-
-    fixture.after("select record('b', 'x', '7')", handler).await;
-    assert_eq!(fixture.after("select advance_time('1 minute')", handler).await, ["completed 2 7"]);
 }

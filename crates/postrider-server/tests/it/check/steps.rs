@@ -95,5 +95,11 @@ async fn the_checker_and_the_doctor_find_lost_wake_ups_of_selections_conditions_
         ("lost", "job 2 still waits for event 2"),
         ("lost", "job 3 still waits for children"),
     ];
-    after("delete from wait_call", &lost, "of a wait: job 1, job 2, job 3, job 4").await;
+    let unwoken = "of a wait: job 1, job 2, job 3, job 4";
+    after("delete from wait_call", &lost, unwoken).await;
+
+    let beside_sleeps = "update job set due_at = now() + '1 hour';
+        insert into job_step (job_id, name, tenant, started_at, due_at, check_at)
+        select id, 'nap', tenant, now(), due_at, 'infinity' from job";
+    after(beside_sleeps, &lost, unwoken).await;
 }

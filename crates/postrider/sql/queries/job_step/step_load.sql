@@ -1,5 +1,5 @@
 -- The finished steps of a job in the order in which they finished, each with the text of its result
--- or with its error.
+-- or with its error. Its open waits follow, in the order of their deadlines.
 --
 -- Parameters:
 --   :job_id  bigint
@@ -10,6 +10,9 @@ select s.name::text collate "default" as name,
   coalesce(s.output_text, s.output::text, 'null') as output,
   case when s.kind = 'failure' then coalesce(s.output ->> 'error', '') end as error,
   s.failures,
-  (s.kind is not null and s.failures > 0 and s.is_handled is null) is true as is_unhandled
-from {schema}.finished_steps(:job_id, :token) s
-order by s.finished_at
+  (s.kind is not null and s.failures > 0 and s.is_handled is null) is true as is_unhandled,
+  s.finished_at is null as is_open,
+  s.type is null as is_sleep
+from {schema}.stored_steps(:job_id, :token) s
+where s.finished_at is not null or s.kind is distinct from 'failure'
+order by s.finished_at, s.due_at

@@ -11,6 +11,9 @@ const CHECK: &str = "master key";
 const ADD_OR_REPLACE: &str = "add that key to POSTRIDER_MASTER_KEY; if it is lost, replace those \
     secrets as docs/application/webhooks.md describes";
 
+/// A check before a deployment has neither a key nor an engine.
+const WITH_STRICT: &str = "with POSTRIDER_STRICT=1, this is a problem";
+
 /// The master keys of the examining process.
 #[derive(Clone, Copy)]
 pub(super) enum OwnKeys<'a> {
@@ -47,7 +50,12 @@ fn of_process(key: &NeededKey, own: OwnKeys<'_>) -> Option<Finding> {
         }
         // An operator need not have the key while the engines do.
         OwnKeys::Unset if key.engines_with == 0 => {
-            "none is set here, and no running engine has it".to_owned()
+            let instead = "none is set here, and no running engine has it";
+            if key.engines_without == 0 && !crate::strict::of_environment().unwrap_or(true) {
+                let found = describe(key, &format!("{instead}; {WITH_STRICT}"));
+                return Some(with_numbers(Finding::warning(CHECK, found, ADD_OR_REPLACE), key));
+            }
+            instead.to_owned()
         }
         _ => return None,
     };

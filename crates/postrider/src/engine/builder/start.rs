@@ -64,6 +64,7 @@ impl EngineBuilder {
             return Err(problem);
         }
 
+        let is_strict = self.strict.map_or_else(crate::strict::of_environment, Ok)?;
         self.check_subscriptions()?;
         let function_slots = self.check_pool()?.function_slots;
         self.check_schema().await?;
@@ -74,7 +75,7 @@ impl EngineBuilder {
         let declare = |(subscription, handler): (Subscription, Handler)| Declared {
             subscription,
             occupies_connection: handler.occupies_connection(),
-            consumer: handler.consumer(&store, &recorder),
+            consumer: handler.consumer(&store, &recorder, is_strict),
         };
 
         let deliveries = self.add_webhooks(&store).await?;

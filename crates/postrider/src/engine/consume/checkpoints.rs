@@ -1,62 +1,47 @@
-//! The rules for the steps of one attempt, which Rust handlers and piped workers share.
+//! The steps of one run of a handler.
 //!
-//! Stored steps are read once, when the first begins, so a job without steps costs no statement.
+//! A handler makes [requests](Request), in Rust and in a piped worker alike, and one [`judge`]
+//! answers them. It keeps the handler's [`calls`], refuses what the [`rules`] forbid, and lets the
+//! others go on in their [`turns`]. A job without steps costs no judge and no statement.
 
-mod call;
+mod calls;
 mod failures;
 mod halt;
+mod judge;
 mod open_steps;
+mod races;
+mod rank;
+mod request;
+mod rules;
+mod runners;
 mod turns;
-mod waits;
 
-use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use postrider_core::Outcome;
-use serde_json::value::RawValue;
-use tokio::sync::Mutex;
 
-use self::call::Unreturned;
 pub(super) use self::failures::StepError;
-use self::halt::NAME_BYTES_MAX;
 pub(super) use self::halt::StepHalt;
+pub(super) use self::judge::{Caller, serve};
 pub(super) use self::open_steps::OpenSteps;
-use self::turns::Turns;
-pub(super) use self::waits::Awaited;
+pub(super) use self::races::RaceResult;
+pub(super) use self::request::{Branch, Place, Reply, Request, Ticket, Work};
+use crate::JobLease;
 use crate::engine::settle::AttemptEnd;
-use crate::model::step_failure::{StepOptions, StepResult};
-use crate::store::{ClaimPolicy, FinishedStep, Store};
-use crate::{Error, ErrorKind, JobLease};
+use crate::store::{ClaimPolicy, Store};
 
-/// The limit that `admit_step` enforces when a step is stored.
-const STEPS_MAX: usize = 1_000;
-
-/// A step that an earlier run has finished.
-pub(super) struct StoredStep {
-    pub(super) result: StepResult,
-    /// How many of the job's steps finished before it.
-    pub(super) order: usize,
-}
-
-enum StepState {
-    Stored {
-        step: StoredStep,
-        is_unhandled: bool,
-    },
-    Begun,
-    /// The step's result was returned in this run.
-    Used,
-}
-
-/// What a run knows about its job's steps.
-#[derive(Default)]
-struct KnownSteps {
-    by_name: HashMap<String, StepState>,
-    is_loaded: bool,
-    /// The steps whose failure the handler has got since it last began one.
-    unhandled: Vec<String>,
+/// Where a handler runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Host {
+    Engine,
+    /// In a transaction of the engine, which a suspension would roll back.
+    EngineTransaction,
+    Worker,
+    /// In a worker that answers no probes, and does not say when a step ends without a result. It
+    /// orders its own calls, so each of its requests is answered at once.
+    WorkerWithoutProbes,
 }
 
 /// Why a run ends early, whatever its handler returns.
@@ -69,49 +54,54 @@ pub(super) enum Suspension {
     Unstored(String),
 }
 
-/// The steps of one attempt at a job.
+/// What the judge, the handler and the supervisor share of a run's steps.
 pub(super) struct Checkpoints {
     pub(super) store: Arc<Store>,
     /// `None` for a batch handler, which cannot suspend one of its jobs.
     lease: Option<JobLease>,
+    /// The name of the job's kind or subscription.
+    handler: Arc<str>,
     policy: Arc<ClaimPolicy>,
-    /// Whether the handler runs in the engine's transaction, which a suspension would roll back.
-    pub(super) is_in_transaction: bool,
-    /// Locked during each statement, so that a job takes one connection however many steps it runs.
-    steps: Mutex<KnownSteps>,
+    host: Host,
+    is_strict: bool,
     pub(super) open: Arc<OpenSteps>,
     pub(super) suspension: OnceLock<Suspension>,
+    /// The words of a refusal that fails the attempt, even if the handler catches it.
+    mistake: OnceLock<String>,
+    are_used: AtomicBool,
     /// Whether the handler may rely on this attempt being its last.
     knows_last_attempt: AtomicBool,
-    has_open_wait: AtomicBool,
-    /// The name of a sleep or wait that began while another was open.
-    second_wait: OnceLock<String>,
-    /// Used only for a Rust handler, as is `unreturned`.
-    turns: Turns,
-    unreturned: Unreturned,
+}
+
+/// What a consumer gives the steps of all its jobs.
+pub(super) struct StepTerms {
+    pub(super) store: Arc<Store>,
+    pub(super) host: Host,
+    pub(super) is_strict: bool,
+    pub(super) takes_batches: bool,
 }
 
 impl Checkpoints {
     pub(super) fn new(
-        store: &Arc<Store>,
-        lease: Option<JobLease>,
+        terms: &StepTerms,
+        lease: JobLease,
+        handler: &Arc<str>,
         policy: &Arc<ClaimPolicy>,
         open: &Arc<OpenSteps>,
-    ) -> Self {
-        Self {
-            store: Arc::clone(store),
-            lease,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            store: Arc::clone(&terms.store),
+            lease: (!terms.takes_batches).then_some(lease),
+            handler: Arc::clone(handler),
             policy: Arc::clone(policy),
-            is_in_transaction: false,
-            steps: Mutex::default(),
+            host: terms.host,
+            is_strict: terms.is_strict,
             open: Arc::clone(open),
             suspension: OnceLock::new(),
+            mistake: OnceLock::new(),
+            are_used: AtomicBool::new(false),
             knows_last_attempt: AtomicBool::new(false),
-            has_open_wait: AtomicBool::new(false),
-            second_wait: OnceLock::new(),
-            turns: Turns::default(),
-            unreturned: Unreturned::default(),
-        }
+        })
     }
 
     pub(super) fn lease(&self) -> Result<JobLease, StepHalt> {
@@ -121,11 +111,17 @@ impl Checkpoints {
 
     /// Whether the handler has asked for a step.
     pub(super) fn are_used(&self) -> bool {
-        self.steps.try_lock().map_or(true, |steps| steps.is_loaded)
+        self.are_used.load(Ordering::Acquire)
     }
 
     pub(super) fn is_suspended(&self) -> bool {
         self.suspension.get().is_some()
+    }
+
+    /// Returns why the run can neither go on nor complete its job.
+    pub(super) fn halt(&self) -> Option<StepHalt> {
+        let suspended = self.is_suspended().then_some(StepHalt::Suspended);
+        suspended.or_else(|| self.mistake.get().cloned().map(StepHalt::Mistake))
     }
 
     /// Returns the end of a suspended job, which replaces its handler's outcome.
@@ -142,6 +138,13 @@ impl Checkpoints {
         })
     }
 
+    /// Returns the end of an attempt whose handler has chosen `end`.
+    pub(super) fn overrule(&self, end: AttemptEnd) -> AttemptEnd {
+        let hidden = self.mistake.get().filter(|_| end.failure().is_none());
+        let failed = hidden.map(|words| AttemptEnd::Outcome(Outcome::Retry(words.clone())));
+        self.suspended_end().or(failed).unwrap_or(end)
+    }
+
     /// Notes what the handler has learned about its attempt, and returns that. One that knows it to
     /// be the last may compensate, so a new step must not earn the job another.
     pub(super) fn tell_last_attempt(&self, is_last: bool) -> bool {
@@ -152,104 +155,5 @@ impl Checkpoints {
 
     pub(super) fn knows_last_attempt(&self) -> bool {
         self.knows_last_attempt.load(Ordering::Acquire)
-    }
-
-    /// Returns a step's stored result, or `None` if it must run.
-    pub(super) async fn begin(&self, name: &str) -> Result<Option<StoredStep>, StepHalt> {
-        let mut steps = self.steps.lock().await;
-        if self.is_suspended() {
-            return Err(StepHalt::Suspended);
-        }
-        if !(1..=NAME_BYTES_MAX).contains(&name.len()) || name.contains(char::is_control) {
-            return Err(StepHalt::retry(
-                name,
-                "a name has 1 to 255 bytes, and no control character",
-            ));
-        }
-
-        if !steps.is_loaded {
-            for (order, finished) in self.load(name).await?.into_iter().enumerate() {
-                let FinishedStep { name, result, is_unhandled } = finished;
-                let step = StoredStep { result, order };
-                steps.by_name.insert(name, StepState::Stored { step, is_unhandled });
-            }
-            steps.is_loaded = true;
-        }
-
-        match steps.by_name.insert(name.to_owned(), StepState::Used) {
-            Some(StepState::Stored { step, is_unhandled }) => {
-                steps.unhandled.extend(is_unhandled.then(|| name.to_owned()));
-                Ok(Some(step))
-            }
-            Some(StepState::Used) => Err(StepHalt::reused(name)),
-            Some(StepState::Begun) | None => self.begin_new(name, &mut steps).await.map(|()| None),
-        }
-    }
-
-    async fn load(&self, name: &str) -> Result<Vec<FinishedStep>, StepHalt> {
-        self.store.load_steps(self.lease()?).await.map_err(|error| StepHalt::of(name, &error))
-    }
-
-    /// Prepares the work of a step that has no stored result.
-    async fn begin_new(&self, name: &str, steps: &mut KnownSteps) -> Result<(), StepHalt> {
-        steps.by_name.insert(name.to_owned(), StepState::Begun);
-
-        // A step that could not be stored is refused before its work is done. Only the database
-        // knows which of the begun steps were stored in a handler's transaction.
-        if steps.by_name.len() > STEPS_MAX && self.load(name).await?.len() >= STEPS_MAX {
-            let error =
-                Error::new(ErrorKind::TooLarge, format!("a job may have {STEPS_MAX} steps"));
-            return Err(StepHalt::of(name, &error.with_hint("Divide the work among children.")));
-        }
-
-        // This step may compensate for those that failed, which then must never run again.
-        if !steps.unhandled.is_empty() {
-            let handled = self.store.handle_failures(self.lease()?, &steps.unhandled).await;
-            handled.map_err(|error| StepHalt::of(name, &error))?;
-            steps.unhandled.clear();
-        }
-
-        self.open.begin(name);
-        Ok(())
-    }
-
-    /// Gives a step that has just begun attempts of its own, and starts its timer.
-    pub(super) fn set_options(&self, name: &str, options: StepOptions) -> Result<(), StepHalt> {
-        if self.is_in_transaction {
-            let problem = "in a handler in a transaction, it cannot have attempts of its own";
-            return Err(StepHalt::retry(name, problem));
-        }
-        options.check().map_err(|invalid| StepHalt::retry(name, invalid))?;
-
-        let max_attempts = options.max_attempts.unwrap_or(self.policy.max_attempts);
-        self.open.limit(name, max_attempts, options.timeout.unwrap_or(self.policy.timeout));
-        Ok(())
-    }
-
-    /// Stores the result of a step, even if another has suspended the job meanwhile.
-    pub(super) async fn save(&self, name: &str, result: &RawValue) -> Result<(), StepHalt> {
-        self.open.stop_timer(name);
-        let mut steps = self.steps.lock().await;
-        let step = self.open.get(name).ok_or_else(|| StepHalt::not_running(name))?;
-
-        let saved = self.store.save_step(self.lease()?, name, result, step.began.elapsed()).await;
-        saved.map_err(|error| match step.max_attempts {
-            Some(_) => self.unstored(name, &error),
-            None => StepHalt::of(name, &error),
-        })?;
-        self.finish(name, &mut steps);
-        Ok(())
-    }
-
-    /// Notes that a step has returned its result.
-    fn finish(&self, name: &str, steps: &mut KnownSteps) {
-        steps.by_name.insert(name.to_owned(), StepState::Used);
-        self.open.finish(name);
-    }
-
-    pub(super) async fn report_progress(&self, progress: &RawValue) -> Result<(), StepHalt> {
-        let _one_statement = self.steps.lock().await;
-        let reported = self.store.report_progress(self.lease()?, progress).await;
-        reported.map_err(|error| StepHalt::Failed { error: error.chain(), is_permanent: false })
     }
 }

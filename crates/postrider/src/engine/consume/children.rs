@@ -7,7 +7,7 @@ use std::marker::PhantomData;
 use postrider_core::HandlerError;
 use serde::de::DeserializeOwned;
 
-use super::checkpoints::{Awaited, StepHalt};
+use super::checkpoints::{Request, StepHalt, Work};
 use super::steps::{Steps, read};
 use crate::model::children::{ChildCounts, ChildResult, NewChildren};
 use crate::model::step_failure::StepFailed;
@@ -78,7 +78,7 @@ impl Steps {
         children: Result<NewChildren, Error>,
     ) -> Result<Children<T>, HandlerError> {
         let children = children.map_err(|error| StepHalt::of(name, &error))?;
-        let counts = self.checkpoints.call(name).wait(Awaited::Children(children)).await?;
+        let counts = self.await_end(name, Work::Children(children)).await?;
 
         Ok(Children {
             steps: self.clone(),
@@ -142,7 +142,8 @@ impl<T: DeserializeOwned> Children<T> {
     pub async fn next(&mut self) -> Result<Option<Result<T, StepFailed>>, HandlerError> {
         let name = &self.name;
         if self.page.is_empty() && self.fetched < self.counts.total {
-            let page = self.steps.checkpoints.call(name).results(self.fetched).await?;
+            let request = Request::Results { name: name.clone(), from: self.fetched };
+            let page = self.steps.calls.ask(request).await?;
             self.page = read(name, &page)?;
             self.fetched += self.page.len();
         }

@@ -7,6 +7,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::call::{CallContext, CallExit, CallResult};
+use super::checkpoints::{Checkpoints, StepTerms};
 use crate::JobLease;
 use crate::store::{ClaimPolicy, JobPayload};
 
@@ -89,6 +90,23 @@ pub(crate) struct JobInput {
 }
 
 impl JobInput {
+    /// Prepares the steps of a call that begins with this job.
+    pub(super) fn checkpoints<'a>(
+        &self,
+        terms: &StepTerms,
+        context: &'a CallContext,
+    ) -> &'a Arc<Checkpoints> {
+        context.steps.get_or_init(|| {
+            Checkpoints::new(
+                terms,
+                self.lease,
+                &self.subscription,
+                &self.policy,
+                &context.open_steps,
+            )
+        })
+    }
+
     /// Returns the key that a handler passes to other systems.
     pub(crate) fn idempotency_key(&self) -> Uuid {
         self.payload.idempotency_key(&self.subscription, self.own_key)

@@ -52,7 +52,7 @@ impl Delivery {
     /// The database of the fleet that stores this delivery; `None` for the engine's own database.
     #[must_use]
     pub fn database(&self) -> Option<FleetDatabase> {
-        self.steps.checkpoints.store.listed()
+        self.steps.checkpoints().store.listed()
     }
 
     /// The named steps, sleeps and waits of this delivery.
@@ -65,7 +65,7 @@ impl Delivery {
     /// step does not give the job further attempts.
     #[must_use]
     pub fn is_last_attempt(&self) -> bool {
-        self.steps.checkpoints.tell_last_attempt(self.is_last_attempt)
+        self.steps.checkpoints().tell_last_attempt(self.is_last_attempt)
     }
 
     /// Resolves when the attempt should end early, because the job was cancelled or the drain limit

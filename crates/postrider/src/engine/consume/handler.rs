@@ -12,11 +12,12 @@ use tokio_postgres::Transaction as PgTransaction;
 
 use super::batch::{Batch, complete_rest};
 use super::call::{CallContext, CallResult};
-use super::checkpoints::Checkpoints;
+use super::checkpoints::{Host, StepTerms};
 use super::consumer::{Consumer, JobInput};
 use super::delivery::Delivery;
 use super::job::Job;
 use super::pipe::PipedHandler;
+use super::step_calls::StepCalls;
 use super::steps::Steps;
 use super::transaction::{complete, in_transaction};
 use crate::engine::settle::AttemptEnd;
@@ -38,7 +39,7 @@ struct FunctionConsumer {
     function: Function,
     takes_batches: bool,
     completes_in_transaction: bool,
-    store: Arc<Store>,
+    terms: StepTerms,
     recorder: Arc<Recorder>,
 }
 
@@ -52,8 +53,9 @@ impl Consumer for FunctionConsumer {
             let Some(first) = jobs.first() else { return CallResult::default() };
             let timeout = first.policy.timeout;
             let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
-            let checkpoints = context.steps.get_or_init(|| self.checkpoints(first, &context));
-            let Some(input) = self.input_of_call(jobs, &context, checkpoints) else {
+            let checkpoints = first.checkpoints(&self.terms, &context);
+            let calls = StepCalls::new(checkpoints);
+            let Some(input) = self.input_of_call(jobs, &context, &calls) else {
                 return CallResult::default();
             };
 
@@ -66,7 +68,10 @@ impl Consumer for FunctionConsumer {
                 }
             };
 
-            context.finish(checkpoints.suspended_end().unwrap_or(AttemptEnd::Outcome(outcome)))
+            if calls.are_used() {
+                Box::pin(calls.end()).await;
+            }
+            context.finish(checkpoints.overrule(AttemptEnd::Outcome(outcome)))
         })
     }
 
@@ -80,15 +85,6 @@ impl Consumer for FunctionConsumer {
 }
 
 impl FunctionConsumer {
-    /// Prepares the steps of a call's job. A batch handler has none.
-    fn checkpoints(&self, job: &JobInput, context: &CallContext) -> Arc<Checkpoints> {
-        let lease = (!self.takes_batches).then_some(job.lease);
-        let mut checkpoints =
-            Checkpoints::new(&self.store, lease, &job.policy, &context.open_steps);
-        checkpoints.is_in_transaction = matches!(self.function, Function::InTransaction(_));
-        Arc::new(checkpoints)
-    }
-
     /// Calls `function` in a transaction of the engine, which then completes the jobs and commits.
     async fn in_transaction(
         &self,
@@ -113,7 +109,7 @@ impl FunctionConsumer {
             Ok(())
         };
 
-        in_transaction(&self.store, timeout, work, finish).await
+        in_transaction(&self.terms.store, timeout, work, finish).await
     }
 
     /// Returns the argument of the handler's function. `None` if a batch has an enqueued job.
@@ -121,12 +117,12 @@ impl FunctionConsumer {
         &self,
         jobs: Vec<JobInput>,
         context: &Arc<CallContext>,
-        checkpoints: &Arc<Checkpoints>,
+        calls: &Arc<StepCalls>,
     ) -> Option<HandlerInput> {
         let runs = jobs.iter().filter(|_| self.takes_batches).map(|job| job.run).collect();
         let mut inputs = jobs.into_iter().enumerate().map(|(index, job)| {
             let steps = Steps {
-                checkpoints: Arc::clone(checkpoints),
+                calls: Arc::clone(calls),
                 recorder: Arc::clone(&self.recorder),
                 job_key: job.idempotency_key(),
             };
@@ -346,19 +342,30 @@ impl Handler {
     }
 
     /// Makes the handler a consumer of the engine that has this store and recorder.
-    pub(crate) fn consumer(self, store: &Store, recorder: &Arc<Recorder>) -> Arc<dyn Consumer> {
+    pub(crate) fn consumer(
+        self,
+        store: &Store,
+        recorder: &Arc<Recorder>,
+        is_strict: bool,
+    ) -> Arc<dyn Consumer> {
         let Self { code, takes_batches, completes_in_transaction } = self;
-        let store = Arc::new(store.clone());
+        let host = match &code {
+            HandlerCode::Function(Function::Plain(_)) => Host::Engine,
+            HandlerCode::Function(Function::InTransaction(_)) => Host::EngineTransaction,
+            HandlerCode::Piped(handler) if handler.answers_probes => Host::Worker,
+            HandlerCode::Piped(_) => Host::WorkerWithoutProbes,
+        };
+        let terms = StepTerms { store: Arc::new(store.clone()), host, is_strict, takes_batches };
 
         match code {
             HandlerCode::Function(function) => Arc::new(FunctionConsumer {
                 function,
                 takes_batches,
                 completes_in_transaction,
-                store,
+                terms,
                 recorder: Arc::clone(recorder),
             }),
-            HandlerCode::Piped(handler) => handler.consumer(store, completes_in_transaction),
+            HandlerCode::Piped(handler) => handler.consumer(terms, completes_in_transaction),
         }
     }
 }

@@ -59,7 +59,7 @@ impl<A> Job<A> {
     /// The database of the fleet that stores this job; `None` for the engine's own database.
     #[must_use]
     pub fn database(&self) -> Option<FleetDatabase> {
-        self.steps.checkpoints.store.listed()
+        self.steps.checkpoints().store.listed()
     }
 
     /// The named steps, sleeps and waits of this job.
@@ -72,7 +72,7 @@ impl<A> Job<A> {
     /// step does not give the job further attempts.
     #[must_use]
     pub fn is_last_attempt(&self) -> bool {
-        self.steps.checkpoints.tell_last_attempt(self.is_last_attempt)
+        self.steps.checkpoints().tell_last_attempt(self.is_last_attempt)
     }
 
     /// Resolves when the attempt should end early; see [`crate::Delivery::stop_requested`].

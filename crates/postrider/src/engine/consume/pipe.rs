@@ -20,11 +20,10 @@ pub(crate) use self::message::ToWorker;
 use self::message::{FromWorker, MessageType};
 use self::origin::{Origin, PipeJobId};
 use super::call::{CallContext, CallExit, CallResult, StopReason};
-use super::checkpoints::Checkpoints;
+use super::checkpoints::{Checkpoints, StepTerms};
 use super::consumer::{Consumer, JobInput};
 use super::task::STOP_GRACE;
 use crate::engine::settle::{AttemptEnd, not_stored};
-use crate::store::Store;
 
 /// The time that a stuck worker needs to end, besides the drain.
 const EXIT_WITHIN: Duration = STOP_GRACE.saturating_mul(6);
@@ -39,13 +38,14 @@ pub(crate) struct PipedHandler {
     pub(crate) drain_limit: Duration,
     pub(crate) takes_batches: bool,
     pub(crate) is_in_fleet: bool,
+    pub(crate) answers_probes: bool,
 }
 
-/// A worker's handler, with the store for its steps.
+/// A worker's handler, with the terms of its steps.
 struct PipeConsumer {
     handler: PipedHandler,
     completes_in_transaction: bool,
-    store: Arc<Store>,
+    terms: StepTerms,
     /// `None` without a fleet.
     origin: Option<Origin>,
 }
@@ -84,11 +84,11 @@ impl Consumer for PipeConsumer {
 impl PipedHandler {
     pub(super) fn consumer(
         self,
-        store: Arc<Store>,
+        terms: StepTerms,
         completes_in_transaction: bool,
     ) -> Arc<dyn Consumer> {
-        let origin = self.is_in_fleet.then(|| Origin::of(store.listed().as_ref()));
-        Arc::new(PipeConsumer { handler: self, completes_in_transaction, store, origin })
+        let origin = self.is_in_fleet.then(|| Origin::of(terms.store.listed().as_ref()));
+        Arc::new(PipeConsumer { handler: self, completes_in_transaction, terms, origin })
     }
 }
 
@@ -123,11 +123,9 @@ impl PipeConsumer {
         lines: WorkerLines,
         context: &CallContext,
     ) -> CallResult {
-        let PipedHandler { link, stuck_after, takes_batches, .. } = &self.handler;
+        let PipedHandler { link, stuck_after, .. } = &self.handler;
         let first = &jobs[0];
-        let lease = (!takes_batches).then_some(first.lease);
-        let steps = Checkpoints::new(&self.store, lease, &first.policy, &context.open_steps);
-        let steps = context.steps.get_or_init(|| Arc::new(steps));
+        let steps = first.checkpoints(&self.terms, context);
         let mut answer = std::pin::pin!(requests::serve(lines, link, steps));
 
         let reason = tokio::select! {
@@ -185,7 +183,7 @@ impl PipeConsumer {
             }
         }
 
-        result.end = Some(end_of(answer, timeout));
+        result.end = Some(steps.overrule(end_of(answer, timeout)));
         result
     }
 

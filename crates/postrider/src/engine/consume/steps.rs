@@ -6,17 +6,18 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use postrider_core::{BoxFuture, Event, HandlerError, exact_json};
+use postrider_core::{BoxFuture, Event, HandlerError, Suspended, exact_json};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::checkpoints::{Awaited, Checkpoints, StepHalt};
+use super::checkpoints::{Checkpoints, Request, StepHalt, Work};
+use super::step_calls::StepCalls;
 use crate::model::job_context::step_key;
 use crate::model::step_failure::{StepFailed, StepOptions, StepResult};
 use crate::model::wait::{CopiedEvent, Wait};
-use crate::{Recorder, Transaction};
+use crate::{Error, ErrorKind, Recorder, Transaction};
 
 /// The named steps of a job or delivery. When its handler runs again, finished steps return their
 /// stored results at once.
@@ -40,7 +41,7 @@ use crate::{Recorder, Transaction};
 /// ```
 #[derive(Clone)]
 pub struct Steps {
-    pub(super) checkpoints: Arc<Checkpoints>,
+    pub(super) calls: Arc<StepCalls>,
     pub(super) recorder: Arc<Recorder>,
     /// The idempotency key of the job or delivery.
     pub(super) job_key: Uuid,
@@ -101,15 +102,17 @@ impl Steps {
         options: Option<StepOptions>,
         work: impl Future<Output = Result<T, HandlerError>>,
     ) -> Result<StepResult, HandlerError> {
-        let call = self.checkpoints.call(name);
-        if let Some(stored) = call.begin(options).await? {
+        let mut call = self.calls.open(name);
+        if let Some(stored) = call.begin(Work::Step(options)).await? {
             return Ok(stored);
         }
 
         let written = call.work(pin!(work)).await.map(|value| write(name, &value));
         match written {
-            Ok(result) => Ok(call.save(result?).await?),
-            Err(error) => call.fail(error).await,
+            Ok(result) => {
+                Ok(call.finish(Request::Save { name: name.into(), result: result? }).await?)
+            }
+            Err(error) => call.fail(error, options.is_some()).await,
         }
     }
 
@@ -162,37 +165,38 @@ impl Steps {
         transaction: &mut X,
         work: impl FnOnce(&mut X) -> BoxFuture<'_, Result<T, HandlerError>>,
     ) -> Result<StepResult, HandlerError> {
-        let call = self.checkpoints.call(name);
-        if let Some(stored) = call.begin(options).await? {
+        let mut call = self.calls.open(name);
+        if let Some(stored) = call.begin(Work::Step(options)).await? {
             return Ok(stored);
         }
 
         let began = Instant::now();
-        let lease = self.checkpoints.lease()?;
+        let lease = self.checkpoints().lease()?;
         let written = call.work(pin!(work(transaction))).await.map(|value| write(name, &value));
         let result = match written {
             Ok(result) => result?,
             Err(error) => {
-                let _stored_failure = call.fail(error).await?;
+                let _stored_failure = call.fail(error, options.is_some()).await?;
                 // The transaction may have some of the writes. The run therefore ends, which rolls
                 // it back, and the next one gets the stored failure before it writes anything.
-                return Err(self.checkpoints.suspend(Duration::ZERO).into());
+                return self.calls.ask(Request::Restart).await.map(Ok).map_err(Into::into);
             }
         };
 
         let saved = self.recorder.save_step(transaction, lease, name, &result, began.elapsed());
         call.work(pin!(saved)).await.map_err(|error| StepHalt::of(name, &error))?;
+        call.end_saved().await;
         Ok(Ok(result))
     }
 
     /// Suspends the job until `duration` has passed since the first call with this name.
     ///
     /// # Errors
-    /// Until then, an error that the handler should return. It uses no attempt. A handler in the
-    /// engine's transaction cannot sleep, and fails. So does one that begins a sleep or wait inside
-    /// a step, or while another is open, as in `select!`.
+    /// Until then, [`Suspended`], which the handler should return. It uses no attempt. A handler in
+    /// the engine's transaction cannot sleep, and fails. So does a
+    /// [strict](crate::EngineBuilder::strict) one that sleeps inside a step.
     pub async fn sleep(&self, name: &str, duration: Duration) -> Result<(), HandlerError> {
-        self.checkpoints.call(name).wait(Awaited::Event(Wait::sleep(duration))).await?;
+        self.await_end(name, Work::Wait(Wait::sleep(duration))).await?;
         Ok(())
     }
 
@@ -202,7 +206,7 @@ impl Steps {
     /// # Errors
     /// As for [`Steps::sleep`], and if the type is not declared.
     pub async fn wait(&self, name: &str, wait: Wait) -> Result<Option<Event>, HandlerError> {
-        let result = self.checkpoints.call(name).wait(Awaited::Event(wait)).await?;
+        let result = self.await_end(name, Work::Wait(wait)).await?;
         Ok(read::<Option<CopiedEvent>>(name, &result)?.map(Event::from))
     }
 
@@ -227,7 +231,19 @@ impl Steps {
             Ok(Some(if json.get() == "null" { RawValue::TRUE.to_owned() } else { json }))
         };
 
-        let result = self.checkpoints.call(name).wait_until(wait, written).await??;
+        let mut call = self.calls.open(name);
+        let result = match call.begin(Work::Condition(wait)).await? {
+            Some(stored) => stored?,
+            None => {
+                let name = name.to_owned();
+                match call.work(pin!(written)).await {
+                    Ok(Some(result)) => call.finish(Request::Save { name, result }).await??,
+                    Ok(None) => call.finish(Request::NotYet { name }).await??,
+                    Err(error) => call.fail(error, false).await??,
+                }
+            }
+        };
+
         match read(name, &result) {
             Err(_) if result.get() == "true" => read(name, RawValue::NULL).map(Some),
             found => found,
@@ -238,7 +254,7 @@ impl Steps {
     /// in this run, and the handler's outcome is ignored.
     #[must_use]
     pub fn is_suspended(&self) -> bool {
-        self.checkpoints.is_suspended()
+        self.checkpoints().is_suspended()
     }
 
     /// Stores the job's progress, for [`Recorder::job_status`] and operators.
@@ -249,15 +265,32 @@ impl Steps {
         &self,
         progress: &(impl Serialize + Sync),
     ) -> Result<(), HandlerError> {
-        Ok(self.checkpoints.call("").report_progress(exact_json(progress)?).await?)
+        self.calls.ask(Request::Progress(exact_json(progress)?)).await?;
+        Ok(())
     }
 
-    /// Fails if the job is suspended, so that its transaction does not complete it.
-    pub(super) fn check_awake(&self) -> Result<(), crate::Error> {
-        if self.is_suspended() {
-            return Err(crate::Error::new(crate::ErrorKind::Conflict, StepHalt::SUSPENDED));
+    /// Returns the result of a wait that needs nothing from the handler.
+    pub(super) async fn await_end(
+        &self,
+        name: &str,
+        wait: Work,
+    ) -> Result<Box<RawValue>, HandlerError> {
+        let result = self.calls.open(name).begin(wait).await?;
+        Ok(result.transpose()?.unwrap_or_default())
+    }
+
+    pub(super) fn checkpoints(&self) -> &Checkpoints {
+        &self.calls.checkpoints
+    }
+
+    /// Fails if the run has been ended, so that its transaction does not complete the job.
+    pub(super) fn check_awake(&self) -> Result<(), Error> {
+        let refusal = |words| Error::new(ErrorKind::Conflict, words);
+        match self.checkpoints().halt() {
+            None => Ok(()),
+            Some(StepHalt::Mistake(words)) => Err(refusal(words)),
+            Some(_) => Err(refusal("the job cannot be completed".into()).with_source(Suspended)),
         }
-        Ok(())
     }
 }
 

@@ -29,6 +29,8 @@ struct StartLine {
     protocol: IgnoredAny,
     fleet: bool,
     password_callback: bool,
+    probes: bool,
+    strict: Option<bool>,
     name: Option<String>,
     concurrency: usize,
     queues: BTreeMap<String, usize>,
@@ -53,6 +55,8 @@ impl Default for StartLine {
             protocol: IgnoredAny,
             fleet: false,
             password_callback: false,
+            probes: false,
+            strict: None,
             name: None,
             concurrency: 10,
             queues: BTreeMap::new(),
@@ -74,6 +78,8 @@ pub(super) struct WorkerDeclarations {
     /// Whether the worker can tell the databases of a fleet apart.
     pub(super) knows_fleets: bool,
     has_password_callback: bool,
+    answers_probes: bool,
+    strict: Option<bool>,
     name: Option<String>,
     /// The limit of each queue that has a handler.
     queues: BTreeMap<String, usize>,
@@ -109,6 +115,8 @@ impl WorkerDeclarations {
         Ok(Self {
             knows_fleets: line.fleet,
             has_password_callback: line.password_callback,
+            answers_probes: line.probes,
+            strict: line.strict,
             name: line.name,
             queues,
             drain_limit: bounded(Duration::from_millis(line.grace_ms)),
@@ -121,6 +129,7 @@ impl WorkerDeclarations {
 
     pub(super) fn configure(&self, mut builder: EngineBuilder, link: &Arc<Link>) -> EngineBuilder {
         builder.fleet = builder.fleet.filter(|_| self.knows_fleets);
+        builder = self.strict.into_iter().fold(builder, EngineBuilder::strict);
 
         if self.has_password_callback {
             let link = Arc::clone(link);
@@ -137,6 +146,7 @@ impl WorkerDeclarations {
                 drain_limit: self.drain_limit,
                 takes_batches: declared.takes_batches,
                 is_in_fleet: builder.fleet.is_some(),
+                answers_probes: self.answers_probes,
             });
             builder = builder.consume(declared.subscription.clone(), handler);
 

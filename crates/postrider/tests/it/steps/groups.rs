@@ -103,7 +103,6 @@ async fn an_empty_group_is_refused_only_if_it_was_plainly_meant_for_another_tena
         ("close_group('g', 'a')", r#"the tenant "acme", not an empty one"#),
         ("close_group('g', 'a', 'Acme ')", r#"the tenant "acme", not the tenant "Acme ""#),
         ("close_group('h', 'a', 'acme')", r#"no tenant, not the tenant "acme""#),
-        ("close_group('g', 'a', 'acme'), close_group('g', 'a')", "not an empty one"),
     ] {
         let found = fixture.refusal_of(&format!("select {call}")).await;
         assert!(found.starts_with("PR002 tenant: ") && found.ends_with(has), "{found}");
@@ -118,6 +117,10 @@ async fn an_empty_group_is_refused_only_if_it_was_plainly_meant_for_another_tena
     fixture.sql(&format!("{accepted}; {FINISH}")).await;
     let finished = "select tenant || ':' || subject from event order by seq";
     assert_eq!(fixture.texts(finished).await, ["globex:g", ":e"]);
+
+    // A group that is closed cannot be the one that was meant.
+    fixture.sql("select close_group('h', 'a'), close_group('h', 'a', 'acme')").await;
+    fixture.sql("select close_group('g', 'a', 'acme'), close_group('g', 'a')").await;
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! A finished step is stored once, and does not run again.
 
-use postrider::{Delivery, HandlerError, Job, Wait};
+use postrider::{Delivery, HandlerError, Job};
 use proptest::prelude::*;
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
@@ -95,6 +95,8 @@ async fn only_the_holder_of_a_lease_stores_a_step_and_only_once() {
         "save_step_text(1, 8, 't', '1')",
         "report_progress(1, 8, '1')",
         "finished_steps(1, 8)",
+        "review_wait(1, 8, 't', '0')",
+        "end_race(1, 8, 't', '1', '0', '{}')",
         "open_wait(1, 8, 't', '1s', null, null, null, '0', null, false)",
     ] {
         let refusal = fixture.refusal_of(&format!("select {call}")).await;
@@ -195,27 +197,4 @@ async fn a_result_has_the_same_text_in_every_run_also_if_a_transaction_stored_it
 async fn operators_see_a_replacement_only_for_what_jsonb_cannot_hold() {
     let shown = r#"select lossy_jsonb('"\u0000 \\u0000 \ud83d\ude00 \ud83d \\\uDE00"') #>> '{}'"#;
     assert_eq!(declared().await.texts(shown).await, ["\u{fffd} \\u0000 😀 \u{fffd} \\\u{fffd}"]);
-}
-
-#[tokio::test]
-async fn a_second_open_wait_fails_the_attempt_and_suspends_nothing() {
-    async fn handler(job: Job<Value>) -> Output {
-        let first = job.steps().wait("approved", Wait::new("a", "x", HOUR));
-        let second = job.steps().wait("rejected", Wait::new("b", "x", HOUR));
-        if job.id() == 1 {
-            tokio::select! {
-                biased;
-                event = first => event?,
-                event = second => event?,
-            };
-        } else {
-            let (first, second) = futures_util::future::join(first, second).await;
-            first.and(second)?;
-        }
-        Ok(Value::Null)
-    }
-    let ends = declared().await.after("select enqueue('k'), enqueue('k')", handler).await;
-    let failed = "pending 1 step `rejected`: another sleep or wait is still open; await one \
-        before the next begins";
-    assert_eq!(ends, [failed; 2]);
 }

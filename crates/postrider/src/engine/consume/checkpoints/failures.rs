@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use postrider_core::text::storable;
 
-use super::{Checkpoints, StepHalt, StepState, Suspension};
+use super::{Checkpoints, StepHalt, Suspension};
 use crate::model::step_failure::StepFailed;
 use crate::store::StepAttempts;
 use crate::{Error, jitter};
@@ -18,35 +18,47 @@ pub(in super::super) struct StepError {
     pub(in super::super) delay: Option<Duration>,
 }
 
+/// What follows a failed attempt of a step.
+pub(super) enum Counted {
+    /// It was the last, and is stored.
+    Final(StepFailed),
+    Again {
+        error: String,
+        delay: Duration,
+    },
+}
+
 impl Checkpoints {
-    /// Counts a failed attempt of a step. Returns the stored failure if it was the last, and
-    /// otherwise suspends the job until the next.
+    /// Counts a failed attempt of a step whose run is over, and suspends the job until the next,
+    /// or until a wait beside it is over.
     pub(in super::super) async fn fail(
         &self,
         name: &str,
         failure: StepError,
-    ) -> Result<StepFailed, StepHalt> {
+    ) -> Result<(), StepHalt> {
+        if let Counted::Again { error, delay } = self.count_failure(name, failure).await? {
+            let delay = self.open.until_first_deadline().map_or(delay, |left| left.min(delay));
+            self.suspension.get_or_init(|| Suspension::Retry { error, delay });
+        }
+        Ok(())
+    }
+
+    pub(super) async fn count_failure(
+        &self,
+        name: &str,
+        failure: StepError,
+    ) -> Result<Counted, StepHalt> {
         let step = self.open.fail(name).ok_or_else(|| StepHalt::not_running(name))?;
         let max_attempts = step.max_attempts.ok_or_else(|| StepHalt::not_running(name))?;
         let allowed = if failure.is_permanent { 1 } else { max_attempts };
         let error = storable(&failure.error);
 
-        let mut steps = self.steps.lock().await;
         let took = step.began.elapsed();
         let counted = self.store.fail_step(self.lease()?, name, &error, allowed, took).await;
         let used = match counted {
             Ok(Some(StepAttempts { used, is_final: true })) => {
-                steps.by_name.insert(name.to_owned(), StepState::Used);
-                steps.unhandled.push(name.to_owned());
-                if self.is_suspended() {
-                    return Err(StepHalt::Suspended);
-                }
-                return Ok(StepFailed {
-                    step: name.to_owned(),
-                    error,
-                    attempts: used,
-                    child: None,
-                });
+                let step = name.to_owned();
+                return Ok(Counted::Final(StepFailed { step, error, attempts: used, child: None }));
             }
             Ok(Some(StepAttempts { used, .. })) => used,
             Ok(None) => return Err(StepHalt::reused(name)),
@@ -54,11 +66,10 @@ impl Checkpoints {
         };
 
         let backoff = || self.policy.backoff.delay(used, jitter::chance());
-        self.suspension.get_or_init(|| Suspension::Retry {
+        Ok(Counted::Again {
             error: format!("step `{name}`, attempt {used} of {max_attempts}: {error}"),
             delay: failure.delay.unwrap_or_else(backoff),
-        });
-        Err(StepHalt::Suspended)
+        })
     }
 
     /// Ends the run because the database did not store how a step ended. The handler must not take

@@ -1,8 +1,7 @@
 //! Why a step returns no result.
 
-use postrider_core::HandlerError;
+use postrider_core::{HandlerError, Suspended};
 
-use crate::model::step_failure::StepFailed;
 use crate::{Error, ErrorKind};
 
 pub(super) const NAME_BYTES_MAX: usize = 255;
@@ -11,26 +10,23 @@ pub(super) const NAME_BYTES_MAX: usize = 255;
 pub(in super::super) enum StepHalt {
     /// The job sleeps or waits, or one of its steps will be tried again.
     Suspended,
-    /// The step has used up its attempts.
-    StepFailed(StepFailed),
+    /// Another branch has won the race around the call.
+    Lost,
+    /// The handler has ended, or must stop.
+    Closed,
+    /// The handler has broken a rule, which fails the attempt even if it catches this.
+    Mistake(String),
     /// The request was wrong, or the database failed.
     Failed { error: String, is_permanent: bool },
 }
 
 impl StepHalt {
-    pub(in super::super) const SUSPENDED: &str =
-        "the job is suspended until its sleep or wait is over, or its step is tried again";
-
-    /// Whether a Rust handler's error comes from [`StepHalt::Suspended`].
-    pub(super) fn is_suspension(error: &HandlerError) -> bool {
-        error.to_string().contains(Self::SUSPENDED)
-    }
+    pub(in super::super) const LOST: &str = "another branch has won the race";
+    pub(in super::super) const CLOSED: &str =
+        "the handler has ended or must stop; await each step before it ends";
 
     pub(in super::super) fn retry(name: &str, problem: impl std::fmt::Display) -> Self {
-        Self::Failed {
-            error: format!("step `{name:.NAME_BYTES_MAX$}`: {problem}"),
-            is_permanent: false,
-        }
+        Self::Failed { error: about(name, problem), is_permanent: false }
     }
 
     pub(super) fn reused(name: &str) -> Self {
@@ -51,17 +47,18 @@ impl StepHalt {
     }
 }
 
-impl From<StepFailed> for StepHalt {
-    fn from(failure: StepFailed) -> Self {
-        Self::StepFailed(failure)
-    }
+/// Says of which step `problem` speaks.
+pub(super) fn about(name: &str, problem: impl std::fmt::Display) -> String {
+    format!("step `{name:.NAME_BYTES_MAX$}`: {problem}")
 }
 
 impl From<StepHalt> for HandlerError {
     fn from(halt: StepHalt) -> Self {
         match halt {
-            StepHalt::Suspended => Self::retry(StepHalt::SUSPENDED),
-            StepHalt::StepFailed(failure) => failure.into(),
+            StepHalt::Suspended => Suspended.into(),
+            StepHalt::Lost => Self::retry(StepHalt::LOST),
+            StepHalt::Closed => Self::retry(StepHalt::CLOSED),
+            StepHalt::Mistake(words) => Self::retry(words),
             StepHalt::Failed { error, is_permanent: true } => Self::permanent(error),
             StepHalt::Failed { error, is_permanent: false } => Self::retry(error),
         }

@@ -18,11 +18,11 @@ pub(super) struct OpenStep {
     pub(super) max_attempts: Option<i32>,
     /// The step's own timeout, while its work runs.
     timeout: Option<Duration>,
-    /// For a condition: the time from `began` to its deadline.
+    /// For a wait: the time from `began` to its deadline.
     pub(super) waits_for: Option<Duration>,
     /// Whether the engine has heard of its failure.
     has_failed: bool,
-    /// Whether another step failed while this one ran, which may have cut it short.
+    /// Whether it is not to blame if the run fails, as when another step failed while it ran.
     is_bystander: bool,
     /// The first step that began after this one and has finished.
     passed_by: Option<String>,
@@ -92,12 +92,18 @@ impl OpenSteps {
         self.change(name, |step| step.timeout = None);
     }
 
-    /// Notes that a condition's deadline is `remaining` from now.
+    /// Notes that a wait's deadline is `remaining` from now.
     pub(super) fn set_deadline(&self, name: &str, remaining: Duration) {
         self.change(name, |step| {
             step.began = Instant::now();
             step.waits_for = Some(remaining);
         });
+    }
+
+    /// Returns the time until the first deadline of a wait.
+    pub(super) fn until_first_deadline(&self) -> Option<Duration> {
+        let left = |step: &OpenStep| Some(step.waits_for?.saturating_sub(step.began.elapsed()));
+        self.state().steps.iter().filter_map(left).min()
     }
 
     /// Notes that a step has failed, and returns it as it was before.
@@ -112,6 +118,15 @@ impl OpenSteps {
         })
     }
 
+    /// Notes that a failure of the run will not be this step's, and stops its timer.
+    pub(super) fn excuse(&self, name: &str) {
+        self.change(name, |step| {
+            step.is_bystander = true;
+            step.timeout = None;
+            step.waits_for = None;
+        });
+    }
+
     /// Names the steps in which the run may have failed.
     pub(in super::super) fn suspects(&self) -> Vec<String> {
         let state = self.state();
@@ -120,7 +135,7 @@ impl OpenSteps {
     }
 
     /// Notes that the work of a step has panicked. The innermost with attempts of its own counts.
-    pub(super) fn note_panic(&self, name: &str) {
+    pub(in super::super) fn note_panic(&self, name: &str) {
         if self.get(name).is_some_and(|step| step.max_attempts.is_some()) {
             self.state().panicked.get_or_insert_with(|| name.to_owned());
         }

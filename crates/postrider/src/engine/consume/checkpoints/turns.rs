@@ -1,182 +1,210 @@
-//! Decides which of a Rust handler's steps and waits goes on next, when it awaits several at once.
+//! Decides which of a handler's open calls goes on next.
 //!
-//! Stored results return in the order in which they were stored, before any new work begins, so a
-//! race has the same winner on every run. A wait begins last, because its suspension drops whatever
-//! else the handler awaits.
+//! 1. Results return one by one, in the order in which they were stored. A handler that races bare
+//!    steps by the means of its language therefore sees the same winner on every run.
+//! 2. Races are decided, and new work begins, only after that. So no loser starts again.
+//! 3. A wait outside a race begins once no step runs, and the job is suspended once all its waits
+//!    are open. A suspension therefore cuts no step, and any of the waits can end it.
 //!
-//! A handler may keep a future without polling it, as `select!` does with `&mut step`. Such a call
-//! must delay no other. It therefore loses its position if it ignores a wake-up, and statements run
-//! in tasks of their own.
+//! In between, the handler must have had the chance to act on what it got. To learn that, the judge
+//! sends it a *probe*, which it answers when it has nothing left to do.
 
-use std::collections::BTreeMap;
-use std::future::{Future, poll_fn};
-use std::pin::{Pin, pin};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::task::{Poll, Waker};
-use std::time::Duration;
+use std::collections::HashSet;
+use std::time::Instant;
 
-use tokio::sync::oneshot;
-use tokio::task::{JoinHandle, yield_now};
-use tokio::time::Instant;
-use tracing::Instrument as _;
+use super::Work;
+use super::calls::{Call, Calls, Kind, Review, Stage};
+use super::races::Decision;
+use super::rank::Rank;
 
-/// How long a call may ignore a wake-up, and how often the calls behind it look.
-const PROBE_EVERY: Duration = Duration::from_millis(25);
-
-/// What a call is doing. Earlier stages go first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Stage {
-    /// The call is looking up whether an earlier run finished its step.
-    Asking,
-    /// An earlier run finished the step, after this many others.
-    Stored(usize),
-    Starting,
-    Saving,
-    Working,
-    Waiting,
+/// What the judge does next.
+pub(super) enum Turn {
+    Return(String),
+    Begin(String),
+    Review(String),
+    Decide(Decision),
+    Suspend,
+    /// Tells a handler that has ended that none of its calls is open.
+    End,
+    /// With `lingers`, a wait would follow, so threads get a moment to make their calls.
+    Probe {
+        lingers: bool,
+    },
 }
 
-/// A stage, and the time at which a call reached it.
-type Position = (Stage, u64);
-
-/// The open calls of one run of a handler.
-#[derive(Default)]
-pub(super) struct Turns(Mutex<CallQueue>);
+/// How sure the judge is that the handler has nothing left to do.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Calm {
+    #[default]
+    Unknown,
+    /// It has acted on all results.
+    AfterResults,
+    /// It has acted on all replies.
+    AfterAll,
+}
 
 #[derive(Default)]
-struct CallQueue {
-    calls: BTreeMap<Position, LastPoll>,
-    /// A counter that serves as the time.
-    clock: u64,
-    /// When the calls were last woken to see whether they are polled.
-    probed_at: Option<Instant>,
-    /// Closes when the latest statement has ended.
-    last_statement: Option<oneshot::Receiver<()>>,
-}
-
-/// The last poll of a call.
-struct LastPoll {
-    waker: Waker,
-    /// When a probe woke the call, if it has not been polled since.
-    woken_at: Option<Instant>,
-}
-
-/// A call's position in the queue, until this is dropped.
-pub(super) struct Turn<'a> {
-    turns: &'a Turns,
-    position: Position,
+pub(super) struct Turns {
+    /// Whether the handler orders its own calls.
+    pub(super) needs_no_probes: bool,
+    calm: Calm,
+    /// What the answer to the open probe will show.
+    probe: Option<Calm>,
+    /// Whether the handler may still be acting on a result.
+    has_returned: bool,
 }
 
 impl Turns {
-    /// Takes the last position of a stage.
-    pub(super) fn enter(&self, stage: Stage) -> Turn<'_> {
-        Turn { turns: self, position: (stage, self.queue().tick()) }
-    }
+    pub(super) fn next(&self, calls: &Calls) -> Option<Turn> {
+        if let Some((call, rank)) = calls.first_finished() {
+            let is_early = match rank {
+                Rank::Stored(order) => calls.expected.first().is_some_and(|first| *first < order),
+                _ => false,
+            };
+            return self.after_results(is_early, Turn::Return(call.name.clone()));
+        }
 
-    /// Runs a statement after all earlier ones, whether or not its result is awaited.
-    pub(super) fn spawn<T: Send + 'static>(
-        &self,
-        statement: impl Future<Output = T> + Send + 'static,
-    ) -> JoinHandle<T> {
-        let (running, ended) = oneshot::channel::<()>();
-        let previous = self.queue().last_statement.replace(ended);
+        if let Some(turn) = calls.urgent_wait().or_else(|| calls.decision().map(Turn::Decide)) {
+            return Some(turn);
+        }
 
-        let in_order = async move {
-            let _running = running;
-            if let Some(previous) = previous {
-                let _ = previous.await;
+        let is_unsettled = calls.has_replaying_branch();
+        let may_begin = |call: &&Call| calls.may_begin_at_once(call, is_unsettled);
+        if let Some(call) = calls.open.iter().find(may_begin) {
+            let is_early = !calls.expected.is_empty();
+            return self.after_results(is_early, Turn::Begin(call.name.clone()));
+        }
+
+        if self.needs_no_probes || !calls.is_busy() {
+            if let Some(call) = calls.open.iter().find(|call| matches!(call.stage, Stage::Asked(_)))
+            {
+                return self.after(Calm::AfterAll, Turn::Begin(call.name.clone()));
             }
-            statement.await
-        };
-        tokio::spawn(in_order.in_current_span())
+            if calls.open.iter().any(Call::is_waiting) {
+                return self.after(Calm::AfterAll, Turn::Suspend);
+            }
+            if calls.ending.as_ref().is_some_and(|ending| ending.ticket.is_some()) {
+                return self.after_results(false, Turn::End);
+            }
+        }
+
+        let (call, at) = calls.next_review()?;
+        (at <= Instant::now()).then(|| Turn::Review(call.name.clone()))
     }
 
-    fn queue(&self) -> MutexGuard<'_, CallQueue> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Whether only the answer to a probe can bring the next turn.
+    pub(super) fn is_probing(&self) -> bool {
+        self.probe.is_some()
+    }
+
+    /// `is_early` says that the handler may be about to ask for something that comes first.
+    fn after_results(&self, is_early: bool, turn: Turn) -> Option<Turn> {
+        if is_early || self.has_returned {
+            self.after(Calm::AfterResults, turn)
+        } else {
+            Some(turn)
+        }
+    }
+
+    fn after(&self, needed: Calm, turn: Turn) -> Option<Turn> {
+        if self.needs_no_probes || self.calm >= needed {
+            return Some(turn);
+        }
+        self.probe.is_none().then_some(Turn::Probe { lingers: needed == Calm::AfterAll })
+    }
+
+    pub(super) fn note_probe(&mut self, lingers: bool) {
+        self.probe = Some(if lingers { Calm::AfterAll } else { Calm::AfterResults });
+    }
+
+    pub(super) fn note_idle(&mut self) {
+        self.calm = self.probe.take().unwrap_or(self.calm);
+        self.has_returned &= self.calm == Calm::Unknown;
+    }
+
+    /// Notes a new call. Others may follow it at once, but not after the answer to a probe.
+    pub(super) fn note_call(&mut self, is_alone: bool) {
+        self.calm = Calm::Unknown;
+        self.has_returned &= !is_alone;
+    }
+
+    /// Notes any other request or reply, after which the handler may go on.
+    pub(super) fn note_activity(&mut self) {
+        self.limit(Calm::AfterResults);
+    }
+
+    pub(super) fn note_result(&mut self) {
+        self.limit(Calm::Unknown);
+        self.has_returned = true;
+    }
+
+    fn limit(&mut self, most: Calm) {
+        self.calm = self.calm.min(most);
+        self.probe = self.probe.map(|shown| shown.min(most));
     }
 }
 
-impl Turn<'_> {
-    /// Awaits a future, and keeps the position for as long as that is polled.
-    pub(super) async fn during<F: Future>(&self, mut future: Pin<&mut F>) -> F::Output {
-        poll_fn(|context| {
-            self.turns.queue().note_poll(self.position, context.waker());
-            future.as_mut().poll(context)
+impl Calls {
+    pub(super) fn is_working(&self, call: &Call) -> bool {
+        matches!(call.stage, Stage::Running { .. }) && !call.is_parked
+    }
+
+    /// Returns the wait that is reviewed next, and when.
+    pub(super) fn next_review(&self) -> Option<(&Call, Instant)> {
+        let reviews = self.open.iter().filter_map(|call| match call.stage {
+            Stage::Lasting { review: Review::At(at), .. } => Some((call, at)),
+            _ => None,
+        });
+        reviews.min_by_key(|(_, at)| *at)
+    }
+
+    fn first_finished(&self) -> Option<(&Call, Rank)> {
+        let finished = self.open.iter().filter_map(|call| match call.stage {
+            Stage::Finished(rank) => Some((call, rank)),
+            _ => None,
+        });
+        finished.min_by_key(|(_, rank)| *rank)
+    }
+
+    /// Returns the turn of a wait in a race that may have ended already.
+    fn urgent_wait(&self) -> Option<Turn> {
+        self.open.iter().find_map(|call| match &call.stage {
+            Stage::Lasting { review: Review::Now, .. } => Some(Turn::Review(call.name.clone())),
+            Stage::Asked(_) if self.resumed.contains_key(&call.name) && self.is_racing(call) => {
+                Some(Turn::Begin(call.name.clone()))
+            }
+            _ => None,
         })
-        .await
     }
 
-    /// Waits until no call is before this one.
-    pub(super) async fn until_first(&self) {
-        let is_first = |_: &mut std::task::Context<'_>| {
-            if self.turns.queue().is_behind(self.position) {
-                Poll::Pending
-            } else {
-                Poll::Ready(())
-            }
+    /// Whether a call can begin beside running steps.
+    fn may_begin_at_once(&self, call: &Call, are_races_unsettled: bool) -> bool {
+        let Stage::Asked(work) = &call.stage else { return false };
+        let is_wait = !matches!(**work, Work::Step(_) | Work::Race(_) | Work::ChildrenInParts);
+
+        if !self.is_racing(call) {
+            return !is_wait;
+        }
+
+        // The branches of an inner race may have something to replay too.
+        call.step.is_some()
+            || call.kind == Kind::Race
+            || !self.is_about_to_end(call) && !are_races_unsettled
+    }
+
+    /// Whether the handler works on more than waits. A step around a wait stands still.
+    fn is_busy(&self) -> bool {
+        let is_held = |call: &&Call| {
+            call.is_waiting() || call.kind != Kind::Step && matches!(call.stage, Stage::Asked(_))
         };
-
-        // Each yield lets the handler poll its other branches.
-        let waiting = async {
-            loop {
-                yield_now().await;
-                self.turns.queue().probe(self.position);
-                if tokio::time::timeout(PROBE_EVERY, poll_fn(is_first)).await.is_ok() {
-                    return;
-                }
-            }
+        let is_starting = |call: &Call| {
+            matches!(call.stage, Stage::Racing) && call.ticket.is_none() && !call.is_parked
         };
-        self.during(pin!(waiting)).await;
-    }
-}
+        let around = self.open.iter().filter(is_held).flat_map(|call| self.steps_around(call));
+        let still: HashSet<&str> = around.map(|step| step.name.as_str()).collect();
 
-impl Drop for Turn<'_> {
-    fn drop(&mut self) {
-        let mut queue = self.turns.queue();
-        queue.calls.remove(&self.position);
-        queue.wake_first();
-    }
-}
-
-impl CallQueue {
-    fn tick(&mut self) -> u64 {
-        self.clock += 1;
-        self.clock
-    }
-
-    fn note_poll(&mut self, position: Position, waker: &Waker) {
-        self.calls.insert(position, LastPoll { waker: waker.clone(), woken_at: None });
-    }
-
-    fn is_behind(&self, position: Position) -> bool {
-        self.calls.range(..position).next().is_some()
-    }
-
-    fn wake_first(&self) {
-        if let Some(first) = self.calls.values().next() {
-            first.waker.wake_by_ref();
-        }
-    }
-
-    /// Removes the calls at the front that have ignored a probe. If `position` is still behind
-    /// others, wakes all calls, but once a period at most, however many are waiting.
-    fn probe(&mut self, position: Position) {
-        let is_old = |time: Instant| time.elapsed() >= PROBE_EVERY;
-        while let Some(first) = self.calls.first_entry()
-            && *first.key() < position
-            && first.get().woken_at.is_some_and(is_old)
-        {
-            first.remove();
-            self.wake_first();
-        }
-
-        if self.is_behind(position) && self.probed_at.is_none_or(is_old) {
-            let now = Instant::now();
-            self.probed_at = Some(now);
-            for polled in self.calls.values_mut() {
-                polled.woken_at.get_or_insert(now);
-                polled.waker.wake_by_ref();
-            }
-        }
+        self.open.iter().any(|call| self.is_working(call) && !still.contains(call.name.as_str()))
+            || self.has_busy_branch()
+            || self.open.iter().any(is_starting)
     }
 }

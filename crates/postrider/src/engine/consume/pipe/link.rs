@@ -21,6 +21,8 @@ use crate::engine::consume::consumer::JobInput;
 const LINE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The most requests of one job that may wait: two for each step that it can have.
 const REQUESTS_MAX: usize = 2_000;
+/// The room beyond those, for requests that get no reply.
+const NOTICES_MAX: usize = 4 * REQUESTS_MAX;
 
 /// Why the engine should stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -107,7 +109,7 @@ impl Link {
             }
         }
 
-        let (lines, receiver) = mpsc::channel(REQUESTS_MAX + 1);
+        let (lines, receiver) = mpsc::channel(REQUESTS_MAX + NOTICES_MAX + 1);
         let first = PipeJobId::of(&jobs[0], origin);
         let batch: Vec<PipeJobId> =
             ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
@@ -256,6 +258,9 @@ impl Link {
                 }
                 self.take_answer(&id, line)?;
             }
+            other if other.may_be_notice() && line.call.is_none() => {
+                self.take_notice(&id?, line);
+            }
             _ => self.take_request(id?, line.call.ok_or("missing field `call`")?, line),
         }
         Ok(())
@@ -263,12 +268,22 @@ impl Link {
 
     fn take_request(&self, id: PipeJobId, call: u64, request: FromWorker) {
         let mut state = self.state();
-        // One entry of the channel stays free for the job's answer.
-        let running = state.running.get(&id).filter(|running| running.lines.capacity() > 1);
+        let has_room = |running: &&RunningCall| running.lines.capacity() > NOTICES_MAX + 1;
+        let running = state.running.get(&id).filter(has_room);
         if running.is_none_or(|running| running.lines.try_send(Box::new(request)).is_err()) {
             let error = format!("job {id} is not running, or has {REQUESTS_MAX} open requests");
-            let reply = StepReply::Failed { error, permanent: false };
+            let reply = StepReply::Failed { error, permanent: false, fails_attempt: false };
             self.queue(&mut state, &ToWorker::Reply { id, call, reply });
+        }
+    }
+
+    /// Ignores a notice for a job that has been answered. A job that floods the engine with them
+    /// loses some, and may run into its timeout.
+    fn take_notice(&self, id: &PipeJobId, notice: FromWorker) {
+        // One entry of the channel stays free for the job's answer.
+        let state = self.state();
+        if let Some(running) = state.running.get(id).filter(|it| it.lines.capacity() > 1) {
+            drop(running.lines.try_send(Box::new(notice)));
         }
     }
 

@@ -73,6 +73,13 @@ pub(crate) enum ToWorker<'a> {
         #[serde(flatten)]
         reply: StepReply,
     },
+    Probe {
+        id: PipeJobId,
+        linger: bool,
+    },
+    Warning {
+        message: &'a str,
+    },
     Password {
         call: u64,
         host: &'a str,
@@ -107,9 +114,17 @@ pub(crate) enum StepReply {
         order: Option<usize>,
     },
     Suspended,
+    Lost {
+        error: &'static str,
+    },
+    Closed {
+        error: &'static str,
+    },
     Failed {
         error: String,
         permanent: bool,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        fails_attempt: bool,
     },
 }
 
@@ -215,6 +230,25 @@ pub(crate) struct FromWorker {
     pub(super) more: bool,
     #[serde(default)]
     pub(super) detached: bool,
+    /// The step around a call.
+    pub(super) inside: Option<String>,
+    /// With `branch`, the race around a call.
+    pub(super) race: Option<String>,
+    #[serde(default)]
+    pub(super) branch: String,
+    /// Whether no other call is open.
+    #[serde(default)]
+    pub(super) alone: bool,
+    #[serde(default)]
+    pub(super) branches: Vec<String>,
+    #[serde(default)]
+    pub(super) transaction: String,
+    #[serde(default)]
+    pub(super) failed: bool,
+    #[serde(default)]
+    pub(super) unawaited: Vec<String>,
+    #[serde(default)]
+    pub(super) followers: bool,
 }
 
 /// The `type` of a line from the worker.
@@ -241,4 +275,27 @@ pub(super) enum MessageType {
     Children,
     Results,
     Progress,
+    Write,
+    Leave,
+    Race,
+    Winner,
+    Arrive,
+    Idle,
+    End,
+    Unawaited,
+}
+
+impl MessageType {
+    /// Whether it ends a job's call.
+    pub(super) fn is_answer(self) -> bool {
+        matches!(self, Self::Done | Self::Failed | Self::Snoozed)
+    }
+
+    /// Whether it is a request that may go without a number, and then gets no reply.
+    pub(super) fn may_be_notice(self) -> bool {
+        matches!(
+            self,
+            Self::Write | Self::Saved | Self::Leave | Self::Arrive | Self::Idle | Self::End
+        )
+    }
 }

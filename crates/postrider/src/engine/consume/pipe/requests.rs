@@ -1,125 +1,184 @@
-//! Serves a worker's requests for the steps of one job.
+//! Connects the judge of a job's steps to its worker.
 
+use std::collections::HashMap;
 use std::time::Duration;
-
-use serde_json::value::RawValue;
 
 use super::link::{Link, WorkerLines};
 use super::message::{FromWorker, MessageType, StepReply, ToWorker};
-use crate::engine::consume::checkpoints::{Awaited, Checkpoints, StepError, StepHalt};
+use super::origin::PipeJobId;
+use crate::engine::consume::checkpoints::{self, Branch, Caller, Checkpoints, Place, Reply};
+use crate::engine::consume::checkpoints::{Request, StepError, StepHalt, Ticket, Work};
 use crate::model::children::NewChildren;
-use crate::model::step_failure::{StepFailed, StepOptions, StepResult};
+use crate::model::step_failure::{StepFailed, StepOptions};
 use crate::model::wait::Wait;
 
-/// The children that a worker has sent so far, with the name of their step.
-type SentChildren = Option<(String, NewChildren)>;
-
-/// Replies to requests in their order, and returns the answer that follows them. `None` means
-/// that the worker has exited.
+/// Serves a worker's requests, and returns the answer that follows them. `None` means that the
+/// worker has exited.
 pub(super) async fn serve(
     mut lines: WorkerLines,
     link: &Link,
     steps: &Checkpoints,
 ) -> Option<FromWorker> {
-    let mut children = None;
-    loop {
-        let line = *lines.recv().await?;
-        let (Some(id), Some(call)) = (line.id.clone(), line.call) else { return Some(line) };
+    let first = lines.recv().await?;
+    let Some(id) = first.id.clone().filter(|_| !first.r#type.is_answer()) else {
+        return Some(*first);
+    };
 
-        // Boxed, so that a job without steps does not allocate room for a statement.
-        let reply = match Box::pin(perform(line, steps, &mut children)).await {
-            Ok(reply) => reply,
-            Err(StepHalt::Suspended) => StepReply::Suspended,
-            Err(StepHalt::StepFailed(failure)) => ended(Err(failure), None),
-            Err(StepHalt::Failed { error, is_permanent }) => {
-                StepReply::Failed { error, permanent: is_permanent }
+    // Boxed, so that a job without steps does not allocate room for a judge.
+    Box::pin(async move {
+        let mut worker = Worker { id, link, lines, unread: Some(first), parts: HashMap::new() };
+        checkpoints::serve(steps, &mut worker).await;
+        worker.unread.map(|answer| *answer)
+    })
+    .await
+}
+
+/// The worker, as far as one job is concerned.
+struct Worker<'a> {
+    id: PipeJobId,
+    link: &'a Link,
+    lines: WorkerLines,
+    /// The first request, and in the end the job's answer.
+    unread: Option<Box<FromWorker>>,
+    /// The children that the worker has sent so far, by the name of their step.
+    parts: HashMap<String, NewChildren>,
+}
+
+impl Caller for Worker<'_> {
+    async fn request(&mut self) -> Option<(Request, Option<Ticket>)> {
+        loop {
+            let line = match self.unread.take() {
+                Some(line) => line,
+                None => self.lines.recv().await?,
+            };
+            if line.r#type.is_answer() {
+                self.unread = Some(line);
+                return None;
+            }
+
+            let ticket = line.call;
+            let continued = (line.from > 0).then(|| line.name.clone());
+            let reply = match self.request_of(*line) {
+                Ok(request) => return Some((request, ticket)),
+                Err(reply) => reply,
+            };
+
+            let refused = continued.filter(|_| matches!(reply, Reply::Halted(_)));
+            if let Some(ticket) = ticket {
+                self.reply(ticket, reply);
+            }
+            if let Some(name) = refused {
+                return Some((Request::Leave { name, has_failed: true }, None));
+            }
+        }
+    }
+
+    fn has_request(&self) -> bool {
+        !self.lines.is_empty()
+    }
+
+    fn reply(&mut self, call: Ticket, reply: Reply) {
+        self.link.send(&ToWorker::Reply { id: self.id.clone(), call, reply: line_of(reply) });
+    }
+
+    fn probe(&mut self, linger: bool) {
+        self.link.send(&ToWorker::Probe { id: self.id.clone(), linger });
+    }
+
+    fn warn(&mut self, message: &str) {
+        self.link.send(&ToWorker::Warning { message });
+    }
+}
+
+impl Worker<'_> {
+    /// Returns the request for the judge, or else the reply to a line that does not concern it.
+    fn request_of(&mut self, mut line: FromWorker) -> Result<Request, Reply> {
+        let name = std::mem::take(&mut line.name);
+        let delay = line.delay_ms.map(Duration::from_millis);
+
+        let work = match line.r#type {
+            MessageType::Step => {
+                let timeout = line.timeout_ms.map(Duration::from_millis);
+                let options = StepOptions { max_attempts: line.max_attempts, timeout };
+                Work::Step(Some(options).filter(|options| *options != StepOptions::new()))
+            }
+            MessageType::Sleep => Work::Wait(Wait::sleep(delay.unwrap_or_default())),
+            MessageType::Wait => Work::Wait(wait_of(&line)),
+            MessageType::Until => Work::Condition(wait_of(&line)),
+            MessageType::Race => Work::Race(std::mem::take(&mut line.branches)),
+            MessageType::Children => match self.take_part(&name, &mut line)? {
+                None => Work::ChildrenInParts,
+                Some(children) if line.from == 0 => Work::Children(children),
+                Some(children) => return Ok(Request::AllChildren { name, children }),
+            },
+            _ => return Ok(self.later_request(name, line)),
+        };
+
+        let branch = line.race.map(|race| Branch { race, name: line.branch });
+        let place = Place { step: line.inside, branch, is_alone: line.alone };
+        Ok(Request::Begin { name, work: Box::new(work), place })
+    }
+
+    /// Converts a line that begins no call.
+    fn later_request(&mut self, name: String, line: FromWorker) -> Request {
+        let output = line.output.unwrap_or_default();
+        let has_failed = line.failed;
+
+        match line.r#type {
+            MessageType::Save => Request::Save { name, result: output },
+            MessageType::Write => Request::Write { name, transaction: line.transaction },
+            MessageType::Saved => Request::Saved { name },
+            MessageType::Fail => {
+                let delay = line.delay_ms.map(Duration::from_millis);
+                let failure = StepError { error: line.error, is_permanent: line.permanent, delay };
+                Request::Fail { name, failure }
+            }
+            MessageType::NotYet => Request::NotYet { name },
+            MessageType::Leave => {
+                self.parts.remove(&name);
+                Request::Leave { name, has_failed }
+            }
+            MessageType::Winner => Request::Winner { name },
+            MessageType::Arrive => {
+                Request::Arrive { branch: Branch { race: name, name: line.branch }, has_failed }
+            }
+            MessageType::Results => Request::Results { name, from: line.from },
+            MessageType::Progress => Request::Progress(output),
+            MessageType::End => {
+                Request::End { unawaited: line.unawaited, has_followers: line.followers }
+            }
+            MessageType::Unawaited => Request::Unawaited { name },
+            _ => Request::Idle,
+        }
+    }
+
+    /// Takes a part of a step's children, and returns them all after the last. They start only
+    /// then, so that no transaction waits for the worker. The judge hears of the first part too.
+    fn take_part(
+        &mut self,
+        name: &str,
+        line: &mut FromWorker,
+    ) -> Result<Option<NewChildren>, Reply> {
+        let mut children = match self.parts.remove(name) {
+            _ if line.from == 0 => NewChildren::default(),
+            Some(children) if children.count == line.from => children,
+            _ => {
+                let problem = "`from` does not continue the children so far";
+                return Err(Reply::Halted(StepHalt::retry(name, problem)));
             }
         };
-        link.send(&ToWorker::Reply { id, call, reply });
-    }
-}
 
-async fn perform(
-    request: FromWorker,
-    steps: &Checkpoints,
-    children: &mut SentChildren,
-) -> Result<StepReply, StepHalt> {
-    let name = &request.name;
-    let output = request.output.as_deref().unwrap_or(RawValue::NULL);
-    let delay = request.delay_ms.map(Duration::from_millis);
-    let null = |()| Box::default();
-
-    let output = match request.r#type {
-        MessageType::Save => steps.save(name, output).await.map(null)?,
-        MessageType::Saved => {
-            steps.open.stop_timer(name);
-            Box::default()
+        children.is_detached |= line.detached;
+        for job in std::mem::take(&mut line.jobs) {
+            children.push(job).map_err(|error| Reply::Halted(StepHalt::of(name, &error)))?;
         }
-        MessageType::Fail => {
-            let failure =
-                StepError { error: request.error, is_permanent: request.permanent, delay };
-            return Err(steps.fail(name, failure).await?.into());
+        if !line.more {
+            return Ok(Some(children));
         }
-        MessageType::Progress => steps.report_progress(output).await.map(null)?,
-        MessageType::Sleep => {
-            steps.wait(name, Awaited::Event(Wait::sleep(delay.unwrap_or_default()))).await?
-        }
-        MessageType::Wait => steps.wait(name, Awaited::Event(wait_of(&request))).await?,
-        MessageType::NotYet => {
-            steps.await_change(name)?;
-            steps.save(name, RawValue::NULL).await.map(null)?
-        }
-        MessageType::Results => steps.results(name, request.from).await?,
-        MessageType::Children => return take_children(request, steps, children).await,
-        _ => return begin(&request, steps).await,
-    };
-    Ok(ended(Ok(output), None))
-}
 
-/// Says whether the worker must run a step, or check a condition.
-async fn begin(request: &FromWorker, steps: &Checkpoints) -> Result<StepReply, StepHalt> {
-    let name = &request.name;
-    if let Some(stored) = steps.begin(name).await? {
-        return Ok(ended(stored.result, Some(stored.order)));
+        self.parts.insert(name.to_owned(), children);
+        if line.from == 0 { Ok(None) } else { Err(Reply::Run) }
     }
-
-    let timeout = request.timeout_ms.map(Duration::from_millis);
-    let options = StepOptions { max_attempts: request.max_attempts, timeout };
-    if request.r#type == MessageType::Until {
-        steps.begin_condition(name, &wait_of(request)).await?;
-    } else if options != StepOptions::new() {
-        steps.set_options(name, options)?;
-    }
-    Ok(StepReply::Run)
-}
-
-/// Takes a part of a step's children. They start after the last part, so that no transaction waits
-/// for the worker.
-async fn take_children(
-    request: FromWorker,
-    steps: &Checkpoints,
-    sent: &mut SentChildren,
-) -> Result<StepReply, StepHalt> {
-    let name = request.name;
-    if let Some(stored) = steps.begin(&name).await? {
-        return Ok(ended(stored.result, None));
-    }
-
-    let mut children = match sent.take() {
-        _ if request.from == 0 => NewChildren::default(),
-        Some((step, children)) if step == name && children.count == request.from => children,
-        _ => return Err(StepHalt::retry(&name, "`from` does not continue the children so far")),
-    };
-    children.is_detached |= request.detached;
-    for job in request.jobs {
-        children.push(job).map_err(|error| StepHalt::of(&name, &error))?;
-    }
-
-    if request.more {
-        *sent = Some((name, children));
-        return Ok(StepReply::Run);
-    }
-    Ok(ended(Ok(steps.wait(&name, Awaited::Children(children)).await?), None))
 }
 
 fn wait_of(request: &FromWorker) -> Wait {
@@ -133,9 +192,21 @@ fn wait_of(request: &FromWorker) -> Wait {
     }
 }
 
-fn ended(result: StepResult, order: Option<usize>) -> StepReply {
-    match result {
-        Ok(output) => StepReply::Finished { output, order },
-        Err(StepFailed { error, attempts, .. }) => StepReply::StepFailed { error, attempts, order },
+fn line_of(reply: Reply) -> StepReply {
+    match reply {
+        Reply::Run => StepReply::Run,
+        Reply::Finished { result: Ok(output), order } => StepReply::Finished { output, order },
+        Reply::Finished { result: Err(StepFailed { error, attempts, .. }), order } => {
+            StepReply::StepFailed { error, attempts, order }
+        }
+        Reply::Halted(StepHalt::Suspended) => StepReply::Suspended,
+        Reply::Halted(StepHalt::Lost) => StepReply::Lost { error: StepHalt::LOST },
+        Reply::Halted(StepHalt::Closed) => StepReply::Closed { error: StepHalt::CLOSED },
+        Reply::Halted(StepHalt::Mistake(error)) => {
+            StepReply::Failed { error, permanent: false, fails_attempt: true }
+        }
+        Reply::Halted(StepHalt::Failed { error, is_permanent }) => {
+            StepReply::Failed { error, permanent: is_permanent, fails_attempt: false }
+        }
     }
 }

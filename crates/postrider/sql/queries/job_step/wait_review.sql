@@ -1,0 +1,10 @@
+-- Looks at an open wait in a race again.
+--
+-- Parameters:
+--   :job_id  bigint
+--   :token   bigint  of the job's lease
+--   :name    text    of the step
+--
+-- Always one row, with either a result or a delay.
+select w.result, (extract(epoch from w.delay) * 1000000)::bigint as delay_us
+from {schema}.review_wait(:job_id, :token, :name, :clock_shift * interval '1 microsecond') w

@@ -1,0 +1,217 @@
+//! What the judge knows of a run: the results that are stored, and the calls that are open.
+
+use std::collections::{BTreeSet, HashMap};
+use std::time::{Duration, Instant};
+
+use super::rank::Rank;
+use super::runners::Race;
+use super::{Branch, Ticket, Work};
+use crate::model::step_failure::StepResult;
+use crate::store::{FinishedStep, StoredSteps};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Step,
+    Sleep,
+    Event,
+    Condition,
+    Children,
+    Race,
+}
+
+impl Kind {
+    pub(super) fn of(work: &Work) -> Self {
+        match work {
+            Work::Step(_) => Self::Step,
+            Work::Wait(wait) if wait.is_sleep() => Self::Sleep,
+            Work::Wait(_) => Self::Event,
+            Work::Condition(_) => Self::Condition,
+            Work::Children(_) | Work::ChildrenInParts => Self::Children,
+            Work::Race(_) => Self::Race,
+        }
+    }
+}
+
+/// How far a call has got.
+pub(super) enum Stage {
+    /// Its work waits for its turn.
+    Asked(Box<Work>),
+    /// The handler does its work.
+    Running { has_attempts: bool, transaction: Option<String> },
+    /// Its wait is open.
+    Lasting { until: Instant, review: Review },
+    /// It has failed in a race, and has attempts left.
+    Retrying { error: String, until: Instant },
+    /// Its branches run.
+    Racing,
+    /// Its result waits for its turn.
+    Finished(Rank),
+}
+
+/// When the judge looks at an open wait again, while the run goes on.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Review {
+    Never,
+    At(Instant),
+    /// Before a race is decided.
+    Now,
+}
+
+impl Review {
+    const EVERY: Duration = Duration::from_millis(500);
+
+    pub(super) fn next(until: Instant) -> Self {
+        Self::At(until.min(Instant::now() + Self::EVERY))
+    }
+}
+
+/// An open call.
+pub(super) struct Call {
+    pub(super) name: String,
+    pub(super) kind: Kind,
+    /// The open step around it.
+    pub(super) step: Option<String>,
+    pub(super) branch: Option<Branch>,
+    pub(super) stage: Stage,
+    pub(super) ticket: Option<Ticket>,
+    pub(super) is_parked: bool,
+    /// Whether a suspension has ended a call inside it, so that its work is not done.
+    pub(super) is_cut: bool,
+}
+
+impl Call {
+    /// Whether it is a running step with attempts of its own.
+    pub(super) fn has_attempts(&self) -> bool {
+        matches!(self.stage, Stage::Running { has_attempts: true, .. })
+    }
+
+    pub(super) fn transaction(&self) -> Option<&str> {
+        let Stage::Running { transaction, .. } = &self.stage else { return None };
+        transaction.as_deref()
+    }
+
+    pub(super) fn is_waiting(&self) -> bool {
+        matches!(self.stage, Stage::Lasting { .. } | Stage::Retrying { .. })
+    }
+}
+
+/// The result of a step of any run.
+pub(super) struct Stored {
+    pub(super) result: StepResult,
+    pub(super) rank: Rank,
+    /// Whether it or a child of it has failed.
+    pub(super) has_failed: bool,
+    /// Whether the handler has begun no step after that failure.
+    pub(super) is_unhandled: bool,
+    pub(super) is_returned: bool,
+}
+
+/// A wait that an earlier run has left open.
+#[derive(Clone, Copy)]
+pub(super) struct Resumed {
+    /// How many of them have earlier deadlines.
+    pub(super) place: usize,
+    pub(super) is_sleep: bool,
+    is_asked: bool,
+}
+
+/// A handler that has ended with open calls.
+pub(super) struct Ending {
+    pub(super) ticket: Option<Ticket>,
+    /// The calls that it has never awaited, or that began after its end.
+    pub(super) unawaited: Vec<String>,
+    pub(super) has_followers: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Calls {
+    /// In the order in which they began.
+    pub(super) open: Vec<Call>,
+    pub(super) results: HashMap<String, Stored>,
+    pub(super) resumed: HashMap<String, Resumed>,
+    pub(super) races: HashMap<String, Race>,
+    /// The steps that still ran when their race was lost.
+    pub(super) losers: Vec<String>,
+    pub(super) ending: Option<Ending>,
+    /// The orders of the stored results that the handler may ask for next.
+    pub(super) expected: BTreeSet<usize>,
+    /// The orders of those that may belong to a race which is not decided.
+    unasked: BTreeSet<usize>,
+    /// A counter that serves as the time.
+    clock: usize,
+}
+
+impl Calls {
+    pub(super) fn load(&mut self, steps: StoredSteps) {
+        self.expected = (0..steps.finished.len()).collect();
+        self.unasked.clone_from(&self.expected);
+
+        for (order, step) in steps.finished.into_iter().enumerate() {
+            let FinishedStep { name, result, is_unhandled } = step;
+            let has_failed = is_unhandled || result.is_err();
+            let rank = Rank::Stored(order);
+            let stored = Stored { result, rank, has_failed, is_unhandled, is_returned: false };
+            self.results.insert(name, stored);
+        }
+        for (place, wait) in steps.open.into_iter().enumerate() {
+            let resumed = Resumed { place, is_sleep: wait.is_sleep, is_asked: false };
+            self.resumed.insert(wait.name, resumed);
+        }
+    }
+
+    pub(super) fn add(&mut self, call: Call) {
+        if let Stage::Finished(Rank::Stored(order)) = &call.stage {
+            self.expected.remove(order);
+            self.unasked.remove(order);
+        } else if let Some(wait) = self.resumed.get_mut(&call.name) {
+            wait.is_asked = true;
+        }
+
+        if let Some(branch) = &call.branch {
+            self.note_call_in(branch);
+        }
+        self.open.push(call);
+    }
+
+    /// Whether an earlier run has got further than this one, in any branch.
+    pub(super) fn is_catching_up(&self) -> bool {
+        !self.unasked.is_empty() || self.resumed.values().any(|wait| !wait.is_asked)
+    }
+
+    /// Notes that the handler gets a stored result, and so has passed over the earlier ones.
+    pub(super) fn pass(&mut self, call: &Call, order: usize) {
+        // A race is stored after the steps of its winner, which are asked for next.
+        if call.kind != Kind::Race {
+            self.expected = self.expected.split_off(&order);
+        }
+        if !self.is_racing(call) {
+            self.unasked = self.unasked.split_off(&order);
+        }
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<&Call> {
+        self.open.iter().find(|call| call.name == name)
+    }
+
+    pub(super) fn get_mut(&mut self, name: &str) -> Option<&mut Call> {
+        self.open.iter_mut().find(|call| call.name == name)
+    }
+
+    pub(super) fn remove(&mut self, name: &str) -> Option<Call> {
+        let index = self.open.iter().position(|call| call.name == name)?;
+        Some(self.open.remove(index))
+    }
+
+    /// Returns the open steps around a call, from the innermost.
+    pub(super) fn steps_around<'a>(&'a self, call: &'a Call) -> impl Iterator<Item = &'a Call> {
+        let outer = |call: &Call| self.get(call.step.as_ref()?);
+
+        // The limit is for a step that has begun again inside one that it once enclosed.
+        std::iter::successors(outer(call), move |call| outer(call)).take(self.open.len())
+    }
+
+    pub(super) fn tick(&mut self) -> usize {
+        self.clock += 1;
+        self.clock
+    }
+}

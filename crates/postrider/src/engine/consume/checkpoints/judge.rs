@@ -1,0 +1,438 @@
+//! Answers the requests of one run. It sends one statement at a time, so that a job takes one
+//! connection however many calls it has open.
+
+mod work;
+
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use serde_json::value::RawValue;
+
+use super::calls::{Call, Calls, Ending, Kind, Stage};
+use super::races::RaceResult;
+use super::rank::Rank;
+use super::rules::{Rules, Verdict};
+use super::runners::LastCall;
+use super::turns::{Turn, Turns};
+use super::{Branch, Checkpoints, Host, Place, Reply, Request, StepHalt, Suspension, Ticket, Work};
+
+/// The judge's line to a handler.
+pub(in super::super) trait Caller {
+    /// Returns the next request, or `None` when the run is over. The future may be dropped.
+    fn request(&mut self) -> impl Future<Output = Option<(Request, Option<Ticket>)>> + Send;
+
+    /// Whether [`Caller::request`] would return at once.
+    fn has_request(&self) -> bool;
+
+    fn reply(&mut self, ticket: Ticket, reply: Reply);
+
+    /// Asks for a [`Request::Idle`].
+    fn probe(&mut self, lingers: bool);
+
+    fn warn(&mut self, words: &str);
+}
+
+struct Judge<'a, C> {
+    run: &'a Checkpoints,
+    caller: &'a mut C,
+    calls: Calls,
+    turns: Turns,
+    /// The steps whose failure the handler has got since it last began one.
+    unhandled: Vec<String>,
+    /// No fewer than the steps that the job has, once they are loaded.
+    steps_at_most: Option<usize>,
+}
+
+/// Answers a handler's requests until its run is over.
+pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller) {
+    let mut turns = Turns::default();
+    turns.needs_no_probes = run.host == Host::WorkerWithoutProbes;
+    let calls = Calls::default();
+    let mut judge = Judge { run, caller, calls, turns, unhandled: Vec::new(), steps_at_most: None };
+
+    loop {
+        // A request that has arrived may change whose turn it is.
+        let may_act = judge.turns.needs_no_probes || !judge.caller.has_request();
+        if may_act && let Some(turn) = judge.next_turn() {
+            judge.take_turn(turn).await;
+            continue;
+        }
+
+        let review = judge.calls.next_review().filter(|_| !judge.turns.is_probing());
+        let request = match review {
+            Some((_, at)) => tokio::time::timeout_at(at.into(), judge.caller.request()).await,
+            None => Ok(judge.caller.request().await),
+        };
+        match request {
+            Ok(Some((request, ticket))) => judge.take_request(request, ticket).await,
+            Ok(None) => return,
+            Err(_review_is_due) => {}
+        }
+    }
+}
+
+impl<C: Caller> Judge<'_, C> {
+    fn rules(&self) -> Rules<'_> {
+        Rules { run: self.run, calls: &self.calls }
+    }
+
+    async fn take_request(&mut self, request: Request, ticket: Option<Ticket>) {
+        match request {
+            Request::Idle => return self.turns.note_idle(),
+            Request::Begin { name, work, place } => {
+                return self.open_call(name, work, place, ticket).await;
+            }
+
+            Request::Save { name, result } if self.resume(&name, ticket) => {
+                let saved = self.save(&name, result, false).await;
+                self.go_on(&name, saved);
+            }
+            Request::Fail { name, failure } if self.resume(&name, ticket) => {
+                let counted = self.fail(&name, failure).await;
+                self.go_on(&name, counted);
+            }
+            Request::NotYet { name } if self.resume(&name, ticket) => {
+                let awaited = self.await_change(&name).await;
+                self.go_on(&name, awaited);
+            }
+            Request::AllChildren { name, children } if self.resume(&name, ticket) => {
+                self.go_on(&name, Ok(Stage::Asked(Box::new(Work::Children(children)))));
+            }
+            Request::Write { name, transaction } if self.resume(&name, ticket) => {
+                let admitted = self.admit_writer(&name, transaction);
+                self.go_on(&name, admitted);
+            }
+            Request::Save { name, .. }
+            | Request::Fail { name, .. }
+            | Request::NotYet { name }
+            | Request::AllChildren { name, .. }
+            | Request::Write { name, .. } => {
+                self.reply(ticket, Reply::Halted(StepHalt::not_running(&name)));
+            }
+
+            Request::Saved { name } => self.note_saved(&name, ticket),
+            Request::Leave { name, has_failed } => {
+                self.leave_wait(&name).await;
+                self.leave(&name, has_failed);
+                self.reply(ticket, Reply::done());
+            }
+            Request::Park { name, is_parked } => {
+                self.calls.get_mut(&name).into_iter().for_each(|call| call.is_parked = is_parked);
+            }
+
+            Request::Winner { name } => self.await_winner(&name, ticket),
+            Request::Arrive { branch, has_failed } => {
+                self.calls.note_arrival(&branch, has_failed);
+                self.reply(ticket, Reply::done());
+            }
+
+            Request::Results { name, from } => {
+                let results = self.results(&name, from).await;
+                self.reply(ticket, Reply::of(results));
+            }
+            Request::Progress(progress) => {
+                let reported = self.report_progress(&progress).await;
+                self.reply(ticket, Reply::of(reported.map(|()| Box::default())));
+            }
+
+            Request::Restart => {
+                self.run.suspension.get_or_init(|| Suspension::Until(Instant::now()));
+                self.reply(ticket, Reply::Halted(StepHalt::Suspended));
+            }
+            Request::End { unawaited, has_followers } => {
+                self.end(Ending { ticket, unawaited, has_followers });
+            }
+            Request::Unawaited { name } => {
+                let admitted = self.obey(self.rules().admit_unawaited(&name));
+                self.reply(ticket, Reply::of(admitted.map(|()| Box::default())));
+            }
+        }
+        self.turns.note_activity();
+    }
+
+    /// Ends the calls that cannot go on, and returns what to do for the others.
+    fn next_turn(&mut self) -> Option<Turn> {
+        loop {
+            let rules = self.rules();
+            let halted = |call: &Call| Some((rules.halt_of(call)?, call.name.clone()));
+
+            // The branches of a race learn of it before the race does.
+            let open = &self.calls.open;
+            let is_race = |call: &&Call| call.kind == Kind::Race;
+            let others = open.iter().filter(|call| !is_race(call));
+            match others.chain(open.iter().rev().filter(is_race)).find_map(halted) {
+                Some((halt, name)) => self.halt(&name, halt),
+                None => return self.turns.next(&self.calls),
+            }
+        }
+    }
+
+    async fn take_turn(&mut self, turn: Turn) {
+        match turn {
+            Turn::Return(name) => self.return_result(&name),
+            Turn::Begin(name) => {
+                let begun = self.begin(&name).await;
+                self.go_on(&name, begun);
+            }
+            Turn::Review(name) => {
+                let reviewed = self.review(&name).await;
+                self.go_on(&name, reviewed);
+            }
+            Turn::Decide(decision) if !decision.is_final => self.pass_on_error(decision.winner),
+            Turn::Decide(decision) => {
+                let decided = self.decide(&decision).await;
+                self.go_on(&decision.winner.race, decided);
+            }
+            Turn::Suspend => self.suspend(None),
+            Turn::End => {
+                let ticket = self.calls.ending.take().and_then(|ending| ending.ticket);
+                self.reply(ticket, Reply::done());
+            }
+            Turn::Probe { lingers } => {
+                self.turns.note_probe(lingers);
+                self.caller.probe(lingers);
+            }
+        }
+    }
+
+    async fn open_call(
+        &mut self,
+        name: String,
+        work: Box<Work>,
+        place: Place,
+        ticket: Option<Ticket>,
+    ) {
+        self.turns.note_call(place.is_alone);
+        if self.turns.needs_no_probes {
+            // An earlier call with this name has failed without a word.
+            self.calls.remove(&name);
+        }
+
+        let is_running = |step: &String| self.calls.get(step).is_some();
+        let mut call = Call {
+            kind: Kind::of(&work),
+            step: place.step.filter(is_running),
+            branch: place.branch,
+            stage: Stage::Racing,
+            ticket,
+            is_parked: false,
+            is_cut: false,
+            name,
+        };
+
+        let loaded = self.load(&call.name).await;
+        if let Err(halt) = loaded.and_then(|()| self.obey(self.rules().admit(&call, &work))) {
+            return self.refuse(&call, halt);
+        }
+
+        if let Some(ending) = &mut self.calls.ending {
+            ending.unawaited.push(call.name.clone());
+        }
+        call.stage = match self.calls.results.get(&call.name) {
+            Some(stored) => Stage::Finished(stored.rank),
+            None => Stage::Asked(work),
+        };
+        self.calls.add(call);
+    }
+
+    /// Reads the job's steps when its first begins.
+    async fn load(&mut self, name: &str) -> Result<(), StepHalt> {
+        if self.steps_at_most.is_none() {
+            let loaded = self.run.store.load_steps(self.run.lease()?).await;
+            let steps = loaded.map_err(|error| StepHalt::of(name, &error))?;
+
+            self.steps_at_most = Some(steps.finished.len());
+            self.calls.load(steps);
+            self.run.are_used.store(true, Ordering::Release);
+        }
+        Ok(())
+    }
+
+    fn obey(&mut self, verdict: Verdict) -> Result<(), StepHalt> {
+        match &verdict {
+            Ok(Some(warning)) => self.caller.warn(warning),
+            Err(StepHalt::Mistake(words)) => _ = self.run.mistake.set(words.clone()),
+            _ => {}
+        }
+        verdict.map(drop)
+    }
+
+    /// Gives a running call the ticket of its next request. Returns whether there is such a call.
+    fn resume(&mut self, name: &str, ticket: Option<Ticket>) -> bool {
+        let running =
+            self.calls.get_mut(name).filter(|call| matches!(call.stage, Stage::Running { .. }));
+        running.map(|call| call.ticket = ticket).is_some()
+    }
+
+    /// Moves a call to its next stage, or ends it.
+    fn go_on(&mut self, name: &str, next: Result<Stage, StepHalt>) {
+        let stage = match next {
+            Ok(stage) => stage,
+            Err(halt) => return self.halt(name, halt),
+        };
+        let Some(call) = self.calls.get_mut(name) else { return };
+
+        let is_handlers_turn = matches!(stage, Stage::Running { .. } | Stage::Racing);
+        call.stage = stage;
+        if is_handlers_turn {
+            let ticket = call.ticket.take();
+            self.reply(ticket, Reply::Run);
+        }
+    }
+
+    fn admit_writer(&mut self, name: &str, transaction: String) -> Result<Stage, StepHalt> {
+        let call = self.calls.get(name).ok_or_else(|| StepHalt::not_running(name))?;
+        let has_attempts = call.has_attempts();
+
+        self.obey(self.rules().admit_writer(call, &transaction).map(|()| None))?;
+        Ok(Stage::Running { has_attempts, transaction: Some(transaction) })
+    }
+
+    /// The step's name stays free, because its transaction may roll back.
+    fn note_saved(&mut self, name: &str, ticket: Option<Ticket>) {
+        self.run.open.stop_timer(name);
+        if self.resume(name, ticket) {
+            let rank = Rank::New(self.calls.tick());
+            self.go_on(name, Ok(Stage::Finished(rank)));
+            if ticket.is_none() {
+                self.return_result(name);
+            }
+        } else {
+            self.reply(ticket, Reply::done());
+        }
+    }
+
+    fn await_winner(&mut self, name: &str, ticket: Option<Ticket>) {
+        match self.calls.get_mut(name).filter(|call| matches!(call.stage, Stage::Racing)) {
+            Some(race) => race.ticket = ticket,
+            None => self.reply(ticket, Reply::Halted(StepHalt::not_running(name))),
+        }
+    }
+
+    /// Ends a race without storing it, so that the handler gets the error of this branch.
+    fn pass_on_error(&mut self, branch: Branch) {
+        let ticket = self.calls.remove(&branch.race).and_then(|race| race.ticket);
+        self.reply(ticket, Reply::of(Ok(RaceResult::write(&branch.name))));
+        self.turns.note_result();
+        self.end_race(&branch.race, Some(branch.name));
+    }
+
+    fn leave(&mut self, name: &str, has_failed: bool) {
+        let Some(call) = self.calls.get(name) else {
+            // The result was on its way, so the next call with this name gets it.
+            self.calls.results.get_mut(name).into_iter().for_each(|it| it.is_returned = false);
+            return;
+        };
+
+        // The timeout of a step with attempts of its own is counted after the run.
+        let is_plain = matches!(call.stage, Stage::Running { has_attempts: false, .. });
+        if has_failed && is_plain && !self.calls.is_lost(call.branch.as_ref()) {
+            self.run.open.fail(name);
+        }
+        self.run.open.stop_timer(name);
+        self.halt(name, StepHalt::Closed);
+    }
+
+    fn end(&mut self, ending: Ending) {
+        let earlier = self.calls.ending.take().and_then(|earlier| earlier.ticket);
+
+        if let Some(warning) = self.rules().abandons_steps() {
+            warning.iter().for_each(|words| self.caller.warn(words));
+            self.reply(ending.ticket, Reply::done());
+            self.calls.ending = Some(Ending { ticket: None, ..ending });
+        } else {
+            self.reply(ending.ticket.and(earlier), Reply::done());
+            self.calls.ending = Some(Ending { ticket: ending.ticket.or(earlier), ..ending });
+        }
+    }
+
+    fn return_result(&mut self, name: &str) {
+        let Some(call) = self.calls.remove(name) else { return };
+        let Stage::Finished(rank) = call.stage else { return };
+
+        let mut order = None;
+        if let Rank::Stored(stored) = rank {
+            self.calls.pass(&call, stored);
+            order = matches!(call.kind, Kind::Step | Kind::Condition).then_some(stored);
+        }
+
+        let Call { name, branch, ticket, .. } = call;
+        let mut result = Ok(Box::<RawValue>::default());
+        let mut has_failed = false;
+        if let Some(stored) = self.calls.results.get_mut(&name) {
+            stored.is_returned = true;
+            result = stored.result.clone();
+            has_failed = stored.has_failed;
+            self.unhandled.extend(stored.is_unhandled.then(|| name.clone()));
+        }
+
+        if let Some(branch) = branch {
+            self.calls.note_return_in(&branch, LastCall { name, rank, has_failed });
+        }
+
+        self.reply(ticket, Reply::Finished { result, order });
+        self.turns.note_result();
+    }
+
+    /// Suspends the job until the first of its waits is over, or the backoff of a failed step.
+    fn suspend(&self, retry: Option<(String, Duration)>) {
+        let now = Instant::now();
+        let mut end = retry.as_ref().map(|(_, delay)| now + *delay);
+        let mut error = retry.map(|(error, _)| error);
+
+        for call in &self.calls.open {
+            let (Stage::Lasting { until, .. } | Stage::Retrying { until, .. }) = call.stage else {
+                continue;
+            };
+            end = Some(end.map_or(until, |end| end.min(until)));
+            if let Stage::Retrying { error: failure, .. } = &call.stage {
+                error.get_or_insert_with(|| failure.clone());
+            }
+        }
+
+        let end = end.unwrap_or(now);
+        self.run.suspension.get_or_init(|| match error {
+            Some(error) => Suspension::Retry { error, delay: end.saturating_duration_since(now) },
+            None => Suspension::Until(end),
+        });
+    }
+
+    /// Ends an open call without a result.
+    fn halt(&mut self, name: &str, halt: StepHalt) {
+        let Some(call) = self.calls.remove(name) else { return };
+        self.refuse(&call, halt);
+        if call.kind == Kind::Race {
+            self.end_race(name, None);
+        }
+    }
+
+    fn refuse(&mut self, call: &Call, halt: StepHalt) {
+        if matches!(halt, StepHalt::Suspended) {
+            let around = Vec::from_iter(self.calls.steps_around(call).map(|it| it.name.clone()));
+            let steps = self.calls.open.iter_mut().filter(|step| around.contains(&step.name));
+            steps.for_each(|step| step.is_cut = true);
+        }
+        self.reply(call.ticket, Reply::Halted(halt));
+        self.turns.note_result();
+    }
+
+    /// Lets the running steps of a race's losers end without holding up or failing the job.
+    fn end_race(&mut self, name: &str, winner: Option<String>) {
+        self.calls.end_race(name, winner);
+
+        let is_lost = |call: &&Call| self.calls.is_lost(call.branch.as_ref());
+        let losers =
+            Vec::from_iter(self.calls.open.iter().filter(is_lost).map(|it| it.name.clone()));
+        for loser in losers {
+            self.run.open.excuse(&loser);
+            self.calls.losers.push(loser);
+        }
+    }
+
+    fn reply(&mut self, ticket: Option<Ticket>, reply: Reply) {
+        if let Some(ticket) = ticket {
+            self.caller.reply(ticket, reply);
+            self.turns.note_activity();
+        }
+    }
+}

@@ -1,0 +1,294 @@
+//! What the judge does in the database for a call. Each function returns the call's next stage.
+
+use std::time::{Duration, Instant};
+
+use serde_json::value::RawValue;
+
+use super::super::calls::{Call, Kind, Review, Stage, Stored};
+use super::super::failures::Counted;
+use super::super::races::{Decision, RaceResult};
+use super::super::rank::Rank;
+use super::super::{StepError, StepHalt, Work};
+use super::{Caller, Judge};
+use crate::model::children::ChildCounts;
+use crate::model::step_failure::StepResult;
+use crate::model::wait::Wait;
+use crate::store::Waited;
+use crate::{Error, ErrorKind};
+
+/// The limit that `admit_step` enforces when a step is stored.
+const STEPS_MAX: usize = 1_000;
+
+/// How often, and at which intervals, a review looks whether the events before a deadline have
+/// arrived. The job is then suspended for a while.
+const LATE_REVIEWS: u32 = 40;
+const LATE_REVIEW_EVERY: Duration = Duration::from_millis(50);
+const LATE_DELAY: Duration = Duration::from_secs(5);
+
+type Next = Result<Stage, StepHalt>;
+
+impl<C: Caller> Judge<'_, C> {
+    /// Begins the work of a call that has no stored result.
+    pub(super) async fn begin(&mut self, name: &str) -> Next {
+        let call = self.calls.get_mut(name).ok_or_else(|| StepHalt::not_running(name))?;
+        let Stage::Asked(work) = std::mem::replace(&mut call.stage, Stage::Racing) else {
+            return Err(StepHalt::not_running(name));
+        };
+        self.prepare(name).await?;
+
+        let store = &self.run.store;
+        let lease = self.run.lease()?;
+        let running = |has_attempts| Stage::Running { has_attempts, transaction: None };
+        let waited = match *work {
+            Work::Step(None) | Work::ChildrenInParts => return Ok(running(false)),
+            Work::Step(Some(options)) => {
+                let policy = &self.run.policy;
+                let max_attempts = options.max_attempts.unwrap_or(policy.max_attempts);
+                self.run.open.limit(name, max_attempts, options.timeout.unwrap_or(policy.timeout));
+                return Ok(running(true));
+            }
+            Work::Race(branches) => {
+                self.run.open.excuse(name);
+                self.calls.begin_race(name, branches);
+                return Ok(Stage::Racing);
+            }
+            Work::Condition(wait) => {
+                return self.begin_condition(name, &wait).await.map(|()| running(false));
+            }
+            Work::Wait(wait) if wait.is_sleep() && self.is_racing_sleep(name) => {
+                return self.review(name).await;
+            }
+            Work::Wait(wait) => store.begin_wait(lease, name, &wait, false).await,
+            Work::Children(children) => store.await_children(lease, name, &children).await,
+        };
+        Ok(self.after_wait(name, waited.map_err(|error| StepHalt::of(name, &error))?))
+    }
+
+    async fn prepare(&mut self, name: &str) -> Result<(), StepHalt> {
+        let store = &self.run.store;
+        let lease = self.run.lease()?;
+        let of_database = |error| StepHalt::of(name, &error);
+        let steps_at_most = self.steps_at_most.get_or_insert_default();
+        *steps_at_most += 1;
+
+        // A step that could not be stored is refused before its work is done. Only the database
+        // knows which of the begun steps were stored in a handler's transaction.
+        if *steps_at_most > STEPS_MAX
+            && store.load_steps(lease).await.map_err(of_database)?.finished.len() >= STEPS_MAX
+        {
+            let error =
+                Error::new(ErrorKind::TooLarge, format!("a job may have {STEPS_MAX} steps"));
+            return Err(of_database(error.with_hint("Divide the work among children.")));
+        }
+
+        // This step may compensate for those that failed, which then must never run again. A wait
+        // that only continues is older than those failures.
+        if !self.unhandled.is_empty() && !self.calls.resumed.contains_key(name) {
+            store.handle_failures(lease, &self.unhandled).await.map_err(of_database)?;
+            self.unhandled.clear();
+        }
+
+        self.run.open.begin(name);
+        Ok(())
+    }
+
+    /// Whether a call in a race continues the sleep of an earlier run.
+    fn is_racing_sleep(&self, name: &str) -> bool {
+        self.calls.resumed.get(name).is_some_and(|wait| wait.is_sleep)
+            && self.calls.get(name).is_some_and(|call| self.calls.is_racing(call))
+    }
+
+    /// Opens the wait for a condition. The handler must check that only afterwards, or it could
+    /// miss a change.
+    async fn begin_condition(&mut self, name: &str, wait: &Wait) -> Result<(), StepHalt> {
+        let waited = self.run.store.begin_wait(self.run.lease()?, name, wait, true).await;
+        if let Waited::Lasts(remaining) = waited.map_err(|error| StepHalt::of(name, &error))? {
+            self.run.open.set_deadline(name, remaining);
+        }
+        Ok(())
+    }
+
+    /// Lets a condition that does not hold last, unless its deadline had passed before the check.
+    pub(super) async fn await_change(&mut self, name: &str) -> Next {
+        let step = self.run.open.get(name).ok_or_else(|| StepHalt::not_running(name))?;
+        match step.waits_for {
+            None => Err(StepHalt::retry(name, "is not a condition")),
+            Some(Duration::ZERO) => self.save(name, Box::default(), true).await,
+            Some(remaining) => {
+                let until = self.lasts(name, remaining.saturating_sub(step.began.elapsed()));
+                Ok(Stage::Lasting { until, review: Review::Never })
+            }
+        }
+    }
+
+    pub(super) async fn review(&mut self, name: &str) -> Next {
+        for _ in 0..LATE_REVIEWS {
+            match self.run.store.review_wait(self.run.lease()?, name).await {
+                Ok(Waited::Lasts(Duration::ZERO)) => tokio::time::sleep(LATE_REVIEW_EVERY).await,
+                Ok(waited) => return Ok(self.after_wait(name, waited)),
+                Err(error) => return Err(StepHalt::of(name, &error)),
+            }
+        }
+
+        let until = self.lasts(name, LATE_DELAY);
+        Ok(Stage::Lasting { until, review: Review::At(until) })
+    }
+
+    /// Notes that a wait is open, and returns its deadline.
+    fn lasts(&self, name: &str, delay: Duration) -> Instant {
+        self.run.open.excuse(name);
+        self.run.open.set_deadline(name, delay);
+        Instant::now() + delay
+    }
+
+    /// Keeps events from a wait that the handler is about to give up.
+    pub(super) async fn leave_wait(&mut self, name: &str) {
+        let is_open = |call: &&Call| match call.stage {
+            Stage::Asked(_) => self.calls.resumed.contains_key(name),
+            _ => call.is_waiting(),
+        };
+        let call = self.calls.get(name).filter(|call| call.kind == Kind::Event).filter(is_open);
+
+        if let (Some(_), Ok(lease)) = (call, self.run.lease()) {
+            // After an error, the next run does it: that gives the wait up again.
+            let _ = self.run.store.leave_wait(lease, name).await;
+        }
+    }
+
+    fn after_wait(&mut self, name: &str, waited: Waited) -> Stage {
+        let call = self.calls.get(name);
+        let result = match waited {
+            Waited::Over(result) => result,
+            Waited::Lasts(delay) => {
+                let until = self.lasts(name, delay);
+                let is_racing = call.is_some_and(|call| self.calls.is_racing(call));
+                let review = if is_racing { Review::next(until) } else { Review::Never };
+                return Stage::Lasting { until, review };
+            }
+        };
+
+        let has_failed = call.is_some_and(|call| call.kind == Kind::Children)
+            && serde_json::from_str(result.get()).is_ok_and(|all: ChildCounts| all.failed > 0);
+        let is_deadline = result.get() == "null";
+        self.run.open.finish(name);
+        self.keep(name, Ok(result), has_failed, is_deadline)
+    }
+
+    /// Stores the result of a step, even if another has suspended the job or won its race.
+    pub(super) async fn save(
+        &mut self,
+        name: &str,
+        result: Box<RawValue>,
+        is_deadline: bool,
+    ) -> Next {
+        self.run.open.stop_timer(name);
+        let step = self.run.open.get(name).ok_or_else(|| StepHalt::not_running(name))?;
+        if self.calls.get(name).is_some_and(|call| call.is_cut) {
+            return Err(StepHalt::Suspended);
+        }
+
+        let saved =
+            self.run.store.save_step(self.run.lease()?, name, &result, step.began.elapsed());
+        saved.await.map_err(|error| match step.max_attempts {
+            Some(_) => self.run.unstored(name, &error),
+            None => StepHalt::of(name, &error),
+        })?;
+
+        self.run.open.finish(name);
+        Ok(self.keep(name, Ok(result), false, is_deadline))
+    }
+
+    /// A step with attempts left ends the run, unless another branch may still win its race.
+    pub(super) async fn fail(&mut self, name: &str, failure: StepError) -> Next {
+        let call = self.calls.get(name).ok_or_else(|| StepHalt::not_running(name))?;
+        if let Some(excuse) = self.rules().excuse_of(call) {
+            self.run.open.stop_timer(name);
+            return Err(excuse);
+        }
+
+        let is_racing = self.calls.is_racing(call);
+        match self.run.count_failure(name, failure).await? {
+            Counted::Final(_) if self.run.is_suspended() => Err(StepHalt::Suspended),
+            Counted::Final(failure) => Ok(self.keep(name, Err(failure), true, false)),
+            Counted::Again { error, delay } if is_racing => {
+                Ok(Stage::Retrying { error, until: Instant::now() + delay })
+            }
+            Counted::Again { error, delay } => {
+                self.suspend(Some((error, delay)));
+                Err(StepHalt::Suspended)
+            }
+        }
+    }
+
+    /// Stores the winner of a race, and ends the waits of its losers.
+    pub(super) async fn decide(&mut self, decision: &Decision) -> Next {
+        let Decision { winner, rank, has_failed, .. } = decision;
+        let name = &winner.race;
+        let result = RaceResult::write(&winner.name);
+
+        let losers = self.calls.calls_of_rivals(winner);
+        let took = self.run.open.get(name).map(|race| race.began.elapsed()).unwrap_or_default();
+        let ended = self.run.store.end_race(self.run.lease()?, name, &result, took, &losers).await;
+        ended.map_err(|error| self.run.unstored(name, &error))?;
+
+        self.end_race(name, Some(winner.name.clone()));
+        self.run.open.finish(name);
+        self.keep(name, Ok(result), *has_failed, false);
+
+        // To a race around it, this one has ended when its winner did.
+        Ok(Stage::Finished(*rank))
+    }
+
+    /// Keeps a result that this run has stored.
+    fn keep(
+        &mut self,
+        name: &str,
+        result: StepResult,
+        has_failed: bool,
+        is_deadline: bool,
+    ) -> Stage {
+        let rank = self.rank_of(name, is_deadline);
+        if is_deadline {
+            // An event may have come since its wait was last looked at.
+            for call in self.calls.open.iter_mut().filter(|call| call.kind != Kind::Sleep) {
+                if let Stage::Lasting { review: review @ Review::At(_), .. } = &mut call.stage {
+                    *review = Review::Now;
+                }
+            }
+        }
+
+        let is_unhandled = has_failed;
+        let stored = Stored { result, rank, has_failed, is_unhandled, is_returned: false };
+        self.calls.results.insert(name.to_owned(), stored);
+        Stage::Finished(rank)
+    }
+
+    fn rank_of(&mut self, name: &str, is_deadline: bool) -> Rank {
+        let now = self.calls.tick();
+        let stage = self.calls.get(name).filter(|call| call.kind != Kind::Step).map(|it| &it.stage);
+
+        match (stage, self.calls.resumed.get(name)) {
+            (Some(Stage::Lasting { review: Review::Now, .. }), _) if !is_deadline => {
+                Rank::Found(now)
+            }
+            (None | Some(Stage::Lasting { .. }), _) | (_, None) => Rank::New(now),
+            (_, Some(wait)) if is_deadline => Rank::Overdue(wait.place),
+            (_, Some(_)) => Rank::Found(now),
+        }
+    }
+
+    /// Returns a JSON array with the results of some children of a finished step.
+    pub(super) async fn results(
+        &mut self,
+        name: &str,
+        from: usize,
+    ) -> Result<Box<RawValue>, StepHalt> {
+        let results = self.run.store.children_results(self.run.lease()?, name, from).await;
+        results.map_err(|error| StepHalt::of(name, &error))
+    }
+
+    pub(super) async fn report_progress(&mut self, progress: &RawValue) -> Result<(), StepHalt> {
+        let reported = self.run.store.report_progress(self.run.lease()?, progress).await;
+        reported.map_err(|error| StepHalt::Failed { error: error.chain(), is_permanent: false })
+    }
+}

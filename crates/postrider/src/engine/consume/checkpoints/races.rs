@@ -1,0 +1,188 @@
+//! Decides races.
+//!
+//! The branch wins whose last call ended first. Code between calls counts as taking no time, so the
+//! decision waits for a branch that is in such code and may be ahead. A branch that fails wins too,
+//! but that is stored only if its last call has failed for good: any other error may not recur.
+
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use super::Branch;
+use super::calls::{Call, Calls, Kind, Stage};
+use super::rank::Rank;
+use super::runners::{Arrival, LastCall, Race, Runner};
+
+/// The stored result of a race.
+#[derive(Serialize, Deserialize)]
+pub(in super::super) struct RaceResult {
+    pub(in super::super) winner: String,
+}
+
+impl RaceResult {
+    pub(in super::super) fn read(json: &RawValue) -> Option<Self> {
+        serde_json::from_str(json.get()).ok()
+    }
+
+    pub(super) fn write(winner: &str) -> Box<RawValue> {
+        serde_json::value::to_raw_value(&Self { winner: winner.to_owned() }).unwrap_or_default()
+    }
+}
+
+pub(super) struct Decision {
+    pub(super) winner: Branch,
+    pub(super) rank: Rank,
+    pub(super) is_final: bool,
+    pub(super) has_failed: bool,
+}
+
+impl Calls {
+    pub(super) fn begin_race(&mut self, race: &str, branches: Vec<String>) {
+        let runner = |name| {
+            let branch = Branch { race: race.to_owned(), name };
+            Runner { branch, last: None, arrival: None }
+        };
+        let outer = self.get(race).and_then(|call| call.branch.clone());
+        let runners = branches.into_iter().map(runner).collect();
+        self.races.insert(race.to_owned(), Race { outer, runners, is_over: false, winner: None });
+    }
+
+    /// Ends a race, unless it is over. Without a winner, all its branches have lost.
+    pub(super) fn end_race(&mut self, name: &str, winner: Option<String>) {
+        if let Some(race) = self.races.get_mut(name).filter(|race| !race.is_over) {
+            race.is_over = true;
+            race.winner = winner;
+        }
+    }
+
+    pub(super) fn note_call_in(&mut self, branch: &Branch) {
+        if let Some(runner) = self.runner(branch) {
+            runner.last = None;
+        }
+    }
+
+    pub(super) fn note_return_in(&mut self, branch: &Branch, last: LastCall) {
+        if let Some(runner) = self.runner(branch) {
+            runner.last = Some(last);
+        }
+    }
+
+    pub(super) fn note_arrival(&mut self, branch: &Branch, has_failed: bool) {
+        let now = Rank::New(self.tick());
+        let Some(runner) = self.runner(branch) else { return };
+
+        let last = runner.last.as_ref();
+        let is_final = !has_failed || last.is_some_and(|last| last.has_failed);
+        let rank = last.map_or(now, |last| last.rank);
+        runner.arrival = Some(Arrival { rank, has_failed, is_final });
+    }
+
+    pub(super) fn is_lost(&self, branch: Option<&Branch>) -> bool {
+        let has_lost = |(branch, race): (&Branch, &Race)| {
+            race.is_over && race.winner.as_ref() != Some(&branch.name)
+        };
+        self.branches_around(branch).any(has_lost)
+    }
+
+    /// Whether a race that is not over encloses a call.
+    pub(super) fn is_racing(&self, call: &Call) -> bool {
+        self.branches_around(call.branch.as_ref()).any(|(_, race)| !race.is_over)
+    }
+
+    /// Whether a race around a call only waits for its decision.
+    pub(super) fn is_about_to_end(&self, call: &Call) -> bool {
+        self.branches_around(call.branch.as_ref())
+            .any(|(_, race)| !race.is_over && race.first().is_some())
+    }
+
+    /// Whether a branch of any race is between two calls.
+    pub(super) fn has_busy_branch(&self) -> bool {
+        self.busy_runners().next().is_some()
+    }
+
+    /// Whether a branch between two calls is still repeating what an earlier run did, and so may be
+    /// about to end its race.
+    pub(super) fn has_replaying_branch(&self) -> bool {
+        self.busy_runners().any(|runner| self.is_ahead(runner, Rank::New(0)))
+    }
+
+    /// Returns the decision of the innermost race that can have one.
+    pub(super) fn decision(&self) -> Option<Decision> {
+        let awaited = |call: &&Call| matches!(call.stage, Stage::Racing) && call.ticket.is_some();
+
+        self.open.iter().rev().filter(awaited).find_map(|call| {
+            let (winner, arrival) = self.races.get(&call.name)?.first()?;
+            let Arrival { rank, has_failed, is_final } = arrival;
+            let is_certain = !self.may_be_ahead(winner, rank);
+            is_certain.then(|| Decision { winner: winner.clone(), rank, is_final, has_failed })
+        })
+    }
+
+    /// Names the calls at which the other branches of a race stand.
+    pub(super) fn calls_of_rivals(&self, winner: &Branch) -> Vec<String> {
+        let open = self.open.iter().filter(|call| self.is_rival(call.branch.as_ref(), winner));
+        let last = self
+            .races
+            .values()
+            .filter(|race| !race.is_over)
+            .flat_map(|race| &race.runners)
+            .filter(|runner| self.is_rival(Some(&runner.branch), winner))
+            .filter_map(|runner| runner.last.as_ref());
+
+        open.map(|call| call.name.clone()).chain(last.map(|call| call.name.clone())).collect()
+    }
+
+    /// Whether a branch may still turn out to have ended before `winner`, which has this rank.
+    fn may_be_ahead(&self, winner: &Branch, rank: Rank) -> bool {
+        let has_busy_rival = self.busy_runners().any(|runner| {
+            self.is_rival(Some(&runner.branch), winner) && self.is_ahead(runner, rank)
+        });
+
+        let may_have_ended = |call: &Call| match call.kind {
+            Kind::Condition => self.is_working(call) && matches!(rank, Rank::Overdue(_)),
+            Kind::Race => matches!(call.stage, Stage::Asked(_)) && self.is_catching_up(),
+            _ => false,
+        };
+        let is_rival = |call: &&Call| self.is_rival(call.branch.as_ref(), winner);
+
+        has_busy_rival || self.open.iter().filter(is_rival).any(may_have_ended)
+    }
+
+    fn is_ahead(&self, runner: &Runner, rank: Rank) -> bool {
+        runner.last.as_ref().map_or_else(|| self.is_catching_up(), |last| last.rank < rank)
+    }
+
+    fn busy_runners(&self) -> impl Iterator<Item = &Runner> {
+        let is_in_call = |runner: &Runner| {
+            self.open.iter().any(|call| call.branch.as_ref() == Some(&runner.branch))
+        };
+        self.open
+            .iter()
+            .filter(|call| matches!(call.stage, Stage::Racing) && !call.is_parked)
+            .filter_map(|call| self.races.get(&call.name))
+            .flat_map(|race| &race.runners)
+            .filter(move |runner| runner.arrival.is_none() && !is_in_call(runner))
+    }
+
+    /// Whether `branch` is, or is inside, another branch of the race of `winner`.
+    fn is_rival(&self, branch: Option<&Branch>, winner: &Branch) -> bool {
+        self.branches_around(branch).any(|(it, _)| it.race == winner.race && it.name != winner.name)
+    }
+
+    /// Returns a branch and those around it, each with its race.
+    fn branches_around<'a>(
+        &'a self,
+        branch: Option<&'a Branch>,
+    ) -> impl Iterator<Item = (&'a Branch, &'a Race)> {
+        let with_race =
+            |branch: Option<&'a Branch>| Some((branch?, self.races.get(&branch?.race)?));
+
+        // The limit is for a race that has begun again inside one that it once enclosed.
+        std::iter::successors(with_race(branch), move |(_, race)| with_race(race.outer.as_ref()))
+            .take(self.races.len())
+    }
+
+    fn runner(&mut self, branch: &Branch) -> Option<&mut Runner> {
+        let runners = &mut self.races.get_mut(&branch.race)?.runners;
+        runners.iter_mut().find(|runner| runner.branch == *branch)
+    }
+}

@@ -1,0 +1,225 @@
+//! The rules for a handler's steps, with the words of each refusal. They hold for all languages,
+//! whose libraries only pass on the verdict.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::{Mutex, PoisonError};
+
+use super::calls::{Call, Calls, Kind, Stage};
+use super::halt::{NAME_BYTES_MAX, about};
+use super::races::RaceResult;
+use super::{Checkpoints, Host, StepHalt, Work};
+
+const OPEN_CALLS_MAX: usize = 2_000;
+const BRANCHES_MAX: usize = 100;
+/// Names can make any number of places to warn of.
+const WARNINGS_MAX: usize = 1_000;
+
+/// What the rules allow. It comes with a warning if only programs without `strict` may do it.
+pub(super) type Verdict = Result<Option<String>, StepHalt>;
+
+pub(super) struct Rules<'a> {
+    pub(super) run: &'a Checkpoints,
+    pub(super) calls: &'a Calls,
+}
+
+impl Rules<'_> {
+    /// Judges a new call.
+    pub(super) fn admit(&self, call: &Call, work: &Work) -> Verdict {
+        let name = &call.name;
+        if let Some(halt) = self.run.halt().or_else(|| self.is_lost(call)) {
+            return Err(halt);
+        }
+        let late = self.check_handler_runs(call)?;
+
+        self.check_name(name)?;
+        if self.calls.open.len() >= OPEN_CALLS_MAX {
+            let problem = format!("{OPEN_CALLS_MAX} steps are open; use `map` for so many");
+            return Err(StepHalt::retry(name, problem));
+        }
+
+        if let Work::Race(branches) = work {
+            self.check_branches(name, branches)?;
+        }
+        if !self.calls.results.contains_key(name) {
+            self.check_new_work(name, work)?;
+        }
+        Ok(self.check_nesting(call)?.or(late))
+    }
+
+    /// Returns why a call that the engine holds cannot go on.
+    pub(super) fn halt_of(&self, call: &Call) -> Option<StepHalt> {
+        match call.stage {
+            Stage::Running { .. } => None,
+            Stage::Racing if call.ticket.is_none() => None,
+            // A step in a transaction must return, so that the handler commits it.
+            Stage::Finished(_) if !self.calls.results.contains_key(&call.name) => None,
+            Stage::Finished(_) => self.is_lost(call),
+            _ => self.run.halt().or_else(|| self.is_lost(call)).or_else(|| {
+                let goes_on = call.kind == Kind::Step || self.outlasts_handler(call);
+                (self.calls.ending.is_some() && !goes_on).then_some(StepHalt::Closed)
+            }),
+        }
+    }
+
+    /// Returns why a running step's failure is none of its own, and uses no attempt.
+    pub(super) fn excuse_of(&self, call: &Call) -> Option<StepHalt> {
+        let mistake = self.run.mistake.get().cloned().map(StepHalt::Mistake);
+        mistake.or(call.is_cut.then_some(StepHalt::Suspended)).or_else(|| self.is_lost(call))
+    }
+
+    /// Judges a step that is about to write in a transaction. One with attempts of its own is
+    /// undone by a savepoint, which would also undo a step beside it.
+    pub(super) fn admit_writer(&self, call: &Call, transaction: &str) -> Result<(), StepHalt> {
+        let is_around =
+            |other: &Call| self.calls.steps_around(call).any(|it| it.name == other.name);
+        let conflicts = |other: &&Call| {
+            other.transaction() == Some(transaction)
+                && other.name != call.name
+                && (call.has_attempts() || other.has_attempts())
+                && !is_around(other)
+        };
+
+        let Some(Call { name: other, .. }) = self.calls.open.iter().find(conflicts) else {
+            return Ok(());
+        };
+        let problem = format!(
+            "cannot run beside `{other}` in one transaction, because a failure would undo the \
+             writes of both; give each its own connection"
+        );
+        Err(StepHalt::Mistake(about(&call.name, problem)))
+    }
+
+    /// Judges a failed step at which a handler has not looked before it returned.
+    pub(super) fn admit_unawaited(&self, name: &str) -> Verdict {
+        if self.calls.losers.iter().any(|loser| loser == name) {
+            return Ok(None);
+        }
+        self.refuse_if_strict(name, "has failed, but nothing awaited it")
+    }
+
+    /// Returns a warning if the job ends without the steps that its handler has left running. They
+    /// are waited for, except in the tasks of a Rust handler without `strict`.
+    pub(super) fn abandons_steps(&self) -> Option<Option<String>> {
+        let is_in_engine = matches!(self.run.host, Host::Engine | Host::EngineTransaction);
+        let running = self.calls.open.iter().find(|call| self.calls.is_working(call))?;
+
+        let warning = "outlasts its handler. With `strict`, the job waits for it";
+        (is_in_engine && !self.run.is_strict).then(|| self.warning(&running.name, warning))
+    }
+
+    fn check_handler_runs(&self, call: &Call) -> Verdict {
+        match self.calls.ending.as_ref().filter(|_| !self.outlasts_handler(call)) {
+            None => Ok(None),
+            Some(ending) if ending.has_followers && !self.run.is_strict => {
+                let warning = "begins after its handler has returned. With `strict`, it is refused";
+                Ok(self.warning(&call.name, warning))
+            }
+            Some(_) => Err(StepHalt::Closed),
+        }
+    }
+
+    /// After its handler, a call goes on if it is part of a running step. So does a wait that was
+    /// never awaited, which is no loser of a race but a forgotten `await`.
+    fn outlasts_handler(&self, call: &Call) -> bool {
+        let is_forgotten = |names: &[String]| call.kind != Kind::Race && names.contains(&call.name);
+        self.calls.steps_around(call).next().is_some()
+            || self.calls.ending.as_ref().is_some_and(|end| is_forgotten(&end.unawaited))
+    }
+
+    fn is_lost(&self, call: &Call) -> Option<StepHalt> {
+        self.calls.is_lost(call.branch.as_ref()).then_some(StepHalt::Lost)
+    }
+
+    fn check_name(&self, name: &str) -> Result<(), StepHalt> {
+        if !is_name(name) {
+            Err(StepHalt::retry(name, "a name has 1 to 255 bytes, and no control character"))
+        } else if self.calls.get(name).is_some() {
+            Err(StepHalt::retry(name, "is already running; give each step its own name"))
+        } else if self.calls.results.get(name).is_some_and(|stored| stored.is_returned) {
+            Err(StepHalt::reused(name))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn check_branches(&self, name: &str, branches: &[String]) -> Result<(), StepHalt> {
+        let distinct = HashSet::<_>::from_iter(branches.iter().filter(|branch| is_name(branch)));
+        if !(1..=BRANCHES_MAX).contains(&branches.len()) || distinct.len() < branches.len() {
+            let problem = format!(
+                "a race has 1 to {BRANCHES_MAX} branches, each with its own name of 1 to 255 bytes"
+            );
+            return Err(StepHalt::retry(name, problem));
+        }
+
+        let Some(stored) = self.calls.results.get(name) else { return Ok(()) };
+        let problem = match stored.result.as_deref().ok().and_then(RaceResult::read) {
+            Some(RaceResult { winner }) if branches.contains(&winner) => return Ok(()),
+            Some(RaceResult { winner }) => format!(
+                "was won by `{winner}`, which is none of its branches now; keep that branch, or \
+                 give the race another name"
+            ),
+            None => "was stored by a step that was no race; give the race another name".to_owned(),
+        };
+        Err(StepHalt::retry(name, problem))
+    }
+
+    fn check_new_work(&self, name: &str, work: &Work) -> Result<(), StepHalt> {
+        let is_in_transaction = self.run.host == Host::EngineTransaction;
+        let problem = match work {
+            Work::Step(None) | Work::Race(_) => return Ok(()),
+            Work::Step(Some(_)) if is_in_transaction => {
+                "in a handler in a transaction, it cannot have attempts of its own"
+            }
+            Work::Step(Some(options)) => {
+                return options.check().map_err(|invalid| StepHalt::retry(name, invalid));
+            }
+            _ if is_in_transaction => {
+                "a handler in a transaction cannot sleep or wait; use a plain handler"
+            }
+            Work::Condition(wait) if wait.since.is_some() || wait.filter.is_some() => {
+                "a condition takes no `since` or `filter`, because its check decides"
+            }
+            _ => return Ok(()),
+        };
+        Err(StepHalt::retry(name, problem))
+    }
+
+    fn check_nesting(&self, call: &Call) -> Verdict {
+        let Some(outer) = call.step.as_ref().filter(|_| call.kind != Kind::Step) else {
+            return Ok(None);
+        };
+
+        let problem = format!(
+            "is inside a step, `{outer}`, whose work would run again after it; move it out"
+        );
+        match call.kind {
+            Kind::Sleep | Kind::Event => self.refuse_if_strict(&call.name, &problem),
+            _ => Err(StepHalt::Mistake(about(&call.name, problem))),
+        }
+    }
+
+    fn refuse_if_strict(&self, name: &str, problem: &str) -> Verdict {
+        if self.run.is_strict {
+            return Err(StepHalt::Mistake(about(name, problem)));
+        }
+        Ok(self.warning(name, &format!("{problem}. With `strict`, this fails the attempt")))
+    }
+
+    /// Returns the words of a warning, unless this process has given it for the same place.
+    fn warning(&self, name: &str, problem: &str) -> Option<String> {
+        static WARNED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+        // A name may differ in each job after its first word, as in `ship:7`.
+        let words = format!("in `{}`, {}", self.run.handler, about(name, problem));
+        let first_word = name.split(|letter: char| !letter.is_alphabetic()).next()?;
+        let rule = problem.split('`').next()?;
+        let place = format!("{} {first_word} {rule}", self.run.handler);
+
+        let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
+        (warned.len() < WARNINGS_MAX && warned.insert(place)).then_some(words)
+    }
+}
+
+fn is_name(name: &str) -> bool {
+    (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control)
+}

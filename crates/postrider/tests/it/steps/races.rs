@@ -1,0 +1,165 @@
+//! What a race stores, and what becomes of its losers. The scenarios in `clients/conformance` have
+//! more, for all languages.
+
+use std::time::Duration;
+
+use postrider::{HandlerError, Job, NewJob, StepOptions, Steps, Wait};
+use serde_json::{Value, json};
+
+use super::{HOUR, Output, declared};
+
+/// Returns the data of an event of this type about `x`.
+async fn data_of(steps: &Steps, name: String, event_type: &str) -> Output {
+    let event = steps.wait(&name, Wait::new(event_type, "x", 100 * HOUR)).await?;
+    Ok(event.ok_or("no event came")?.data()?)
+}
+
+async fn nothing_after(steps: &Steps, duration: Duration) -> Output {
+    steps.sleep("patience", duration).await.map(|()| Value::Null)
+}
+
+async fn event_or_an_hour(job: Job<Value>) -> Output {
+    let steps = job.steps();
+    let winner = steps
+        .race("answer")
+        .branch("late", nothing_after(steps, HOUR))
+        .branch("heard", data_of(steps, "a".into(), "a"))
+        .await?;
+    Ok(json!(winner.branch))
+}
+
+#[tokio::test]
+async fn races_in_a_loop_get_each_event_once() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let mut heard = Vec::new();
+        for round in 0..4 {
+            let name = format!("round {round}");
+            let winner = steps
+                .race(&name)
+                .branch("a", data_of(steps, format!("a {round}"), "a"))
+                .branch("b", data_of(steps, format!("b {round}"), "b"))
+                .await?;
+            heard.extend(winner.value.as_i64());
+        }
+        heard.sort_unstable();
+        Ok(json!(heard))
+    }
+
+    let fixture = declared().await;
+    assert_eq!(fixture.after("select enqueue('k')", handler).await, ["pending 0"]);
+
+    // Both waits end while the job is suspended, but only one of them wins.
+    let hold = "update job set due_at = now() + '1 day'; update subscription set paused_at = now()";
+    fixture.sql(hold).await;
+    fixture.after("select record('a', 'x', '1'), record('b', 'x', '2')", handler).await;
+    assert_eq!(fixture.count("select count(event_seq) from job_step").await, 2);
+
+    fixture.after("update subscription set paused_at = null", handler).await;
+    let ends = fixture.after("select record('a', 'x', '3'), record('b', 'x', '4')", handler).await;
+    assert_eq!(ends, ["completed 1 [1, 2, 3, 4]"]);
+    assert_eq!(fixture.count("select count(*) from job_step where finished_at is null").await, 0);
+}
+
+#[tokio::test]
+async fn an_event_that_came_before_the_deadline_wins_although_no_engine_ran() {
+    let fixture = declared().await;
+    fixture.after("select enqueue('k')", event_or_an_hour).await;
+
+    let backlog = "select count(record('b', 'y')) from generate_series(1, 2000);
+        select record('a', 'x', '7'); select advance_time('2 hours')";
+    assert_eq!(fixture.after(backlog, event_or_an_hour).await, [r#"completed 1 "heard""#]);
+}
+
+#[tokio::test]
+async fn a_sleep_ends_while_a_step_runs() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let winner = steps
+            .race("quote")
+            .branch("quoted", steps.run("ask", std::future::pending()))
+            .branch("late", nothing_after(steps, Duration::from_millis(20)))
+            .await?;
+        Ok(json!(winner.branch))
+    }
+
+    let fixture = declared().await;
+    assert_eq!(fixture.after("select enqueue('k')", handler).await, [r#"completed 1 "late""#]);
+    let stored = "select concat_ws(' ', name, output) from job_step order by finished_at";
+    assert_eq!(fixture.texts(stored).await, ["patience", r#"quote {"winner": "late"}"#]);
+}
+
+#[tokio::test]
+async fn a_deployment_that_drops_the_winner_of_a_race_fails_the_attempt() {
+    async fn before(job: Job<Value>) -> Output {
+        let winner = job.steps().race("answer").branch("gone", async { Ok(()) }).await?;
+        Err(HandlerError::retry(winner.branch))
+    }
+
+    let fixture = declared().await;
+    assert_eq!(fixture.after("select enqueue('k')", before).await, ["pending 1 gone"]);
+
+    let ends = fixture.after("select advance_time('1 hour')", event_or_an_hour).await;
+    assert!(ends[0].contains("step `answer`: was won by `gone`, which is none of"), "{ends:?}");
+}
+
+#[tokio::test]
+async fn a_retry_leaves_the_children_of_a_loser_cancelled() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let child = async { Ok(steps.call("child", NewJob::new("k")?.delay(9 * HOUR)).await??) };
+        steps
+            .race("quote")
+            .branch("child", child)
+            .branch("late", nothing_after(steps, HOUR))
+            .await?;
+        Err(HandlerError::permanent("no"))
+    }
+
+    let fixture = declared().await;
+    fixture.after("select enqueue('k')", handler).await;
+    let ends = fixture.after("select advance_time('2 hours')", handler).await;
+    assert!(ends[0] == "discarded 1 no" && ends[1].starts_with("cancelled 0"), "{ends:?}");
+
+    fixture.sql("select forget_failures(1)").await;
+    assert_eq!(fixture.count("select count(*) from job_step where finished_at is null").await, 0);
+}
+
+#[tokio::test]
+async fn a_race_inside_a_race_ends_when_its_winner_did() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let inner = async {
+            Ok(steps.race("inner").branch("a", data_of(steps, "a".into(), "a")).await?.value)
+        };
+        let outer = steps.race("outer").branch("late", nothing_after(steps, HOUR));
+        Ok(outer.branch("heard", inner).await?.value)
+    }
+
+    let fixture = declared().await;
+    fixture.after("select enqueue('k')", handler).await;
+    let both = "select record('a', 'x', '7'); select advance_time('2 hours')";
+    assert_eq!(fixture.after(both, handler).await, ["completed 1 7"]);
+}
+
+#[tokio::test]
+async fn the_backoff_after_a_timeout_ends_with_a_sleep_that_races_the_step() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let brief = StepOptions::new().max_attempts(9).timeout(Duration::from_millis(1));
+        let hangs = async {
+            steps.sleep("first", HOUR).await?;
+            Ok(steps.run_with("ask", brief, std::future::pending()).await??)
+        };
+        let late = nothing_after(steps, HOUR + Duration::from_secs(50));
+        Ok(steps.race("quote").branch("quoted", hangs).branch("late", late).await?.value)
+    }
+
+    let fixture = declared().await;
+    fixture.after("select enqueue('k')", handler).await;
+    fixture.after("select advance_time('1 hour')", handler).await;
+
+    let in_time = "select count(*) from job_step s where name = 'patience' and (
+        finished_at is not null or exists (select from job where due_at < s.due_at + '5 seconds'))";
+    assert_eq!(fixture.count(in_time).await, 1);
+}
