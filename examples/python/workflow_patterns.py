@@ -1,4 +1,4 @@
-"""Four patterns of workflows: an approval, a saga, a fan-out, and a wait for a row.
+"""Five patterns of workflows: an approval, a saga, a fan-out, a race, and a wait for a row.
 
 See ../../docs/application/steps.md.
 
@@ -11,6 +11,8 @@ Start it with a DATABASE_URL. Then try each, in SQL, and watch what the worker p
 
     select postrider.enqueue('album.publish', '["a.jpg", "b.txt", "c.jpg"]');
 
+    select postrider.enqueue('parcel.price', '3');
+
     insert into invoice values (42, 'open');
     select postrider.enqueue('invoice.collect', '42');
     update invoice set state = 'paid' where id = 42;
@@ -20,9 +22,10 @@ import os
 from datetime import timedelta
 
 import psycopg
-from postrider_client import App, ChildFailed, Discard, Job, StepFailed
+from postrider_client import App, ChildFailed, Discard, Job, Snooze, StepFailed
 
 WEEK = timedelta(weeks=1)
+LIST_PRICE = 50
 
 app = App(strict=True)
 approved = app.event("expense.approved")
@@ -59,6 +62,25 @@ def publish_album(job: Job[list[str]]) -> None:
     results = job.map("resize", resize_photo, job.arguments)
     thumbnails = [each for each in results if not isinstance(each, ChildFailed)]
     job.step("publish", lambda: publish(thumbnails))
+
+
+@app.job("carrier.quote")
+def ask_carrier(job: Job[int]) -> int:
+    if job.arguments > 30:
+        raise Snooze(WEEK)  # The carrier takes its time with heavy parcels.
+    return 2 * job.arguments
+
+
+@app.job("parcel.price")
+def price_parcel(job: Job[int]) -> None:
+    price = job.race(
+        "price",
+        {
+            "quoted": lambda: job.call("quote", ask_carrier, job.arguments),
+            "late": lambda: job.sleep("patience", timedelta(minutes=10)),
+        },
+    )
+    job.step("bill", lambda: send_bill(price.value or LIST_PRICE))
 
 
 @app.job("invoice.collect")
@@ -117,6 +139,10 @@ def make_thumbnail(file: str) -> str:
 
 def publish(thumbnails: list[str]) -> None:
     print(f"published {', '.join(thumbnails)}")
+
+
+def send_bill(price: int) -> None:
+    print(f"billed {price} EUR")
 
 
 def send_thanks(number: int) -> None:

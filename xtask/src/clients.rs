@@ -58,6 +58,11 @@ async fn lint_python() -> anyhow::Result<()> {
             run_command(python).await?;
         }
     }
+
+    let pyright = format!("{NODE_CLIENT}/node_modules/.bin/pyright");
+    let sample = ["--pythonpath", PYTHON, "--project", "clients/python"];
+    run_command(command(pyright, &sample)).await?;
+
     check_python_for_other_systems().await
 }
 

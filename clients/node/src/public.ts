@@ -58,6 +58,7 @@ export {
   Recorder,
 } from "./recording/recorder.js";
 export type {
+  Branches,
   ChildOptions,
   Children,
   ConditionOptions,
@@ -65,6 +66,7 @@ export type {
   Steps,
   Stored,
   WaitOptions,
+  Winner,
   WorkflowSteps,
 } from "./steps/methods.js";
 export { ExactNumber, parse, stringify } from "./values/json.js";

@@ -7,7 +7,6 @@ import "./drivers.js";
 import "./errors.js";
 import "./fleet.js";
 import "./hosted.js";
-import "./interruptions.js";
 import "./keys.js";
 import "./order-process.js";
 import "./program.js";

@@ -21,6 +21,12 @@ export function gate() {
   return { open, opened };
 }
 
+export async function failsUnawaited(job: RunningJob): Promise<void> {
+  void job.step("early", () => assert.fail("lost"));
+  await job.step("caught", never).catch(() => {});
+  await job.step("later", () => {});
+}
+
 /** Declares the app. The caller starts it. */
 export async function stepWorker(t: TestContext, strict = false) {
   const own = await project(t, SCHEMA, strict);

@@ -15,7 +15,7 @@ import {
 import { DRIVERS } from "./drivers.js";
 import { project } from "./project.js";
 import { until } from "./server.js";
-import { gate, HOUR, never, stepWorker } from "./step-worker.js";
+import { failsUnawaited, gate, HOUR, never, stepWorker } from "./step-worker.js";
 import { testAttempts, testChildren, testWaits } from "./workflows.js";
 
 // Programs build jobs for their own tests, so `Job` must get no required field.
@@ -223,38 +223,50 @@ test("steps", async (t) => {
     }
   });
 
-  await t.test("fail at a sleep or wait that cannot work, even if that is caught", async () => {
-    const mistakes: [RegExp, (job: RunningJob) => Promise<unknown>][] = [
-      [
-        /`second` begins while `first` is open.*\n.*steps.js/,
-        ({ sleep, waitForEvent }) =>
-          Promise.race([
-            sleep("first", HOUR),
-            waitForEvent("second", packed, "x", { timeoutMs: HOUR }),
-          ]),
-      ],
-      [
-        /`second` begins while `first` is open/,
-        ({ sleep, step }) =>
-          Promise.allSettled([
-            sleep("first", 0),
-            step("between", () => {}).then(() => sleep("second", HOUR)),
-          ]),
-      ],
-      [/`nap` is inside the step `outer`/, (job) => job.step("outer", () => job.sleep("nap", 0))],
-      [
-        /`nap` would suspend the job even if it lost its race/,
-        (job) => Promise.race([job.step("work", () => {}), job.sleep("nap", HOUR)]),
-      ],
-    ];
-
-    for (const [message, mistake] of mistakes) {
-      const id = await start((job) => mistake(job).catch(() => {}));
-      assert.match(`${(await ends(id, "discarded")).error}`, message);
+  await t.test("may sleep inside a step without `strict`, and warn once", async () => {
+    logged.length = 0;
+    for (const name of ["nap:1", "nap:2"]) {
+      await ends(await start((job) => job.step("outer", () => job.sleep(name, 20))));
     }
+
+    assert.equal(logged.length, 1);
+    assert.match(`${logged}`, /`nap:1`: is inside a step, `outer`.*With `strict`/);
   });
 
-  await t.test("keep the winner of a race", async () => {
+  await t.test("go on from either wait of a `Promise.race`, and leave the other", async () => {
+    const id = await start(({ sleep, waitForEvent, step }) =>
+      Promise.race([
+        sleep("patience", HOUR).then(() => step("remind", never)),
+        waitForEvent("packed", packed.name, "raced", { timeoutMs: HOUR }).then(() => "packed"),
+      ]),
+    );
+
+    await waitsIn(id, "packed");
+    await packed.record(db, "raced", { day: "2027-01-02" });
+    assert.equal((await ends(id)).output, "packed");
+  });
+
+  await t.test("race as functions, whose losers get an aborted signal", async () => {
+    logged.length = 0;
+    const id = await start(async ({ race, step }) => {
+      await assert.rejects(race("bad", { one: Promise.resolve() as never }), { field: "branches" });
+
+      const begun = gate();
+      const hang = (signal: AbortSignal) => {
+        begun.open();
+        return once(process, "never", { signal });
+      };
+      return await race("quote", {
+        slow: (signal) => step("slow", () => hang(signal), { maxAttempts: 2 }),
+        quick: () => step("quick", () => begun.opened.then(() => 7)),
+      });
+    });
+
+    assert.deepEqual((await ends(id)).output, { branch: "quick", value: 7 });
+    assert.deepEqual(logged, []);
+  });
+
+  await t.test("end in the same order on every run", async () => {
     const [winners, won] = [[] as string[], gate()];
     const id = await start(async ({ step, attempt }) => {
       const slow = step("slow", () => won.opened.then(() => "slow"));
@@ -292,14 +304,25 @@ test("steps", async (t) => {
     for (const job of left) await assert.rejects(job.reportProgress(1), /handler has ended/);
   });
 
-  await t.test("fail their job if nothing awaits their failure", async () => {
-    const id = await start(async (job) => {
-      void job.step("early", () => assert.fail("lost"));
-      await job.step("caught", never).catch(() => {});
-      await job.step("later", () => {});
+  await t.test("may follow each other after their handler without `strict`", async () => {
+    logged.length = 0;
+    let hasFollowed = false;
+    const id = await start(({ step }) => {
+      const follow = () => step("follower", () => (hasFollowed = true));
+      void step("first", () => {}).then(follow);
     });
 
-    assert.match(`${(await ends(id, "discarded")).error}`, /lost\n +in the step `early`/);
+    await ends(id);
+    assert.ok(hasFollowed);
+    assert.match(`${logged}`, /`follower`: begins after its handler has returned/);
+  });
+
+  await t.test("that fail unawaited are only logged without `strict`", async () => {
+    logged.length = 0;
+    await ends(await start(failsUnawaited));
+
+    assert.match(logged.join("\n"), /did not await a call that failed.*lost/);
+    assert.match(logged.join("\n"), /`early`: has failed, but nothing awaited it. With `strict`/);
   });
 
   await t.test("report progress, and do not begin after an interruption", async () => {

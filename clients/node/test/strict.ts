@@ -11,7 +11,7 @@ import { z } from "zod";
 import { App, InvalidError, Recorder, type RunningJob, Suspended } from "../src/index.js";
 import { project } from "./project.js";
 import { until } from "./server.js";
-import { HOUR, stepWorker } from "./step-worker.js";
+import { failsUnawaited, HOUR, stepWorker } from "./step-worker.js";
 
 const NANOSECONDS = 1.7e18;
 
@@ -89,6 +89,11 @@ test("a strict app", async (t) => {
     rows.push(7);
     await packed.record(db, "parcel:1", { day: new Date() });
     assert.deepEqual((await ends(id)).output, [7]);
+  });
+
+  await t.test("fails a job if nothing awaits the failure of its step", async () => {
+    const { error } = await ends(await start(failsUnawaited), "discarded");
+    assert.match(`${error}`, /lost\n +in the step `early`/);
   });
 });
 

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import type { TestContext } from "node:test";
 import { inspect } from "node:util";
 import { z } from "zod";
-import { ChildFailed, Discard, Retry, StepFailed, type Steps } from "../src/index.js";
+import { ChildFailed, Retry, StepFailed, type Steps } from "../src/index.js";
 import { DRIVERS } from "./drivers.js";
 import { until } from "./server.js";
 import { gate, HOUR, never, type StepWorker } from "./step-worker.js";
@@ -44,14 +44,6 @@ export async function testAttempts(t: TestContext, worker: StepWorker): Promise<
     const caught = "StepFailed: step `ship` failed 2 times: try 2";
     assert.deepEqual(seen, ["ship", "ship", caught, "refund", caught]);
     assert.equal(logged.filter((line) => line.includes("failed in the step `ship`")).length, 2);
-  });
-
-  await t.test("discard their job at a failure that nothing catches", async () => {
-    const refuse = () => Promise.reject(new Discard("no address"));
-    const id = await start((job) => job.step("ship", refuse, TWICE), 5);
-
-    const { attempt, error } = await ends(id, "discarded");
-    assert.deepEqual([attempt, error], [1, "step `ship` failed: no address"]);
   });
 
   await t.test("that earn another run make an attempt not the last", async () => {
@@ -147,7 +139,10 @@ export async function testAttempts(t: TestContext, worker: StepWorker): Promise<
       }),
     );
 
-    assert.match(`${(await ends(id, "discarded")).error}`, /`[ab]` runs beside `[ab]` in one/);
+    assert.match(
+      `${(await ends(id, "discarded")).error}`,
+      /`[ab]`: cannot run beside `[ab]` in one/,
+    );
   });
 
   await t.test("renew the attempts, unless the handler has seen that it had no more", async () => {
@@ -217,7 +212,7 @@ export async function testWaits(t: TestContext, worker: StepWorker): Promise<voi
 }
 
 export async function testChildren(t: TestContext, worker: StepWorker): Promise<void> {
-  const { db, has, recorder, work, year, other, start, ends, waitsIn } = worker;
+  const { db, has, recorder, year, other, start, ends } = worker;
 
   await t.test("get the outputs and failures of children in order", async () => {
     const years = Array.from({ length: CHILDREN }, (_, index) => 1969 + index);
@@ -264,17 +259,10 @@ export async function testChildren(t: TestContext, worker: StepWorker): Promise<
     );
   });
 
-  await t.test("cancel their children unless those are detached, and groups", async () => {
-    for (const detached of [true, false]) {
-      const options = { detached, delayMs: HOUR, key: "later" };
-      const id = await start((job) => job.call("child", other, detached, options));
-      await waitsIn(id, "child");
-      await work.cancel(db, id);
-    }
-
+  await t.test("cancel groups", async () => {
     await other.enqueue(db, "member", { delayMs: HOUR, key: "later", group: "g", tenant: "acme" });
     assert.equal(await recorder.cancelGroup(db, "g"), "not_found");
     assert.equal(await recorder.cancelGroup(db, "g", { tenant: "acme" }), "cancelled");
-    await has("select arguments from job where key = 'later'", [[true]]);
+    await has("select arguments from job where key = 'later'", []);
   });
 }

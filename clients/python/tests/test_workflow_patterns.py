@@ -1,4 +1,4 @@
-"""The example of four workflow patterns, with the testing helpers."""
+"""The example of five workflow patterns, with the testing helpers."""
 
 import runpy
 from collections.abc import Iterator
@@ -41,9 +41,11 @@ def test_each_pattern_takes_each_of_its_ways(
     example["review_expense"].enqueue_many(db, [1, 2, 3])
     example["book_trip"].enqueue_many(db, ["Atlantis", "Bern"])
     example["publish_album"].enqueue(db, ["a.jpg", "b.txt", "c.jpg"])
+    example["price_parcel"].enqueue_many(db, [3, 40])
     example["collect_invoice"].enqueue_many(db, [1, 2])
     assert printed() == [
         *(f"asked about expense:{number}" for number in (1, 2, 3)),
+        "billed 6 EUR",
         "booked a flight to Atlantis",
         "booked a flight to Bern",
         "booked a hotel in Bern",
@@ -55,7 +57,7 @@ def test_each_pattern_takes_each_of_its_ways(
     db.execute("update patterns.invoice set state = 'paid' where id = 1")
     db.execute("update patterns.invoice set state = 'disputed' where id = 2")
     testing.advance(HOUR)
-    assert printed() == ["reimbursed expense:1", "sent thanks for invoice 1"]
+    assert printed() == ["billed 50 EUR", "reimbursed expense:1", "sent thanks for invoice 1"]
 
     testing.advance(example["WEEK"])
     assert printed() == ["cancelled the flight to Atlantis", "sent a reminder for invoice 2"]
@@ -66,5 +68,5 @@ def test_the_manual_quotes_these_handlers() -> None:
     page = (EXAMPLE.parents[2] / "docs/application/steps.md").read_text()
     quoted = [block.partition("```")[0] for block in page.split("```python\n")[1:]]
 
-    assert len(quoted) == 4
+    assert len(quoted) == 5
     assert [block for block in quoted if block not in EXAMPLE.read_text()] == []

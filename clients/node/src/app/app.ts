@@ -14,6 +14,7 @@ import { SentryReporter, type SentrySdk } from "../handlers/sentry.js";
 import { runUntilSignal, SharedSignals } from "../handlers/signals.js";
 import { EventType, JobKind } from "../recording/definitions.js";
 import { Recorder } from "../recording/recorder.js";
+import type { Stored } from "../steps/methods.js";
 import { stringifyStrictly } from "../values/json.js";
 import { checkSchema, type StandardSchema, toStore, validated } from "../values/payloads.js";
 import type { Logger } from "../values/report.js";
@@ -92,7 +93,11 @@ type Source = string | { name: string; schema: StandardSchema | undefined };
 type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data> | undefined }
   ? Data
   : OfGlobs;
-type JobHandler<T> = (job: Received<RunningJob<T>>) => unknown;
+/** A handler that returns nothing can still give `complete` an output. */
+// biome-ignore lint/suspicious/noConfusingVoidType: It is a function's result.
+type OutputOf<Result> = [Result] extends [void] ? unknown : Stored<Result>;
+
+type JobHandler<T, Result = unknown> = (job: Received<RunningJob<T>>) => Result;
 type EventHandler<T> = (delivery: Received<RunningDelivery<T>>) => unknown;
 type BatchHandler<T> = (batch: Received<RunningBatch<T>>) => unknown;
 
@@ -186,12 +191,15 @@ export class App {
   }
 
   /** Declares a job kind and its handler, whose result is stored as the job's output. */
-  job<T = unknown>(name: string, handler: JobHandler<T>): JobKind<T>;
-  job<Input = unknown, Output = Input>(
+  job<T = unknown, Result = unknown>(
+    name: string,
+    handler: JobHandler<T, Result>,
+  ): JobKind<T, OutputOf<Awaited<Result>>>;
+  job<Input = unknown, Output = Input, Result = unknown>(
     name: string,
     options: KindOptions<Input, Output>,
-    handler: JobHandler<Output>,
-  ): JobKind<Input>;
+    handler: JobHandler<Output, Result>,
+  ): JobKind<Input, OutputOf<Awaited<Result>>>;
   job(name: string, ...rest: unknown[]): JobKind {
     const [options, handle] = split<KindOptions<unknown, unknown>, JobHandler<unknown>>(rest);
     const { arguments: schema, completesInTransaction, ...policy } = options;
@@ -482,11 +490,12 @@ export class App {
     const start = stringifyStrictly({
       type: "start",
       protocol: 1,
+      probes: true,
+      strict: this.#rules.isStrict,
       ...settings,
       types: [...this.#types.values()],
       kinds: declaredIn("kinds"),
       subscriptions: declaredIn("subscriptions"),
-      // Only if needed, because an older program refuses these four.
       password_callback: this.#database.password && true,
       fleet: more.database?.fleet && true,
       batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,

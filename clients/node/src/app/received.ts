@@ -191,11 +191,17 @@ class MessageOf {
   }
 
   get call(): WorkflowSteps["call"] {
-    return (...given) => this.#run.steps.call(...given) as Promise<never>;
+    return (...given: Parameters<Checkpoints["call"]>) =>
+      this.#run.steps.call(...given) as Promise<never>;
   }
 
   get map(): WorkflowSteps["map"] {
-    return (...given) => this.#run.steps.map(...given) as Promise<never>;
+    return (...given: Parameters<Checkpoints["map"]>) =>
+      this.#run.steps.map(...given) as Promise<never>;
+  }
+
+  get race(): WorkflowSteps["race"] {
+    return (...given) => this.#run.steps.race(...given) as Promise<never>;
   }
 
   get reportProgress(): Steps["reportProgress"] {

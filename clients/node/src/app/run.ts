@@ -307,10 +307,10 @@ export class Run {
     if (this.hasThrown || checkpoints.calls.halt) return;
 
     for (const { name, error } of failures) {
-      if (name === "") {
-        this.#shared.logger.warn(`${this} did not await a call that failed: ${describe(error)}`);
-      } else {
+      if (name !== "" && (await checkpoints.calls.failsUnawaited(name))) {
         this.fault ??= error instanceof Error ? error : new Error(describe(error));
+      } else {
+        this.#shared.logger.warn(`${this} did not await a call that failed: ${describe(error)}`);
       }
     }
   }
@@ -320,7 +320,8 @@ export class Run {
     const isKnown = [this.checkpoints?.calls.halt, this.interruption, this.fault].includes(
       error.cause as Error,
     );
-    if (error.cause !== undefined && isKnown) return;
+    if ((error.cause !== undefined && isKnown) || this.checkpoints?.calls.isLost(error.cause))
+      return;
 
     if (this.fault || this.checkpoints?.calls.halt) {
       this.#shared.logger.error(describe(error));

@@ -33,14 +33,17 @@ const REASONS: Record<string, string> = {
 };
 
 type Interrupt = { type: "interrupt"; id: LineId; reason: string };
+type Probe = { type: "probe"; id: LineId };
 
 type Line =
   | WorkLine
   | Reply
   | Interrupt
+  | Probe
   | PasswordRequest
   | ReportLine
   | { type: "ready" }
+  | { type: "warning"; message: string }
   | { type: "error"; message: string; hint: string | null };
 
 /** What a session runs. */
@@ -180,6 +183,7 @@ export class Session {
       for (const line of parse(`[${lines.replaceAll("\n", ",")}]`) as Line[]) {
         if (line.type === "ready") this.#takeReady();
         else if (line.type === "error") this.#takeError(line.message, line.hint);
+        else if (line.type === "warning") this.#work.logger.warn(line.message);
         else if (line.type === "password") void this.#takePasswordRequest(line);
         else if (line.type === "report") this.reportLine = line;
         // One job gets as far as it can, and is answered, before the next may block the loop.
@@ -203,17 +207,27 @@ export class Session {
     this.#send(await this.#passwords.answer(request));
   }
 
-  #take(line: WorkLine | Reply | Interrupt, loopBlockedMs: number): void {
+  #take(line: WorkLine | Reply | Interrupt | Probe, loopBlockedMs: number): void {
     if (this.#state === "ended") return;
 
     if (line.type === "reply") {
       this.#shared.requests.take(line);
+    } else if (line.type === "probe") {
+      this.#answerProbe(line.id);
     } else if (line.type === "interrupt") {
       const run = this.running.get(line.id);
       if (run) this.#takeInterrupt(run, line.reason);
     } else if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
       this.#guarded(() => this.#run(line, loopBlockedMs));
     }
+  }
+
+  /** By the next turn, each branch that has got a reply has made its next call. */
+  #answerProbe(id: LineId): void {
+    const run = this.running.get(id);
+    setImmediate(() => {
+      if (run && this.running.get(id) === run) this.#shared.requests.tell(id, { type: "idle" });
+    });
   }
 
   #takeInterrupt(run: Run, reason: string): void {

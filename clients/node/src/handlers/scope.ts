@@ -6,6 +6,7 @@
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
+import { type Place, TOP } from "../steps/place.js";
 import { describe, type Logger } from "../values/report.js";
 import type { Verdict } from "./verdict.js";
 
@@ -23,8 +24,7 @@ export class UnhandledError extends Error {
 
 interface Context {
   scope: Scope;
-  /** The innermost step whose work this is. */
-  step: string | undefined;
+  place: Place;
 }
 
 const storage = new AsyncLocalStorage<Context | undefined>();
@@ -162,10 +162,10 @@ export class Scope {
     return this.blockedMs > BLOCKED_AFTER_MS;
   }
 
-  /** The step of this call whose work is running, if any. */
-  get step(): string | undefined {
+  /** Where in this call's handler the running code is. */
+  get place(): Place {
     const context = storage.getStore();
-    return context?.scope === this ? context.step : undefined;
+    return context?.scope === this ? context.place : TOP;
   }
 
   /** Starts the call. Until `end`, `fail` gets the errors that nothing in it handles. */
@@ -177,9 +177,9 @@ export class Scope {
     return this.enter(call);
   }
 
-  /** Runs code as a part of this call, or as the work of one of its steps. */
-  enter<T>(work: () => T, step?: string): T {
-    return storage.run({ scope: this, step }, work);
+  /** Runs code as a part of this call, or of one of its steps or branches. */
+  enter<T>(work: () => T, place = TOP): T {
+    return storage.run({ scope: this, place }, work);
   }
 
   end(): void {

@@ -19,8 +19,12 @@ type Payload<Input, Options> =
     ? [payload?: Input, options?: Options]
     : [payload: Input, options?: Options];
 
-/** A job kind, from `App.job`. */
-export class JobKind<Input = unknown> {
+/** Holds the type of a kind's output, and exists only for the compiler. */
+declare const outputType: unique symbol;
+
+/** A job kind, from `App.job`. `Output` is what its handler returns, after its way through JSON. */
+export class JobKind<Input = unknown, Output = unknown> {
+  declare readonly [outputType]?: [Output];
   readonly name: string;
   readonly schema: StandardSchema<Input, unknown> | undefined;
   readonly #recorder: Recorder;
@@ -54,8 +58,13 @@ export class JobKind<Input = unknown> {
   }
 
   /** Returns the state, progress and result of a job of this kind, or null if there is none. */
-  status(tx: Transaction, id: number, options?: { tenant?: string }): Promise<JobStatus | null> {
-    return this.#recorder.jobStatus(tx, id, { ...options, kind: this.name });
+  status(
+    tx: Transaction,
+    id: number,
+    options?: { tenant?: string },
+  ): Promise<JobStatus<Output> | null> {
+    const status = this.#recorder.jobStatus(tx, id, { ...options, kind: this.name });
+    return status as Promise<JobStatus<Output> | null>;
   }
 
   /** Cancels a job of this kind when the transaction commits. Call it last. */

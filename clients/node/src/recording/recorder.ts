@@ -67,14 +67,15 @@ export interface JobScope {
   kind?: string;
 }
 
-export interface JobStatus {
+export interface JobStatus<Output = unknown> {
   state: "pending" | "running" | "completed" | "discarded" | "cancelled";
   attempt: number;
   /** The last value that the handler reported, or null. */
   progress: unknown;
   /** The step in which the job sleeps or waits. */
   waitsIn: string | null;
-  output: unknown;
+  /** Null until the job has completed. */
+  output: Output | null;
   /** The last error, unless the job has completed. */
   error: string | null;
 }

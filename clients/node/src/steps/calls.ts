@@ -1,13 +1,16 @@
 // Tracks the open steps, waits and reports of a run, and decides which errors reach its handler.
+// What each call may do, and when, is up to the engine.
 //
 // A handler can end while steps still run, as when one member of a `Promise.all` throws. Its job is
 // answered only after them, so it never runs twice at once, and no request follows the answer.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { invalid, PostriderError } from "../base/errors.js";
-import { Discard, StepFailed, Suspended } from "../base/outcomes.js";
+import { PostriderError } from "../base/errors.js";
+import { Discard, Interrupted, StepFailed, Suspended } from "../base/outcomes.js";
 import type { Rules } from "../base/strict.js";
 import type { Transaction } from "../recording/drivers.js";
+import { Exchange, type Line } from "./exchange.js";
+import type { Place } from "./place.js";
 import {
   checkedText,
   type Finished,
@@ -28,10 +31,10 @@ export interface Owner {
   /** Of its kind or subscription. */
   readonly name: string;
   readonly scope: {
-    /** The step whose work is running, if any. */
-    readonly step: string | undefined;
-    enter<T>(work: () => T, step: string): T;
+    readonly place: Place;
+    enter<T>(work: () => T, place: Place): T;
   };
+  readonly controller: AbortController;
   readonly interruption: Error | undefined;
   /** Whether the interruption is no failure, so that the job will go on in another run. */
   readonly willContinue: boolean;
@@ -50,7 +53,7 @@ export interface Owner {
 /** A step, sleep, wait or report. */
 interface Call {
   name: string;
-  isWait: boolean;
+  uses: Uses;
   ended: Promise<unknown>;
 }
 
@@ -62,24 +65,28 @@ export interface Step {
   hasOwnAttempts?: boolean;
 }
 
-export class Calls {
+export class Calls implements Line {
   /** The error that has ended this run in one of its steps, for which nothing should compensate. */
   halt: Error | undefined;
   /** Whether the timeout came during a step with attempts of its own. */
   hasStepTimedOut = false;
-  readonly runningSteps = new Map<string, Step>();
+  readonly runningSteps = new Map<Exchange, Step>();
 
   readonly #owner: Owner;
   readonly #requests: Requests;
   readonly #open = new Set<Call>();
   readonly #failures: { name: string; error: unknown; uses: Uses }[] = [];
-  /** The members of each race, by the function that would end it. */
-  readonly #races = new WeakMap<object, Call[]>();
-  #wakeWait: (() => void) | undefined;
+  /** The errors of calls that were ended from outside, with the engine's word for the reason. */
+  readonly #dropped = new WeakMap<object, "lost" | "closed">();
+  #exchanges = 0;
 
   constructor(owner: Owner, requests: Requests) {
     this.#owner = owner;
     this.#requests = requests;
+  }
+
+  get isAlone(): boolean {
+    return this.#exchanges === 1;
   }
 
   /**
@@ -87,44 +94,50 @@ export class Calls {
    * awaited. A report of progress has no name.
    */
   async drain(): Promise<{ name: string; error: unknown }[]> {
-    this.wake();
     while (this.#open.size > 0) {
-      await Promise.allSettled([...this.#open].map(({ ended }) => ended));
+      const open = [...this.#open];
+      const forgotten = this.#owner.hasThrown ? [] : open.filter(({ uses }) => !uses.isAwaited);
+      const unawaited = forgotten.map(({ name }) => name).filter(isName);
+
+      await Promise.allSettled([
+        this.#exchanges > 0 &&
+          this.send({ type: "end", unawaited, followers: !this.#owner.hasThrown }),
+        ...open.map(({ ended }) => ended),
+      ]);
     }
 
     return this.#failures.splice(0).filter(({ uses }) => !uses.isAwaited);
   }
 
+  /** Returns whether the failure of a step that nothing has awaited fails the attempt. */
+  async failsUnawaited(name: string): Promise<boolean> {
+    if (!isName(name)) return true;
+
+    const reply = await this.send({ type: "unawaited", name }).catch(() => undefined);
+    return reply?.result !== "finished";
+  }
+
   /** Notes whether a timeout is that of a step. The signal aborts the steps beside it too. */
   takeInterruption(): void {
-    const steps = [...this.runningSteps.values()];
-    this.hasStepTimedOut = this.#owner.hasTimedOut && steps.some((step) => step.hasOwnAttempts);
+    const isTimed = ([{ place }, step]: [Exchange, Step]) =>
+      step.hasOwnAttempts && !place.branch?.signal.aborted;
+    this.hasStepTimedOut = this.#owner.hasTimedOut && [...this.runningSteps].some(isTimed);
     if (this.hasStepTimedOut) this.#owner.expectAnotherRun();
-    this.wake();
-  }
 
-  /** Lets a sleep or wait that is held back see whether it can go on. */
-  wake(): void {
-    this.#wakeWait?.();
-  }
-
-  untilWoken(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wakeWait = resolve;
-    });
+    if (this.#exchanges > 0) this.tell({ type: "end" });
   }
 
   /** Starts a call. Its rejection counts as handled, since the handler may never await it. */
-  tracked<T>(name: string, isWait: boolean, start: () => Promise<T>): Promise<T> {
-    const isInStep = this.enclosingStep() !== undefined;
+  tracked<T>(name: string, start: () => Promise<T>): Promise<T> {
+    const { step, branch } = this.#owner.scope.place;
+    const isEnclosed = branch || [...this.runningSteps.keys()].some((each) => each.name === step);
     const uses = new Uses();
 
     const ended = this.#owner.hasEnded
       ? Promise.reject(this.halt ?? new Error("the handler has ended: await each step in it"))
       : start();
-    const call = { name, isWait, ended };
+    const call = { name, uses, ended };
     this.#open.add(call);
-    uses.onForward = (resolve) => this.#join(call, resolve);
 
     const deliver = async () => {
       let error: unknown;
@@ -146,8 +159,8 @@ export class Calls {
       }
 
       if (!this.halt || error !== this.halt) {
-        this.#failures.push({ name, error, uses });
-      } else if (!isInStep && !this.#owner.rules.isStrict) {
+        if (!this.isLost(error)) this.#failures.push({ name, error, uses });
+      } else if (!isEnclosed && !this.#owner.rules.isStrict) {
         const leave = await this.#owner.loadLeaver();
         await untilAwaited(uses);
         if (leave(this.halt, uses)) return new Promise<never>(() => {});
@@ -161,26 +174,18 @@ export class Calls {
     return watched;
   }
 
-  /** Adds a call to the race that `resolve` would end, and refuses a sleep or wait in a race. */
-  #join(call: Call, resolve: object): void {
-    const members = [...(this.#races.get(resolve) ?? []), call];
-    this.#races.set(resolve, members);
+  /** Runs the exchange of one call with the engine. */
+  async during<T>(name: string, run: (exchange: Exchange) => Promise<T>): Promise<T> {
+    const { place } = this.#owner.scope;
+    const exchange = new Exchange(checkedText("name", name, NAME_BYTES_MAX), place, this);
+    this.throwIfStopped();
 
-    const wait = members.find(({ isWait }) => isWait);
-    if (wait && members.length > 1) {
-      const advice = "give the step a `timeoutMs`";
-      this.refuse(`\`${wait.name}\` would suspend the job even if it lost its race; ${advice}`);
-    }
-  }
-
-  enclosingStep(): string | undefined {
-    const { step } = this.#owner.scope;
-    return step !== undefined && this.runningSteps.has(step) ? step : undefined;
-  }
-
-  checkName(name: string): void {
-    if (this.runningSteps.has(checkedText("name", name, NAME_BYTES_MAX))) {
-      throw invalid("name", `\`${name}\` is already running; give each step its own name`);
+    this.#exchanges++;
+    try {
+      return await run(exchange);
+    } finally {
+      this.#exchanges--;
+      exchange.close();
     }
   }
 
@@ -189,28 +194,67 @@ export class Calls {
     if (stop) throw stop;
   }
 
-  /** Fails the attempt for a use that cannot work, even if the handler catches the error. */
-  refuse(problem: string): Error {
-    this.#owner.fault ??= invalid("name", problem);
-    this.wake();
-    return this.#owner.fault;
+  /** Returns the error for the calls of a branch that has lost its race. */
+  lost(reason: string): Interrupted {
+    return this.#drop("lost", reason);
   }
 
+  isLost(error: unknown): boolean {
+    return this.#dropped.get(error as object) === "lost";
+  }
+
+  isDropped(error: unknown): boolean {
+    return this.#dropped.has(error as object);
+  }
+
+  /** Makes a request that belongs to no exchange. */
   async ask(request: Request, json?: string): Promise<Finished | undefined> {
-    return this.read(request.name ?? "", await this.#requests.ask(this.#owner.id, request, json));
+    return this.read(request.name ?? "", await this.send(request, json));
   }
 
-  /** Returns the reply if it is `finished`, and nothing if the step must run. */
+  send(request: Request, json?: string): Promise<Reply> {
+    return this.#requests.ask(this.#owner.id, request, json);
+  }
+
+  tell(notice: Request): void {
+    this.#requests.tell(this.#owner.id, notice);
+  }
+
   read(name: string, reply: Reply): Finished | undefined {
-    if (reply.result === "failed") throw refusal(reply);
-    if (reply.result === "step_failed") throw new StepFailed(name, reply.error, reply.attempts);
-
-    if (reply.result === "suspended") {
-      this.halt ??= new Suspended(`the job is suspended in \`${name}\``);
-      throw this.halt;
+    switch (reply.result) {
+      case "run":
+        return undefined;
+      case "finished":
+        return reply;
+      case "step_failed":
+        throw new StepFailed(name, reply.error, reply.attempts);
+      case "suspended":
+        this.halt ??= new Suspended(`the job is suspended in \`${name}\``);
+        throw this.halt;
+      case "lost":
+      case "closed":
+        throw this.#owner.interruption ?? this.#drop(reply.result, reply.error);
+      case "failed": {
+        const error = reply.permanent ? new Discard(reply.error) : new PostriderError(reply.error);
+        if (reply.fails_attempt) this.#owner.fault ??= error;
+        throw reply.fails_attempt ? this.#owner.fault : error;
+      }
     }
+  }
 
-    return reply.result === "finished" ? reply : undefined;
+  #drop(why: "lost" | "closed", reason: string): Interrupted {
+    const error = new Interrupted(reason);
+    this.#dropped.set(error, why);
+    return error;
+  }
+}
+
+/** A call may have been refused for its name, which must not get into a line. */
+function isName(name: string): boolean {
+  try {
+    return Boolean(checkedText("name", name, NAME_BYTES_MAX));
+  } catch {
+    return false;
   }
 }
 
@@ -223,8 +267,4 @@ async function untilAwaited(uses: Uses): Promise<void> {
   }
 
   await nextTurn();
-}
-
-export function refusal({ error, permanent }: { error: string; permanent: boolean }): Error {
-  return permanent ? new Discard(error) : new PostriderError(error);
 }

@@ -1,6 +1,7 @@
 // Steps as handlers see them.
 
 import type { ChildFailed } from "../base/outcomes.js";
+import type { JobKind } from "../recording/definitions.js";
 import type { Transaction } from "../recording/drivers.js";
 import type { Event } from "../recording/events.js";
 import type { JobOptions } from "../recording/recorder.js";
@@ -57,6 +58,11 @@ export interface Children<Output = unknown> extends AsyncIterable<Output | Child
 export type ChildKind<Input = unknown> =
   string | { name: string; schema: StandardSchema<Input, unknown> | undefined };
 
+/** A definition whose handler gives its output a type. */
+type TypedKind<Input, Output> = JobKind<Input, Output> & (unknown extends Output ? never : unknown);
+
+type WithoutSchema = ChildOptions & { output?: undefined };
+
 /** A glob such as `payment.*`, an event type's name, or its definition from `App.event`. */
 export type AwaitedType<Data = unknown> =
   string | { name: string; schema: StandardSchema<unknown, Data> | undefined };
@@ -102,6 +108,17 @@ type Fields<T> = {
 
 /** A value after its way through JSON: a `Date` is a string, and `undefined` is null. */
 export type Stored<T> = unknown extends T ? T : T extends void ? null : Json<T>;
+
+/** The branches of a race by their names. A branch's signal aborts when it has lost. */
+export type Branches = Readonly<Record<string, (signal: AbortSignal) => unknown>>;
+
+/** The branch that has won a race, and what it has returned. */
+export type Winner<All extends Branches = Branches> = {
+  [Name in keyof All]: {
+    branch: `${Name & (string | number)}`;
+    value: Awaited<ReturnType<All[Name]>>;
+  };
+}[keyof All];
 
 export interface Steps {
   /**
@@ -164,19 +181,42 @@ export interface WorkflowSteps {
    * Runs a job as a child, and returns its output.
    * @throws {ChildFailed} if it is discarded or cancelled.
    */
-  readonly call: <Output = unknown, Input = unknown>(
-    name: string,
-    kind: ChildKind<Input>,
-    args: NoInfer<Input>,
-    options?: ChildOptions<Output>,
-  ) => Promise<Output>;
+  readonly call: {
+    <Output, Input>(
+      name: string,
+      kind: TypedKind<Input, Output>,
+      args: NoInfer<Input>,
+      options?: WithoutSchema,
+    ): Promise<NoInfer<Output>>;
+    <Output = unknown, Input = unknown>(
+      name: string,
+      kind: ChildKind<Input>,
+      args: NoInfer<Input>,
+      options?: ChildOptions<Output>,
+    ): Promise<Output>;
+  };
   /** Runs a child for each of up to 100,000 items, and returns when all have ended. */
-  readonly map: <Output = unknown, Input = unknown>(
-    name: string,
-    kind: ChildKind<Input>,
-    items: Iterable<NoInfer<Input>>,
-    options?: ChildOptions<Output>,
-  ) => Promise<Children<Output>>;
+  readonly map: {
+    <Output, Input>(
+      name: string,
+      kind: TypedKind<Input, Output>,
+      items: Iterable<NoInfer<Input>>,
+      options?: WithoutSchema,
+    ): Promise<Children<NoInfer<Output>>>;
+    <Output = unknown, Input = unknown>(
+      name: string,
+      kind: ChildKind<Input>,
+      items: Iterable<NoInfer<Input>>,
+      options?: ChildOptions<Output>,
+    ): Promise<Children<Output>>;
+  };
+  /**
+   * Calls functions side by side, and returns the first that ends. A branch may use steps, sleeps,
+   * waits, children and races. The winner's name is stored, and later runs call only that branch.
+   * The waits of the others end, their children are cancelled, and their signals abort.
+   * @throws the error of a branch. That wins only if its step or child has failed for good.
+   */
+  readonly race: <All extends Branches>(name: string, branches: All) => Promise<Winner<All>>;
 }
 
 /** Returns hidden methods that tell callers without types why a message has no steps. */
@@ -184,7 +224,16 @@ export function refusedSteps(reason: string): PropertyDescriptorMap {
   const value = () => {
     throw new TypeError(reason);
   };
-  const names = ["step", "sleep", "waitForEvent", "waitUntil", "call", "map", "reportProgress"];
+  const names = [
+    "step",
+    "sleep",
+    "waitForEvent",
+    "waitUntil",
+    "call",
+    "map",
+    "race",
+    "reportProgress",
+  ];
   const method = { value, writable: true, configurable: true };
   return Object.fromEntries(names.map((name) => [name, method]));
 }

@@ -26,7 +26,15 @@ export interface Request {
     | "not_yet"
     | "children"
     | "results"
-    | "progress";
+    | "progress"
+    | "write"
+    | "leave"
+    | "race"
+    | "winner"
+    | "arrive"
+    | "idle"
+    | "end"
+    | "unawaited";
   name?: string;
   delay_ms?: number | undefined;
 
@@ -45,20 +53,30 @@ export interface Request {
   from?: number;
   more?: true;
   detached?: true | undefined;
+
+  inside?: string | undefined;
+  race?: string | undefined;
+  branch?: string | undefined;
+  alone?: boolean;
+  branches?: string[];
+  transaction?: string;
+  failed?: boolean;
+  unawaited?: string[];
+  followers?: boolean;
 }
 
 export interface Finished {
   result: "finished";
   output: unknown;
-  /** For a step of an earlier run: how many of the job's steps finished before it. */
-  order?: number;
 }
 
 export type Reply = { type: "reply"; call: number } & (
-  | { result: "run" | "suspended" }
+  | { result: "run" }
+  | { result: "suspended" }
   | Finished
-  | { result: "step_failed"; error: string; attempts: number; order?: number }
-  | { result: "failed"; error: string; permanent: boolean }
+  | { result: "step_failed"; error: string; attempts: number }
+  | { result: "lost" | "closed"; error: string }
+  | { result: "failed"; error: string; permanent: boolean; fails_attempt?: true }
 );
 
 interface Open {
@@ -84,6 +102,11 @@ export class Requests {
     const field = request.type === "children" ? "jobs" : "output";
     this.#send(json ? `${head.slice(0, -1)},"${field}":${json}}` : head);
     return new Promise((resolve, reject) => this.#open.set(call, { resolve, reject }));
+  }
+
+  /** Sends a request that gets no reply. */
+  tell(id: LineId, notice: Request): void {
+    if (!this.#ended) this.#send(JSON.stringify({ ...notice, id }));
   }
 
   take(reply: Reply): void {

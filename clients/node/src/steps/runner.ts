@@ -10,10 +10,10 @@ import type { Rules } from "../base/strict.js";
 import { openTransaction, type Transaction } from "../recording/drivers.js";
 import { parse } from "../values/json.js";
 import { describe, failure, isPermanent, type Logger } from "../values/report.js";
-import { type Calls, type Owner, refusal, type Step } from "./calls.js";
-import { ResultOrder } from "./order.js";
-import { checkedJson, type Request, type Requests } from "./requests.js";
-import { StepTransactions, withSavepoint } from "./transactions.js";
+import type { Calls, Owner, Step } from "./calls.js";
+import type { Exchange } from "./exchange.js";
+import { checkedJson, type Request } from "./requests.js";
+import { withSavepoint } from "./savepoints.js";
 
 /** The SQLSTATEs of results that the database would refuse after the next attempt too. */
 const UNSTORABLE = /^(PR003|22...|54001)$/;
@@ -32,36 +32,39 @@ export class StepRunner {
 
   readonly #owner: Owner;
   readonly #calls: Calls;
-  readonly #requests: Requests;
   readonly #logger: Logger;
-  readonly #order = new ResultOrder();
-  readonly #transactions = new StepTransactions();
 
-  constructor(owner: Owner, calls: Calls, requests: Requests, logger: Logger) {
+  constructor(owner: Owner, calls: Calls, logger: Logger) {
     this.#owner = owner;
     this.#calls = calls;
-    this.#requests = requests;
     this.#logger = logger;
   }
 
   /** Returns a step's stored result, or else does its work and stores that. */
-  run(step: Step, request: Request): Promise<unknown> {
-    return this.#during(step, () => this.#resultOf(step, request));
+  run(exchange: Exchange, step: Step, request: Request): Promise<unknown> {
+    return this.#during(exchange, step, async () => {
+      const stored = await exchange.begin(request);
+      return stored ? stored.output : await this.#perform(exchange, step);
+    });
   }
 
   /** Does the work of a condition's check, and stores nothing. */
-  check(step: Step): Promise<unknown> {
-    return this.#during(step, () => this.#enter(step));
+  check(exchange: Exchange, step: Step): Promise<unknown> {
+    return this.#during(exchange, step, () => {
+      this.#calls.throwIfStopped();
+      return this.#enter(exchange, step);
+    });
   }
 
   /** Counts a step as running, and notes how it fails. */
-  async #during(step: Step, run: () => unknown): Promise<unknown> {
-    this.#calls.runningSteps.set(step.name, step);
+  async #during(exchange: Exchange, step: Step, run: () => unknown): Promise<unknown> {
+    this.#calls.runningSteps.set(exchange, step);
 
     try {
-      this.#calls.throwIfStopped();
       return await run();
     } catch (error) {
+      if (this.#calls.isDropped(error) || this.#hasLost(exchange)) throw error;
+
       const isOwn = error !== this.#owner.fault && !this.failedSteps.has(error);
       if (isOwn) this.failedSteps.set(error, step.name);
 
@@ -70,9 +73,7 @@ export class StepRunner {
 
       throw step.hasOwnAttempts ? this.#haltUnlessFinal(error) : error;
     } finally {
-      this.#calls.runningSteps.delete(step.name);
-      this.#transactions.leave(step.name);
-      this.#calls.wake();
+      this.#calls.runningSteps.delete(exchange);
     }
   }
 
@@ -89,87 +90,62 @@ export class StepRunner {
     return this.#calls.halt;
   }
 
-  async #resultOf(step: Step, request: Request): Promise<unknown> {
-    const reply = await this.#order.during(this.#requests.ask(this.#owner.id, request));
-    if (reply.result === "run") {
-      try {
-        return await this.#perform(step);
-      } catch (error) {
-        // The handler may go on without the step, whose end the engine has then not heard of.
-        const isKnown = error instanceof StepFailed || this.#calls.halt || this.#owner.interruption;
-        if (!isKnown) await this.#stopTimer(step);
-        throw error;
-      } finally {
-        await this.#order.turn();
-      }
-    }
-
-    const isStored = reply.result === "finished" || reply.result === "step_failed";
-    if (isStored) await this.#order.turn(reply.order);
-
-    return this.#calls.read(step.name, reply)?.output;
-  }
-
-  async #perform(step: Step): Promise<unknown> {
+  async #perform(exchange: Exchange, step: Step): Promise<unknown> {
     const { name, connection, hasOwnAttempts } = step;
     const save = connection
-      ? await this.#saverIn(connection, step)
-      : (result: string) => this.#calls.ask({ type: "save", name }, result);
+      ? await this.#saverIn(exchange, connection)
+      : (result: string) => exchange.ask({ type: "save" }, result);
     const stop = this.#owner.fault ?? this.#owner.interruption;
     if (stop) throw stop;
 
     const result = resultJson(
       name,
-      await (hasOwnAttempts ? this.#attempt(step) : this.#enter(step)),
+      await (hasOwnAttempts ? this.#attempt(exchange, step) : this.#enter(exchange, step)),
       this.#owner.rules,
     );
     await save(result);
-    if (connection) await this.#stopTimer(step);
+    if (connection) await exchange.announce({ type: "saved" }, true);
 
     return parse(result);
   }
 
-  /** Ignores the reply, which must not keep the handler from committing a finished step. */
-  async #stopTimer({ name, hasOwnAttempts }: Step): Promise<void> {
-    if (hasOwnAttempts) await this.#requests.ask(this.#owner.id, { type: "saved", name });
+  #enter({ place }: Exchange, { name, work }: Step): unknown {
+    return this.#owner.scope.enter(work, { step: name, branch: place.branch });
   }
 
-  #enter({ name, work }: Step): unknown {
-    return this.#owner.scope.enter(work, name);
+  #hasLost({ place }: Exchange): boolean {
+    return this.#calls.isLost(place.branch?.signal.reason);
   }
 
   /** Runs the work of a step with attempts of its own, and has the engine count its failure. */
-  async #attempt(step: Step): Promise<unknown> {
-    const work = () => this.#enter(step);
+  async #attempt(exchange: Exchange, step: Step): Promise<unknown> {
+    const work = () => this.#enter(exchange, step);
 
     try {
       return await (step.connection ? withSavepoint(step.connection, work) : work());
     } catch (error) {
       const isHalt = this.#calls.halt !== undefined && error === this.#calls.halt;
       const isStopped = isHalt || this.#owner.fault || this.#owner.interruption;
-      if (isStopped || error instanceof Snooze) throw error;
+      if (isStopped || this.#hasLost(exchange) || error instanceof Snooze) throw error;
 
-      return await this.#fail(step.name, error);
+      return await this.#fail(exchange, error);
     }
   }
 
-  async #fail(name: string, error: unknown): Promise<never> {
+  async #fail(exchange: Exchange, error: unknown): Promise<unknown> {
+    const { name } = exchange;
     this.#logFailure(name, error);
 
     const noted: StepFailure = { error };
     this.stepFailures.push(noted);
 
-    const reply = await this.#requests.ask(this.#owner.id, {
-      type: "fail",
-      name,
-      ...failure(error),
-    });
-    if (reply.result === "failed") throw refusal(reply);
-
+    const reply = await exchange.send({ type: "fail", ...failure(error) });
     if (reply.result === "step_failed") {
       noted.stored = new StepFailed(name, reply.error, reply.attempts);
       throw noted.stored;
     }
+    if (reply.result === "lost") this.stepFailures.splice(this.stepFailures.indexOf(noted), 1);
+    if (reply.result !== "suspended") return this.#calls.read(name, reply);
 
     this.#owner.expectAnotherRun();
     this.#calls.halt ??= new Suspended(`the step \`${name}\` will be tried again`, {
@@ -183,19 +159,14 @@ export class StepRunner {
   }
 
   /** Returns a function that stores a result in the transaction that is open now. */
-  async #saverIn(tx: Transaction, step: Step): Promise<(result: string) => Promise<unknown>> {
-    const { name, hasOwnAttempts: hasSavepoint = false } = step;
+  async #saverIn(
+    exchange: Exchange,
+    tx: Transaction,
+  ): Promise<(result: string) => Promise<unknown>> {
+    const { name } = exchange;
     const transaction = await openTransaction(tx, "connection");
     const began = performance.now();
-
-    const other = this.#transactions.enter(
-      { name, transaction, hasSavepoint },
-      this.#calls.enclosingStep(),
-    );
-    if (other !== undefined) {
-      const problem = `runs beside \`${other}\` in one transaction, so a failure would undo both`;
-      throw this.#calls.refuse(`\`${name}\` ${problem}; await one before the next begins`);
-    }
+    await exchange.announce({ type: "write", transaction: `${transaction}` });
 
     const call = `save_step_text(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input ->> 'name',

@@ -10,8 +10,6 @@ export class Uses {
   /** Whether another promise was derived, whose uses cannot be seen. */
   isChained = false;
   onAwait: (() => void) | undefined;
-  /** Gets the function that resolves another promise. A race gives all its members the same. */
-  onForward: ((resolve: object) => void) | undefined;
 }
 
 export class Watched<T> extends Promise<T> {
@@ -19,7 +17,7 @@ export class Watched<T> extends Promise<T> {
 
   static {
     // `await`, `then` and the combinators all read this property. If it is `Promise`, they use the
-    // promise itself rather than a wrapper, which would hide a race.
+    // promise itself rather than a wrapper, which would hide its `catch`.
     Object.defineProperty(Watched.prototype, "constructor", {
       get(this: object) {
         if (#uses in this && this.#uses) {
@@ -49,7 +47,6 @@ export class Watched<T> extends Promise<T> {
     fulfilled?: Callback<T, A>,
     rejected?: Callback<unknown, B>,
   ): Promise<A | B> {
-    if (fulfilled && isBuiltIn(fulfilled)) this.#uses?.onForward?.(fulfilled);
     if (rejected && !isBuiltIn(rejected)) this.#uses?.catches.push(rejected);
 
     const hasOwnCallback = [fulfilled, rejected].some((each) => each && !isBuiltIn(each));

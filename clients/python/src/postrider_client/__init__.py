@@ -40,6 +40,7 @@ from ._recording.recorder import (
 from ._recording.status import GroupStatus, JobStatus
 from ._steps.child_step import ChildOptions
 from ._steps.children import Children
+from ._steps.race import Winner
 from ._values.json import dumps, loads
 
 __all__ = [
@@ -91,6 +92,7 @@ __all__ = [
     "TooLargeError",
     "UndeclaredKindError",
     "UndeclaredTypeError",
+    "Winner",
     "Worker",
     "dumps",
     "loads",

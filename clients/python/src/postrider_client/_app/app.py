@@ -390,13 +390,13 @@ class App:
     def _start_line(self, handlers: Mapping[str, Handler], **settings: object) -> str:
         backfills = {name: since for name, since in self._backfills.items() if name in handlers}
         line = {"type": "start", "protocol": 1, "backfills": backfills, **settings}
+        line |= {"probes": True, "strict": self._codec.strict}
         for section, declared in self._declared.items():
             is_handled = section in ("kinds", "subscriptions")
             line[section] = [
                 declared[each] for each in declared if each in handlers or not is_handled
             ]
 
-        # Only if needed, because an older program refuses these fields.
         if batch_handlers := [name for name, handler in handlers.items() if handler.takes_batch]:
             line["batch_handlers"] = batch_handlers
         if completing := [name for name, each in handlers.items() if each.completes_in_transaction]:

@@ -81,7 +81,6 @@ class Program:
         return variables
 
     def first_line(self, start: str) -> str:
-        """Adds fields only if they are needed, because an older program refuses them."""
         if self.password:
             start = f'{start[:-1]},"password_callback":true}}'
         return f'{start[:-1]},"fleet":true}}' if self.fleet else start

@@ -181,9 +181,12 @@ class Session:
             coroutines = [call for message in messages if (call := self._take(message))]
             if coroutines:
                 self._on_loop(self._start, coroutines)
-            if self._replies:
-                wake(self._replies)
-                self._replies.clear()
+            self._wake()
+
+    def _wake(self) -> None:
+        if self._replies:
+            wake(self._replies)
+            self._replies.clear()
 
     def _parse(self, line: bytes) -> Any:
         try:
@@ -216,6 +219,12 @@ class Session:
                 channel = running.message._held().opened
                 if channel and (waiter := channel.take(fields)):
                     self._replies.append((waiter, fields))
+            case "probe" if running := self.running.get(fields["id"]):
+                self._wake()
+                if channel := running.message._held().opened:
+                    channel.answer_probe(lingers=fields["linger"])
+            case "warning":
+                log.warning("%s", fields["message"])
             case "interrupt" if running := self.running.get(fields["id"]):
                 self._interrupt(running, fields["reason"])
             case "ready":
@@ -311,8 +320,12 @@ class Session:
 
     def _answer(self, call: Call) -> None:
         lease = call.message._held()
-        if lease.opened and lease.opened.flow.defers(partial(self._answer, call)):
-            return
+        if channel := lease.opened:
+            again = partial(self._answer, call)
+            if channel.flow.defers(again, channel.tell_end):
+                return
+            if call.error is None and not channel.is_suspended and channel.reports_unawaited(again):
+                return
 
         lease.close(ENDED)
         line = answer_line(call, self._work.codec)

@@ -73,7 +73,7 @@ def hidden_error(call: Call) -> BaseException | None:
         interrupted = Interrupted("a step was stopped, so the job's work is not done")
         interrupted.__context__ = call.error
         return interrupted
-    return flow.unseen_failure() if flow and call.error is None else None
+    return None
 
 
 def unfinished(call: Call, error: BaseException, of: Delivery | None = None) -> dict[str, Any]:

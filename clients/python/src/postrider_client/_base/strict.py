@@ -36,12 +36,15 @@ def refuse_if_strict(strict: bool | None, error: InvalidError) -> None:
     """Raises the error, or else logs that `strict` would, once for each place."""
     if is_strict(strict):
         raise error
+    warn_of_strict(f"this would be refused: {error}")
 
+
+def warn_of_strict(difference: str) -> None:
     line = calling_line()
-    place = (line, re.sub(r"\[\d+]", "", str(error)))
+    place = (line, re.sub(r"\[\d+]", "", difference))
     if place not in WARNED and len(WARNED) < PLACES_MAX:
         WARNED.add(place)
-        log.warning("%swith `strict=True`, this would be refused: %s", line, error)
+        log.warning("%swith `strict=True`, %s", line, difference)
 
 
 def calling_line() -> str:

@@ -160,6 +160,8 @@ class Call:
             log.warning("%s is interrupted: %s", self, reason)
             self.is_timed_out = is_timeout
             self.message.interrupted.set()
+            if (lease := self.message._lease) and lease.opened:
+                lease.opened.tell_end()
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 self.usage.watch.loop.call_soon_threadsafe(self._cancel)
 

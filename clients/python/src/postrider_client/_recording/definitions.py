@@ -1,7 +1,7 @@
 """Job kinds and event types that know their payload's type."""
 
-from collections.abc import Iterable
-from typing import Any, Generic, Literal, TypeVar, Unpack
+from collections.abc import Coroutine, Iterable
+from typing import Any, Generic, Literal, TypeVar, Unpack, overload
 from uuid import UUID
 
 from .._base.errors import InvalidError, reject_unknown
@@ -20,7 +20,8 @@ from .recorder import (
 from .status import Cancellation, JobStatus
 
 T = TypeVar("T")
-R = TypeVar("R")
+R_co = TypeVar("R_co", covariant=True)
+Awaited = TypeVar("Awaited")
 
 
 class Definition:
@@ -39,8 +40,8 @@ class Definition:
         return checked_payload(self._parse, value, place, self._codec)
 
 
-class Kind(Definition, Generic[T, R]):
-    """What a `JobKind` is without its handler, which takes a `T` and returns an `R`."""
+class Kind(Definition, Generic[T, R_co]):
+    """What a `JobKind` is without its handler, which takes a `T` and returns `R_co`."""
 
     _parse_output: Parser | None = None
 
@@ -67,20 +68,46 @@ class Kind(Definition, Generic[T, R]):
     ) -> list[Enqueued]:
         return await self._async_recorder.enqueue_many(connection, self._jobs(arguments, options))
 
+    @overload
+    def status(
+        self: "Kind[Any, Coroutine[Any, Any, Awaited]]",
+        connection: Connection,
+        job_id: int,
+        *,
+        tenant: str = "",
+    ) -> JobStatus[Awaited] | None: ...
+    @overload
+    def status(
+        self, connection: Connection, job_id: int, *, tenant: str = ""
+    ) -> JobStatus[R_co] | None: ...
     def status(self, connection: Connection, job_id: int, *, tenant: str = "") -> JobStatus | None:
         """Returns the state of a job of this kind and tenant, or None if there is no such job."""
-        return self._recorder.job_status(connection, job_id, tenant=tenant, kind=self.name)
+        status = self._recorder.job_status(connection, job_id, tenant=tenant, kind=self.name)
+        return status and status._read_by(self._output_parser)
 
     def cancel(self, connection: Connection, job_id: int, *, tenant: str = "") -> Cancellation:
         """Cancels a job of this kind and tenant in the connection's transaction."""
         return self._recorder.cancel_job(connection, job_id, tenant=tenant, kind=self.name)
 
+    @overload
+    async def status_async(
+        self: "Kind[Any, Coroutine[Any, Any, Awaited]]",
+        connection: AsyncConnection,
+        job_id: int,
+        *,
+        tenant: str = "",
+    ) -> JobStatus[Awaited] | None: ...
+    @overload
+    async def status_async(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
+    ) -> JobStatus[R_co] | None: ...
     async def status_async(
         self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
     ) -> JobStatus | None:
-        return await self._async_recorder.job_status(
+        status = await self._async_recorder.job_status(
             connection, job_id, tenant=tenant, kind=self.name
         )
+        return status and status._read_by(self._output_parser)
 
     async def cancel_async(
         self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
@@ -92,12 +119,12 @@ class Kind(Definition, Generic[T, R]):
     def _output_type(self) -> Any:
         raise NotImplementedError
 
-    def _call_directly(self, **fields: Any) -> R:
+    def _call_directly(self, **fields: Any) -> R_co:
         """Calls the handler with a job of these fields, which no engine knows."""
         raise NotImplementedError
 
     def _output_parser(self) -> Parser:
-        """Reads the handler's return type on first use, because only a parent needs it."""
+        """Reads the handler's return type on first use, because few programs need it."""
         if self._parse_output is None:
             try:
                 self._parse_output = parser(self._output_type())

@@ -13,12 +13,13 @@ from queue import SimpleQueue
 from typing import Any
 
 from .._base.errors import StepError
-from .._base.outcomes import Interrupted, StepFailed, Suspended, Unstorable
-from .failures import FailedAttempt
+from .._base.outcomes import Interrupted, Suspended, Unstorable
+from . import requests
+from .failures import FailedAttempt, log
 from .flow import Flow
 
 Reply = dict[str, Any]
-Waiter = SimpleQueue[Reply] | asyncio.Future[Reply]
+Waiter = asyncio.Future[Reply] | Callable[[Reply], None]
 
 # Shared by all jobs, so that a late reply matches no request of a later attempt.
 CALLS = itertools.count(1)
@@ -27,12 +28,12 @@ CALLS = itertools.count(1)
 class Channel:
     """Any thread may use it. A request is the text of a JSON object, without `id` and `call`."""
 
-    def __init__(self, id_json: str, write: Callable[[str], None]) -> None:
+    def __init__(self, id_json: str, write: Callable[[str], None], thread: int | None) -> None:
         self._id_json, self._write = id_json, write
         self._lock = threading.Lock()
         self._open: dict[int, Waiter] = {}
         self._closed_because: str | None = None
-        self.flow = Flow()
+        self.flow = Flow(thread)
         self.is_suspended = False
         self.failed_attempts: list[FailedAttempt] = []
         self.cut_steps: list[str] = []
@@ -44,19 +45,71 @@ class Channel:
         return is_retried or bool(self.cut_steps)
 
     def ask(self, request: str) -> Reply:
+        """Makes a request that belongs to no call."""
         refuse_on_event_loop()
-        waiter: SimpleQueue[Reply] = SimpleQueue()
-        self._send(request, waiter)
-        return checked(waiter.get())
+        return self.checked(self.exchange(request))
 
     async def ask_async(self, request: str) -> Reply:
+        return self.checked(await self.exchange_async(request))
+
+    def exchange(self, request: str) -> Reply:
+        replies: SimpleQueue[Reply] = SimpleQueue()
+        self._send(request, replies.put)
+        return replies.get()
+
+    async def exchange_async(self, request: str) -> Reply:
         waiter: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
         self._send(request, waiter)
-        return checked(await waiter)
+        return await waiter
 
-    def tell(self, request: str) -> None:
-        """Sends a request whose reply does not matter."""
-        self._send(request, SimpleQueue())
+    def checked(self, reply: Reply) -> Reply:
+        """Raises what a reply says, unless the handler can go on."""
+        match reply["result"]:
+            case "suspended":
+                raise Suspended
+            case "lost":
+                raise asyncio.CancelledError(reply["error"])
+            case "closed":
+                raise Interrupted(reply["error"])
+            case "failed":
+                error = (Unstorable if reply["permanent"] else StepError)(reply["error"])
+                if reply.get("fails_attempt"):
+                    self.flow.mistake = self.flow.mistake or error
+                raise error
+        return reply
+
+    def tell(self, notice: str) -> None:
+        """Sends a request that gets no reply."""
+        with self._lock:
+            if not self._closed_because:
+                self._write(f'{notice[:-1]},"id":{self._id_json}}}')
+
+    def tell_end(self) -> None:
+        """Says that the handler has ended or must stop, if the engine may hold a call of it."""
+        if self.flow.count():
+            self.tell(requests.END)
+
+    def answer_probe(self, *, lingers: bool) -> None:
+        self.flow.when_idle(lambda: self.tell(requests.IDLE), lingers=lingers)
+
+    def reports_unawaited(self, then: Callable[[], None]) -> bool:
+        """Returns whether a step has failed unseen. `then` follows the engine's verdict on it."""
+        failure = self.flow.take_unawaited()
+        if failure is None:
+            return False
+
+        def take_verdict(reply: Reply) -> None:
+            if reply["result"] != "finished":
+                self.flow.mistake = self.flow.mistake or failure.error
+            else:
+                log.warning("nothing awaited the step `%s`", failure.step, exc_info=failure.error)
+            then()
+
+        try:
+            self._send(requests.unawaited(failure.step), take_verdict)
+        except Interrupted:
+            return False
+        return True
 
     def take(self, reply: Reply) -> Waiter | None:
         """Returns the waiter for a reply. A suspension counts even if that was cancelled."""
@@ -93,31 +146,14 @@ def refuse_on_event_loop() -> None:
     )
 
 
-def checked(reply: Reply) -> Reply:
-    match reply["result"]:
-        case "suspended":
-            raise Suspended
-        case "closed":
-            raise Interrupted(reply["error"])
-        case "failed":
-            raise (Unstorable if reply["permanent"] else StepError)(reply["error"])
-    return reply
-
-
-def raise_stored_failure(name: str, reply: Reply, cause: BaseException | None = None) -> None:
-    """Apart from `checked`, because a failure must wait for its turn as a result does."""
-    if reply["result"] == "step_failed":
-        raise StepFailed(name, reply["error"], reply["attempts"]) from cause
-
-
 def wake(replies: list[tuple[Waiter, Reply]]) -> None:
     """Hands replies to their waiters, and wakes each event loop only once."""
     by_loop: dict[asyncio.AbstractEventLoop, list[tuple[asyncio.Future[Reply], Reply]]] = {}
     for waiter, reply in replies:
-        if isinstance(waiter, SimpleQueue):
-            waiter.put(reply)
-        else:
+        if isinstance(waiter, asyncio.Future):
             by_loop.setdefault(waiter.get_loop(), []).append((waiter, reply))
+        else:
+            waiter(reply)
     for loop, futures in by_loop.items():
         with contextlib.suppress(RuntimeError):  # The loop is closed.
             loop.call_soon_threadsafe(resolve, futures)

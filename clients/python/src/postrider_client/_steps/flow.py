@@ -1,174 +1,80 @@
-"""Keeps the concurrent steps and waits of one run from depending on chance or on earlier runs.
+"""Follows the open calls of one run: its steps, sleeps, waits and races.
 
-- A wait begins only when the handler's other branches have got as far as they can. Its suspension
-  therefore cuts no step, and a second wait is found whether or not the first is already over.
-- A handler can end while steps still run, as when one member of a `gather` raises. The answer waits
-  for them, so that their results are stored, and the job never runs twice at once.
+The engine decides what each may do, and when. For that it must learn when the handler has nothing
+left to do, and when it has ended. The job's answer waits for the calls that are still open then, so
+the job never runs twice at once.
 """
 
 import asyncio
 import contextlib
 import threading
-from collections.abc import Callable, Iterator
-from contextvars import ContextVar
-from typing import Any, NoReturn
+import time
+from collections.abc import Callable
+from typing import Any, NamedTuple
 
-from .._base.errors import StepError
 from .._base.outcomes import Interrupted
-from .._base.threads import LazyEvent
-from .turns import QUIET_TURNS, Turns
+from .._base.threads import start_thread
 
 Task = asyncio.Task[Any]
+Loop = asyncio.AbstractEventLoop
 
 ENDED = "the job's handler has ended; finish all steps before it does"
 
-INSIDE_STEP: ContextVar["tuple[Flow, str] | None"] = ContextVar("postrider_step", default=None)
-# The names of the enclosing steps that have a connection.
-WRITERS: ContextVar[tuple[str, ...]] = ContextVar("postrider_writers", default=())
+# A result needs up to three turns of the event loop to pass each `gather` or task around it.
+QUIET_TURNS = 20
+# The seconds that threads which the handler has started get to make their calls before a wait.
+LINGER = 0.1
+
+
+class Failure(NamedTuple):
+    step: str
+    error: Exception
+    task: Task | None
+
+
+class Probe(NamedTuple):
+    loops: set[Loop]
+    """Those that have not had their turns yet."""
+    answer: Callable[[], None]
 
 
 class Flow:
     """Any thread may use it."""
 
-    def __init__(self) -> None:
+    def __init__(self, own_thread: int | None) -> None:
         self._lock = threading.Lock()
-        self._steps: dict[str, Task | None] = {}
-        self._wait: tuple[str, Task | None] | None = None
-        self._writers: dict[str, tuple[str, bool]] = {}
-        self._watchers: list[asyncio.Future[None]] = []
-        self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
-
+        # Each call has its task, or else its thread.
+        self._open: dict[object, Task | int] = {}
         self._has_ended = False
         self._answer: Callable[[], None] | None = None
-        self._failures: list[tuple[Exception, Task | None]] = []
-        self.mistake: StepError | None = None
-        """An unsupported step or wait. It fails the attempt even if the handler catches it."""
-        self.has_mistake = LazyEvent()
+        self._failures: list[Failure] = []
+        self._probe: Probe | None = None
 
-    def step(self, name: str, task: Task | None = None) -> "RunningStep":
-        """Surrounds a step."""
-        return RunningStep(self, name, task)
+        self.own_threads = {own_thread}
+        """The handler's thread and those of its races, of which the engine knows."""
+        self.mistake: Exception | None = None
+        """An error that fails the attempt even if the handler catches it."""
 
-    @contextlib.contextmanager
-    def wait(self, name: str, task: Task | None = None) -> Iterator[None]:
-        """Surrounds a sleep, or a wait for an event, a condition or children."""
+    def begin(self, call: object, task: Task | None) -> None:
         with self._lock:
-            self.check()
-            self._check_wait(name)
-            self._wait = opened = (name, task)
+            self._open[call] = task or threading.get_ident()
+        if self._probe:
+            self._answer_if_idle()
 
-        try:
-            yield
-        finally:
-            with self._lock:
-                if self._wait is opened:
-                    self._wait = None
-
-    @contextlib.contextmanager
-    def writing(self, name: str, transaction: str, *, has_savepoint: bool) -> Iterator[None]:
-        """Surrounds a step's use of a transaction, which only steps without savepoints share."""
-        enclosing = WRITERS.get()
+    def end(self, call: object, name: str, error: BaseException | None) -> None:
         with self._lock:
-            for other, (used, other_has_savepoint) in self._writers.items():
-                is_shared = used == transaction and other not in enclosing
-                if is_shared and (has_savepoint or other_has_savepoint):
-                    self._refuse(
-                        f"step `{name}`: cannot run beside `{other}` in one transaction, because a "
-                        "failure would undo the writes of both; give each its own connection"
-                    )
-            self._writers[name] = (transaction, has_savepoint)
+            runner = self._open.pop(call)
+            task = None if isinstance(runner, int) else runner
 
-        WRITERS.set((*enclosing, name))
-        try:
-            yield
-        finally:
-            WRITERS.set(enclosing)
-            with self._lock:
-                del self._writers[name]
+            may_be_unseen = (task or self._has_ended) and not isinstance(error, Interrupted)
+            if may_be_unseen and isinstance(error, Exception):
+                self._failures.append(Failure(name, error, task))
 
-    def turns(self) -> Turns:
-        """Returns the order of the steps on the running event loop."""
-        loop = asyncio.get_running_loop()
-        if loop not in self._turns:
-            self._turns[loop] = Turns(loop, self._steps)
-        return self._turns[loop]
+            answer = None if self._open else self._answer
+            self._answer = self._answer if self._open else None
 
-    async def after_steps(self) -> None:
-        """Returns once no step has run for some turns of the event loop."""
-        turns = 0
-        while turns < QUIET_TURNS:
-            with self._lock:
-                watcher = asyncio.get_running_loop().create_future() if self._steps else None
-                if watcher:
-                    self._watchers.append(watcher)
-
-            await (watcher or asyncio.sleep(0))
-            turns = 0 if watcher or self._steps else turns + 1
-
-    def check(self) -> None:
-        """Raises if no step or wait may begin any more."""
-        if self._has_ended:
-            raise Interrupted(ENDED)
-        if self.mistake:
-            raise StepError(str(self.mistake))
-
-    def defers(self, answer: Callable[[], None]) -> bool:
-        """Refuses new steps. Returns whether any still run; the last of them calls `answer`."""
-        with self._lock:
-            self._has_ended, self._answer = True, answer if self._steps else None
-            return bool(self._steps)
-
-    def tasks(self) -> list[Task | None]:
-        """Returns the tasks of the running steps."""
-        with self._lock:
-            return list(self._steps.values())
-
-    def unseen_failure(self) -> Exception | None:
-        """Returns the error of a step that the handler never awaited."""
-        for error, task in self._failures:
-            # Only this flag of asyncio tells whether anyone has retrieved a task's exception.
-            if task is None or getattr(task, "_log_traceback", False):
-                return error
-        return None
-
-    def _check_wait(self, name: str) -> None:
-        flow, step = INSIDE_STEP.get() or (None, "")
-        if flow is self and step in self._steps:
-            self._refuse(
-                f"step `{name}`: cannot sleep or wait inside the step `{step}`, "
-                "whose work would be repeated; do it between two steps"
-            )
-
-        other, task = self._wait or (None, None)
-        if other is not None and not (task and task.cancelling()):
-            self._refuse(
-                f"step `{name}`: cannot sleep or wait while `{other}` does, because a job has one "
-                "wait at a time; await one after the other, or use the wait's own `timeout`, "
-                "a list of event types, or `map` for several children"
-            )
-
-    def _refuse(self, problem: str) -> NoReturn:
-        self.mistake = StepError(problem)
-        self.has_mistake.set()
-        raise self.mistake
-
-    def _begin_step(self, name: str, task: Task | None) -> None:
-        with self._lock:
-            self.check()
-            if name in self._steps:
-                raise StepError(f"step `{name}`: is already running; give each step its own name")
-            self._steps[name] = task
-
-    def _end_step(self, name: str, task: Task | None, error: BaseException | None) -> None:
-        if isinstance(error, Exception) and (task or self._has_ended):
-            self._failures.append((error, task))
-
-        with self._lock:
-            del self._steps[name]
-            if self._steps:
-                return
-            self._wake_watchers()
-            answer = self._answer
+        if self._probe:
+            self._answer_if_idle()
 
         if answer and task and self._failures:
             # The task must first end with the step's error, and a `gather` must get to see that.
@@ -177,31 +83,71 @@ class Flow:
         elif answer:
             answer()
 
-    def _wake_watchers(self) -> None:
-        for watcher in self._watchers:
-            with contextlib.suppress(RuntimeError):  # The loop is closed.
-                watcher.get_loop().call_soon_threadsafe(resolve, watcher)
-        self._watchers.clear()
+    def count(self) -> int:
+        return len(self._open)
 
+    def tasks(self) -> list[Task]:
+        with self._lock:
+            return [each for each in self._open.values() if not isinstance(each, int)]
 
-class RunningStep:
-    """A class, because `contextmanager` costs several times as much."""
+    def defers(self, answer: Callable[[], None], tell_end: Callable[[], None]) -> bool:
+        """Returns whether calls outlast the handler. The last of them then calls `answer`."""
+        with self._lock:
+            self._has_ended = True
+            if self._open:
+                self._answer = answer
+                tell_end()
+            return bool(self._open)
 
-    __slots__ = ("_flow", "_name", "_outer", "_task")
+    def take_unawaited(self) -> Failure | None:
+        """Returns a step whose error the handler has never got."""
+        while self._failures:
+            failure = self._failures.pop(0)
+            # Only this flag of asyncio tells whether anyone has retrieved a task's exception.
+            if failure.task is None or getattr(failure.task, "_log_traceback", False):
+                if failure.task:
+                    failure.task.exception()  # Or asyncio would report it once more.
+                return failure
+        return None
 
-    def __init__(self, flow: Flow, name: str, task: Task | None) -> None:
-        self._flow, self._name, self._task = flow, name, task
+    def when_idle(self, then: Callable[[], None], *, lingers: bool) -> None:
+        """Calls `then` once the handler has had the chance to act on the replies so far."""
+        with self._lock:
+            threads = {each for each in self._open.values() if isinstance(each, int)}
 
-    def __enter__(self) -> None:
-        self._flow._begin_step(self._name, self._task)
-        self._outer = INSIDE_STEP.get()
-        INSIDE_STEP.set((self._flow, self._name))
+        def linger() -> None:
+            time.sleep(LINGER)
+            self._after_turns(then)
 
-    def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
-        INSIDE_STEP.set(self._outer)
-        self._flow._end_step(self._name, self._task, error)
+        if not (lingers and threads - self.own_threads and start_thread(linger)):
+            self._after_turns(then)
 
+    def _after_turns(self, then: Callable[[], None]) -> None:
+        with self._lock:
+            self._probe = probe = Probe(self._loops(), then)
+            loops = list(probe.loops)
 
-def resolve(watcher: asyncio.Future[None]) -> None:
-    if not watcher.cancelled():
-        watcher.set_result(None)
+        def count_down(loop: Loop, turns: int) -> None:
+            if turns:
+                loop.call_soon(count_down, loop, turns - 1)
+                return
+            with self._lock:
+                probe.loops.discard(loop)
+            self._answer_if_idle()
+
+        for loop in loops:
+            with contextlib.suppress(RuntimeError):  # The loop has just closed.
+                loop.call_soon_threadsafe(count_down, loop, QUIET_TURNS)
+        self._answer_if_idle()
+
+    def _answer_if_idle(self) -> None:
+        """Waits for no loop without open calls: that of an `asyncio.run` may close at any time."""
+        with self._lock:
+            if not (probe := self._probe) or probe.loops & self._loops():
+                return
+            self._probe = None
+        probe.answer()
+
+    def _loops(self) -> set[Loop]:
+        loops = {each.get_loop() for each in self._open.values() if not isinstance(each, int)}
+        return {loop for loop in loops if loop.is_running()}

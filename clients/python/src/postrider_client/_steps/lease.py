@@ -60,7 +60,7 @@ class Lease:
         """Opens on first use, so that a job without steps does not pay for it."""
         if self.opened is None:
             with OPENING:
-                self.opened = self.opened or Channel(self.id_json, self.write)
+                self.opened = self.opened or Channel(self.id_json, self.write, self.thread)
         # `close` does these in the opposite order, so at least one sees the other.
         if self.closed_because:
             raise Interrupted(self.closed_because)

@@ -19,6 +19,9 @@ TYPES_MAX = 20
 PART_JOBS_MAX = 1000
 PART_BYTES_MAX = 4 * 1024 * 1024
 
+IDLE = '{"type":"idle"}'
+END = '{"type":"end"}'
+
 
 def text(field: str, value: object) -> str:
     if not isinstance(value, str):
@@ -55,6 +58,44 @@ def step(name: str, max_attempts: int | None, timeout: Duration | None) -> str:
 def fail(name: str, failure: Mapping[str, object]) -> str:
     fields = {key: value for key, value in failure.items() if value is not None}
     return f'{{"type":"fail","name":{text("name", name)},{json.dumps(fields)[1:]}'
+
+
+def inside(step: str) -> str:
+    """Writes the field that places a call inside a step."""
+    return f',"inside":{text("name", step)}'
+
+
+def in_branch(race: str, branch: str) -> str:
+    return f',"race":{text("name", race)},"branch":{text("branches", branch)}'
+
+
+def leave(name: str, has_failed: bool) -> str:
+    return f'{{"type":"leave","name":{text("name", name)},"failed":{json.dumps(has_failed)}}}'
+
+
+def unawaited(name: str) -> str:
+    return f'{{"type":"unawaited","name":{text("name", name)}}}'
+
+
+def race(name: str, branches: Sequence[str]) -> str:
+    names = ",".join(text("branches", each) for each in branches)
+    if len(names) > OUTPUT_BYTES_MAX:
+        raise invalid("branches", f"are too many, with {len(branches)}")
+    return f'{{"type":"race","name":{text("name", name)},"branches":[{names}]}}'
+
+
+def winner(name: str) -> str:
+    return f'{{"type":"winner","name":{text("name", name)}}}'
+
+
+def arrive(race: str, branch: str, has_failed: bool) -> str:
+    fields = f'"branch":{text("branches", branch)},"failed":{json.dumps(has_failed)}'
+    return f'{{"type":"arrive","name":{text("name", race)},{fields}}}'
+
+
+def write(name: str, transaction: str) -> str:
+    fields = f'"name":{text("name", name)},"transaction":{text("transaction", str(transaction))}'
+    return f'{{"type":"write",{fields}}}'
 
 
 def saved(name: str) -> str:

@@ -26,9 +26,10 @@ from .._recording.drivers import (
 )
 from .._values.report import describe, leaves
 from . import requests
-from .channel import Channel, raise_stored_failure
+from .channel import Channel
 from .failures import FailedAttempt, logged_failure, unwrapped
 from .lease import Lease
+from .open_call import OpenCall
 from .savepoints import savepoint, savepoint_async
 from .work import StepWork
 
@@ -44,7 +45,7 @@ class Step:
     `obey` raises if the handler was interrupted.
     """
 
-    __slots__ = ("_has_attempts", "_lease", "_name", "_obey", "_request", "_work")
+    __slots__ = ("_call", "_has_attempts", "_lease", "_name", "_obey", "_request", "_work")
 
     def __init__(
         self,
@@ -56,6 +57,7 @@ class Step:
     ) -> None:
         self._lease, self._work, self._obey = lease, work, obey
         self._name = work.name
+        self._call: OpenCall | None = None
         self._request = requests.step(work.name, max_attempts, timeout)
         self._has_attempts = max_attempts is not None or timeout is not None
 
@@ -63,79 +65,72 @@ class Step:
         if (lease := self._lease) is None:
             return self._work.read(self._attempt())
 
-        channel = lease.channel
-        with channel.flow.step(self._name), self._timed(channel):
-            reply = channel.ask(self._request)
-            raise_stored_failure(self._name, reply)
+        self._call = call = OpenCall(lease.channel, self._name)
+        with call, self._timed(lease.channel):
+            reply = call.ask(call.placed(self._request))
             if reply["result"] == "finished":
                 return self._work.parsed(reply["output"])
 
             self._obey()
             if connection is None:
                 result = self._attempt()
-                channel.ask(requests.save(self._name, result))
+                call.ask(requests.save(self._name, result))
             else:
-                result = self._run_in(lease, connection)
+                result = self._run_in(lease, call, connection)
         return self._work.read(result)
 
     async def run_async(self, connection: "AsyncConnection | None") -> Any:
         if (lease := self._lease) is None:
             return self._work.read(await self._attempt_async())
 
-        channel = lease.channel
-        turns = channel.flow.turns()
-        with channel.flow.step(self._name, asyncio.current_task()), self._timed(channel):
-            reply = await turns.after_asking(channel.ask_async(self._request))
-            raise_stored_failure(self._name, reply)
+        self._call = call = OpenCall(lease.channel, self._name, is_async=True)
+        with call, self._timed(lease.channel):
+            reply = await call.ask_async(call.placed(self._request))
             if reply["result"] == "finished":
                 return self._work.parsed(reply["output"])
 
             self._obey()
             if connection is None:
                 result = await self._attempt_async()
-                await channel.ask_async(requests.save(self._name, result))
+                await call.ask_async(requests.save(self._name, result))
             else:
-                result = await self._run_in_async(lease, connection)
-            await turns.after_saving()
+                result = await self._run_in_async(lease, call, connection)
         return self._work.read(result)
 
     def _timed(self, channel: Channel) -> contextlib.AbstractContextManager[None]:
-        return self._stopping_timer(channel) if self._has_attempts else UNTIMED
+        return self._noting_cut(channel) if self._has_attempts else UNTIMED
 
     @contextlib.contextmanager
-    def _stopping_timer(self, channel: Channel) -> Iterator[None]:
-        """The handler may go on without this step, as when it cancels the loser of a race."""
+    def _noting_cut(self, channel: Channel) -> Iterator[None]:
         try:
             yield
         except (Exception, Suspended, asyncio.CancelledError):
             try:
-                # After a timeout, the engine must still know which step was running.
                 self._obey()
-                channel.tell(requests.saved(self._name))
             except Interrupted:
                 channel.cut_steps.append(self._name)
             raise
 
-    def _run_in(self, lease: Lease, connection: Connection) -> str:
+    def _run_in(self, lease: Lease, call: OpenCall, connection: Connection) -> str:
         transaction, began = current_transaction(connection), time.monotonic()
-        with lease.channel.flow.writing(self._name, transaction, has_savepoint=self._has_attempts):
-            result = self._attempt(connection, transaction)
-            with self._saving(lease, transaction, result, began) as call:
-                self._confirm(run(connection, call))
+        call.announce(requests.write(self._name, transaction))
 
-        if self._has_attempts:
-            lease.channel.ask(requests.saved(self._name))
+        result = self._attempt(connection, transaction)
+        with self._saving(lease, transaction, result, began) as statement:
+            self._confirm(run(connection, statement))
+
+        call.announce(requests.saved(self._name), is_last=True)
         return result
 
-    async def _run_in_async(self, lease: Lease, connection: AsyncConnection) -> str:
+    async def _run_in_async(self, lease: Lease, call: OpenCall, connection: AsyncConnection) -> str:
         transaction, began = await current_transaction_async(connection), time.monotonic()
-        with lease.channel.flow.writing(self._name, transaction, has_savepoint=self._has_attempts):
-            result = await self._attempt_async(connection, transaction)
-            with self._saving(lease, transaction, result, began) as call:
-                self._confirm(await run_async(connection, call))
+        await call.announce_async(requests.write(self._name, transaction))
 
-        if self._has_attempts:
-            await lease.channel.ask_async(requests.saved(self._name))
+        result = await self._attempt_async(connection, transaction)
+        with self._saving(lease, transaction, result, began) as statement:
+            self._confirm(await run_async(connection, statement))
+
+        await call.announce_async(requests.saved(self._name), is_last=True)
         return result
 
     def _attempt(self, connection: "Connection | None" = None, transaction: str = "") -> str:
@@ -150,8 +145,8 @@ class Step:
                 return self._work.written(value)
         except Exception as error:
             if self._uses_attempt(error):
-                with self._failing(error) as (lease, request):
-                    raise_stored_failure(self._name, lease.channel.ask(request), unwrapped(error))
+                with self._failing(error) as (call, request):
+                    call.ask(request, unwrapped(error))
             raise
 
     async def _attempt_async(
@@ -167,10 +162,8 @@ class Step:
                 return self._work.written(value)
         except Exception as error:
             if self._uses_attempt(error):
-                with self._failing(error) as (lease, request):
-                    reply = await lease.channel.ask_async(request)
-                    await lease.channel.flow.turns().after_saving()
-                    raise_stored_failure(self._name, reply, unwrapped(error))
+                with self._failing(error) as (call, request):
+                    await call.ask_async(request, unwrapped(error))
             raise
 
     def _uses_attempt(self, error: Exception) -> bool:
@@ -181,22 +174,26 @@ class Step:
         return not (self._lease and self._lease.channel.flow.mistake)
 
     @contextlib.contextmanager
-    def _failing(self, raised: Exception) -> Iterator[tuple[Lease, str]]:
+    def _failing(self, raised: Exception) -> Iterator[tuple[OpenCall, str]]:
         """Surrounds the request that reports a failure, and keeps that for monitors and tests."""
         # An interruption may have caused the error, and the engine counts a timeout itself.
         self._obey()
 
         error = unwrapped(raised)
-        if (lease := self._lease) is None:
+        if (lease := self._lease) is None or self._call is None:
             raise StepFailed(self._name, describe(error)) from error
 
         attempt = FailedAttempt(self._name, error)
         lease.channel.failed_attempts.append(attempt)
         failure = logged_failure(f"step `{self._name}` of job {lease.id}", error, describe(error))
         try:
-            yield lease, requests.fail(self._name, failure)
+            yield self._call, requests.fail(self._name, failure)
         except StepFailed:
             attempt.is_last = True
+            raise
+        except asyncio.CancelledError:
+            # The loser of a race is not tried again either.
+            attempt.is_last = not lease.channel.is_suspended
             raise
 
     @contextlib.contextmanager

@@ -1,9 +1,9 @@
 """The methods with which a job or delivery runs steps, sleeps and waits."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from datetime import datetime
-from typing import Any, TypeAlias, TypeVar, overload
+from typing import Any, TypeAlias, TypeVar, TypeVarTuple, overload
 
 from .._base.duration import Duration
 from .._base.errors import invalid
@@ -13,10 +13,12 @@ from .._recording.event import Event, to_event
 from .._recording.recorder import type_name
 from . import requests, waits
 from .lease import Lease
+from .race import Race, Winner
 from .step import Step
 from .work import StepWork
 
 R = TypeVar("R")
+As = TypeVarTuple("As")
 
 Types: TypeAlias = EventType[Any] | str | Sequence[EventType[Any] | str]
 
@@ -50,11 +52,32 @@ class StepMethods:
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
     ) -> Any: ...
+    @overload
     def step(
         self,
         name: str,
-        function: Callable[[], object],
-        *,
+        function: Callable[[*As], R],
+        *arguments: *As,
+        connection: "Connection | None" = ...,
+        max_attempts: int | None = ...,
+        timeout: Duration | None = ...,
+    ) -> R: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[*As], object],
+        *arguments: *As,
+        connection: "Connection | None" = ...,
+        model: type[R],
+        max_attempts: int | None = ...,
+        timeout: Duration | None = ...,
+    ) -> R: ...
+    def step(  # type: ignore[misc]  # mypy cannot match `*As` with `Any`.
+        self,
+        name: str,
+        function: Callable[..., object],
+        *arguments: Any,
         connection: "Connection | None" = None,
         model: Any = Any,
         max_attempts: int | None = None,
@@ -62,15 +85,17 @@ class StepMethods:
     ) -> Any:
         """Calls `function` and stores its result, or returns the result of an earlier run.
 
-        The result is read back from JSON, as a `model` if one is given. With a `connection`, it is
-        stored in that transaction, so the function's writes happen exactly once. Commit right
-        afterwards.
+        The result is read back from JSON: as a `model` if one is given, and otherwise as the type
+        that the function declares. That needs `arguments` for the function, or a strict app.
+
+        With a `connection`, the result is stored in that transaction, so the function's writes
+        happen exactly once. Commit right afterwards.
 
         With `max_attempts` or `timeout`, the step has attempts of its own. A failure then undoes
         its writes on the `connection`, and raises `Suspended`, or `StepFailed` if it was the last.
         """
         with self._new_step() as lease:
-            work = StepWork(lease, name, checked_function("function", function), model)
+            work = StepWork(lease, name, checked_function("function", function), model, arguments)
             step = Step(lease, work, self.raise_if_interrupted, max_attempts, timeout)
             return step.run(connection)
 
@@ -96,11 +121,42 @@ class StepMethods:
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
     ) -> Any: ...
+    @overload
     async def step_async(
         self,
         name: str,
-        function: Callable[[], object],
-        *,
+        function: Callable[[*As], Awaitable[R]],
+        *arguments: *As,
+        connection: "AsyncConnection | None" = ...,
+        max_attempts: int | None = ...,
+        timeout: Duration | None = ...,
+    ) -> R: ...
+    @overload
+    async def step_async(
+        self,
+        name: str,
+        function: Callable[[*As], R],
+        *arguments: *As,
+        connection: "AsyncConnection | None" = ...,
+        max_attempts: int | None = ...,
+        timeout: Duration | None = ...,
+    ) -> R: ...
+    @overload
+    async def step_async(
+        self,
+        name: str,
+        function: Callable[[*As], object],
+        *arguments: *As,
+        connection: "AsyncConnection | None" = ...,
+        model: type[R],
+        max_attempts: int | None = ...,
+        timeout: Duration | None = ...,
+    ) -> R: ...
+    async def step_async(  # type: ignore[misc]
+        self,
+        name: str,
+        function: Callable[..., object],
+        *arguments: Any,
         connection: "AsyncConnection | None" = None,
         model: Any = Any,
         max_attempts: int | None = None,
@@ -108,7 +164,7 @@ class StepMethods:
     ) -> Any:
         """Like `step`, in a coroutine. It awaits the function's result if that is awaitable."""
         with self._new_step() as lease:
-            work = StepWork(lease, name, checked_function("function", function), model)
+            work = StepWork(lease, name, checked_function("function", function), model, arguments)
             step = Step(lease, work, self.raise_if_interrupted, max_attempts, timeout)
             return await step.run_async(connection)
 
@@ -298,6 +354,26 @@ class StepMethods:
             work = StepWork(lease, name, checked_function("check", check), model)
             return await waits.wait_until_async(lease, work, request, self.raise_if_interrupted)
 
+    def race(self, name: str, branches: Mapping[str, Callable[[], R]]) -> Winner[R]:
+        """Calls functions side by side, each in a thread, and returns the first that ends.
+
+        A branch may use steps, sleeps, waits, children and races. The winner's name is stored, and
+        later runs call only that branch. The waits of the others end, and their children are
+        cancelled. A step that one of them has begun runs to its end.
+
+        The error of a branch ends the race too. It counts as the winner only if its step or child
+        has failed for good.
+        """
+        with self._new_step() as lease:
+            return Race(lease, name, branches).run()
+
+    async def race_async(
+        self, name: str, branches: Mapping[str, Callable[[], Awaitable[R]]]
+    ) -> Winner[R]:
+        """Like `race`, in a coroutine. Each branch is a task, and those that lose are cancelled."""
+        with self._new_step() as lease:
+            return await Race(lease, name, branches).run_async()
+
     def _wait(self, name: str, request: str) -> Any:
         with self._new_step() as lease:
             return waits.wait(lease, name, [request], self.raise_if_interrupted) if lease else None
@@ -309,7 +385,7 @@ class StepMethods:
             return await waits.wait_async(lease, name, [request], self.raise_if_interrupted)
 
 
-def checked_function(field: str, function: Callable[[], object]) -> Callable[[], object]:
+def checked_function(field: str, function: Callable[..., object]) -> Callable[..., object]:
     if not callable(function):
         raise invalid(field, "must be a function; put `lambda:` in front of the call")
     return function

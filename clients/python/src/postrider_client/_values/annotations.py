@@ -146,6 +146,26 @@ def output_type(handler: Callable[..., object]) -> Any:
     return Any if model in (inspect.Signature.empty, NoneType, Never, NoReturn) else model
 
 
+def result_type(function: Callable[..., object]) -> Any:
+    """Like `output_type`, for anything that a step may call."""
+    while isinstance(function, functools.partial):
+        function = function.func
+
+    if isinstance(function, type):
+        return function if has_fields(function) or hasattr(function, "model_validate") else Any
+    if getattr(function, "__name__", "") == "<lambda>" or not has_signature(function):
+        return Any
+    return output_type(function)
+
+
+def has_signature(function: Callable[..., object]) -> bool:
+    try:
+        signature_of(function)
+    except (TypeError, ValueError):
+        return False
+    return True
+
+
 def first_parameter_type(handler: Callable[..., object]) -> Any:
     try:
         parameter = next(iter(signature_of(handler).parameters.values()))

@@ -9,7 +9,7 @@ use crate::program::{Program, Running};
 const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
 /// The files that test what happens around a handler.
 const PYTHON_WORKER: &str =
-    "test_interruptions.py test_neighbours.py test_stopping.py test_processes.py";
+    "test_side_by_side.py test_neighbours.py test_stopping.py test_processes.py";
 
 pub(super) fn developer_shell(program: &Program) -> Shell {
     let shell = Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT);
@@ -146,18 +146,6 @@ async fn django_and_the_python_recipes_pass_their_tests() {
 #[ignore = "full tier: needs other languages"]
 async fn the_node_package_passes_its_tests() {
     passes(r#"npm test --prefix "$ROOT/clients/node""#).await;
-}
-
-/// Beside the package's other tests, this many programs would exceed their time limit.
-#[tokio::test]
-#[ignore = "long tier: takes long"]
-async fn interruptions_change_none_of_2000_generated_node_handlers() {
-    passes(
-        r#"cd "$ROOT/clients/node"
-        node_modules/.bin/tsc --project tsconfig.test.json --outDir build/trials
-        POSTRIDER_TEST_SEEDS=2000 node build/trials/test/interruptions.js"#,
-    )
-    .await;
 }
 
 #[tokio::test]

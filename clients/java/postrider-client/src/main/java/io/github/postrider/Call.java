@@ -47,12 +47,14 @@ final class Call {
 			error = Failures.unwrap(thrown);
 		}
 
-		lease.channel.close(Flow.ENDED);
 		try {
-			return answer();
+			Throwable late = (error == null && !lease.channel.isSuspended()) ? lease.flow.lateFailure() : null;
+			lease.channel.close(Flow.ENDED);
+			return answer(late);
 		}
 		catch (Throwable thrown) {
 			// Writing an output runs the application's code too, and needs memory.
+			lease.channel.close(Flow.ENDED);
 			error = thrown;
 			return failure(thrown);
 		}
@@ -89,7 +91,7 @@ final class Call {
 		}
 	}
 
-	private String answer() {
+	private String answer(@Nullable Throwable lateFailure) {
 		if (lease.channel.isSuspended()) {
 			// The engine chooses the delay.
 			error = (lease.retriedStep != null) ? lease.retriedStep : new Suspended();
@@ -101,8 +103,8 @@ final class Call {
 		}
 
 		Throwable hidden = lease.flow.hiddenError();
-		if (hidden == null && error == null) {
-			hidden = lease.flow.lateFailure();
+		if (hidden == null) {
+			hidden = lateFailure;
 		}
 		if (hidden != null) {
 			error = Failures.unwrap(hidden);

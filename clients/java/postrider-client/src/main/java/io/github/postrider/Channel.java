@@ -42,35 +42,33 @@ final class Channel {
 		return reply.text("result").equals("run");
 	}
 
-	/** Returns the JSON that a step has stored, or throws its stored failure. */
-	static String outputOf(String step, JsonFields reply) {
-		throwStoredFailure(step, reply, null);
-		return reply.json("output");
-	}
-
-	static void throwStoredFailure(String step, JsonFields reply, @Nullable Throwable cause) {
-		if (reply.text("result").equals("step_failed")) {
-			throw new StepFailedException(step, reply.text("error"), (int) reply.number("attempts"), cause);
-		}
+	/** Makes a request that belongs to no call. */
+	JsonFields ask(JsonObject request) {
+		return checked(exchange(request));
 	}
 
 	/** Waits through an interruption, so that work that is done is still stored. */
-	JsonFields ask(JsonObject request) {
+	JsonFields exchange(JsonObject request) {
 		CompletableFuture<JsonFields> waiter = new CompletableFuture<>();
 		send(request, waiter);
-		JsonFields reply = waiter.join();
+		return waiter.join();
+	}
 
+	/** Throws what a reply says, unless the handler can go on. */
+	static JsonFields checked(JsonFields reply) {
 		return switch (reply.text("result")) {
 			case "suspended" -> throw new Suspended();
-			case "closed" -> throw new Interrupted(reply.text("error"), null);
+			case "lost", "closed" -> throw new Interrupted(reply.text("error"), null);
 			case "failed" -> throw refusal(reply);
 			default -> reply;
 		};
 	}
 
-	/** Sends a request whose reply does not matter. */
-	void tell(JsonObject request) {
-		send(request, new CompletableFuture<>());
+	/** Sends a request that gets no reply. */
+	synchronized void tell(JsonObject notice) {
+		if (closedBecause == null) {
+			engine.accept(notice.with("id", jobId).toString());
+		}
 	}
 
 	private static RuntimeException refusal(JsonFields reply) {

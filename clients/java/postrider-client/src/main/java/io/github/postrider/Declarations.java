@@ -84,8 +84,11 @@ final class Declarations {
 			}
 		}
 
+		// No release of this library has allowed what `strict` refuses.
 		return JsonObject.line("start")
 			.with("protocol", 1)
+			.with("probes", true)
+			.with("strict", true)
 			.with("types", types.values())
 			.with("kinds", kinds)
 			.with("subscriptions", subscriptions)

@@ -39,11 +39,13 @@ final class Dispatcher {
 		this.threads = Executors.newCachedThreadPool(setup.threadFactory());
 	}
 
-	/** Acts on a line about a job, and ignores any other. */
+	/** Acts on a line about jobs, and ignores any other. */
 	void take(JsonFields line) {
 		switch (line.text("type")) {
 			case "job", "delivery", "batch" -> begin(line);
 			case "reply" -> ifRunning(line, (call) -> call.lease.channel.take(line));
+			case "probe" -> ifRunning(line, (call) -> call.lease.flow.answerProbe(line.flag("linger")));
+			case "warning" -> Failures.LOG.log(Level.WARNING, line.text("message"));
 			case "interrupt" -> ifRunning(line, (call) -> interrupt(call, line.text("reason")));
 			default -> Failures.LOG.log(Level.DEBUG, "ignoring a line of the type " + line.text("type"));
 		}

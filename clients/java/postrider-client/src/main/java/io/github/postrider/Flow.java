@@ -1,28 +1,43 @@
 package io.github.postrider;
 
-import java.sql.Connection;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the threads of one run are doing, and what they may still begin.
+ * What the threads of one run are doing. The engine decides which calls they may make,
+ * and when.
  * <p>
  * A thread is interrupted only under this lock and while it works for the run, so an
- * interruption never reaches the thread's next job. A wait, and the job's answer, come
- * only after all running steps, so the job never runs twice at once.
+ * interruption never reaches the thread's next job. The job's answer comes only after all
+ * open calls, so the job never runs twice at once.
  */
 final class Flow {
 
 	static final String ENDED = "the job's handler has ended; finish all steps before it does";
 
+	/** Gives threads that the handler has started the time to make their calls. */
+	private static final Executor AFTER_LINGERING = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS,
+			Runnable::run);
+
 	private final Channel channel;
 
-	private final Map<String, RunningStep> steps = new HashMap<>();
+	/** In the order in which they began. */
+	private final List<OpenCall> calls = new ArrayList<>();
+
+	/** The threads of races, each with the fields that name its branch. */
+	private final Map<Thread, JsonObject> branches = new HashMap<>();
+
+	private final Set<Thread> losers = new HashSet<>();
 
 	private @Nullable Thread handler;
 
@@ -33,7 +48,8 @@ final class Flow {
 
 	private @Nullable PostriderException mistake;
 
-	private @Nullable Throwable lateFailure;
+	/** The errors of the steps that have outlasted the handler, by their names. */
+	private final Map<String, Throwable> lateFailures = new HashMap<>();
 
 	private boolean hasEnded;
 
@@ -52,7 +68,8 @@ final class Flow {
 	synchronized void endHandler() {
 		handler = null;
 		hasEnded = true;
-		awaitSteps();
+		tellEnd();
+		awaitCalls();
 		Thread.interrupted();
 	}
 
@@ -68,11 +85,12 @@ final class Flow {
 		interruption = reason;
 
 		Set<Thread> threads = new HashSet<>();
-		steps.values().forEach((step) -> threads.add(step.thread()));
+		calls.forEach((call) -> threads.add(call.thread));
 		if (handler != null) {
 			threads.add(handler);
 		}
 		threads.forEach(Thread::interrupt);
+		tellEnd();
 		return true;
 	}
 
@@ -97,62 +115,109 @@ final class Flow {
 		}
 	}
 
-	synchronized void beginStep(String name, @Nullable Connection connection) {
-		checkMayBegin();
-		if (steps.containsKey(name)) {
-			throw PostriderException.ofStep(name, "is already running; give each step its own name");
+	/** Returns the fields that say where in its handler a new call begins. */
+	synchronized JsonObject beginCall(OpenCall call) {
+		if (hasEnded && calls.isEmpty()) {
+			throw new Interrupted(ENDED, null);
 		}
+		cutIfInterrupted(null);
+		checkNotCompleted();
 
-		steps.forEach((other, step) -> {
-			if (connection != null && connection.equals(step.connection()) && !step.isOnThisThread()) {
-				throw refuse(name,
-						"cannot run beside `" + other + "` in one transaction; give each its own connection");
+		JsonObject place = branches.getOrDefault(call.thread, JsonObject.EMPTY).with("alone", calls.isEmpty());
+		for (OpenCall outer : calls) {
+			if (outer.thread.equals(call.thread)) {
+				place = place.with("inside", outer.name);
 			}
-		});
-		steps.put(name, new RunningStep(Thread.currentThread(), connection));
-	}
-
-	/** Keeps the error of a step that has outlasted its handler. */
-	synchronized void noteFailure(Throwable error) {
-		if (hasEnded && lateFailure == null) {
-			lateFailure = error;
 		}
+
+		calls.add(call);
+		return place;
 	}
 
-	synchronized @Nullable Throwable lateFailure() {
-		return lateFailure;
-	}
-
-	synchronized void endStep(String name) {
-		steps.remove(name);
-		if (isInterrupted() && !isOnHandlerThread() && !isInsideStep()) {
+	synchronized void endCall(OpenCall call) {
+		calls.remove(call);
+		if (isInterrupted() && !usesThisThread()) {
 			Thread.interrupted();
 		}
 		notifyAll();
 	}
 
-	synchronized void beginWait(String name) {
-		if (isInsideStep()) {
-			throw refuse(name, "cannot sleep or wait inside a step, whose work would repeat; do it between steps");
+	synchronized boolean hasOneCall() {
+		return calls.size() == 1;
+	}
+
+	synchronized void beginBranch(Thread thread, JsonObject fields) {
+		branches.put(thread, fields);
+	}
+
+	/** Returns whether the current thread's branch may still win. */
+	synchronized boolean endBranch() {
+		branches.remove(Thread.currentThread());
+		return !losers.remove(Thread.currentThread());
+	}
+
+	/** Interrupts a branch that has lost its race. */
+	synchronized void stopBranch(Thread thread) {
+		if (branches.containsKey(thread)) {
+			if (!isInterrupted()) {
+				losers.add(thread);
+			}
+			thread.interrupt();
 		}
-		if (!isOnHandlerThread() && !hasEnded) {
-			throw refuse(name, "can sleep or wait only on the handler's thread, because a job has one wait at a time; "
-					+ "use a list of event types, or `map` for several children");
+	}
+
+	synchronized boolean hasThisThreadLost() {
+		return losers.contains(Thread.currentThread());
+	}
+
+	/** A thread acts on a reply at once, but others may be about to make their calls. */
+	synchronized void answerProbe(boolean lingers) {
+		Runnable answer = () -> channel.tell(JsonObject.line("idle"));
+		boolean hasOtherThreads = calls.stream()
+			.anyMatch((call) -> !call.thread.equals(handler) && !branches.containsKey(call.thread));
+
+		if (lingers && hasOtherThreads) {
+			AFTER_LINGERING.execute(answer);
+		}
+		else {
+			answer.run();
+		}
+	}
+
+	/** Keeps the error of a step that has outlasted its handler. */
+	synchronized void noteFailure(String step, Throwable error) {
+		if (hasEnded && !(error instanceof Interrupted)) {
+			lateFailures.put(step, error);
+		}
+	}
+
+	/** Returns the error of a late step, if the engine says that it fails the attempt. */
+	@Nullable Throwable lateFailure() {
+		Map<String, Throwable> failures;
+		synchronized (this) {
+			failures = Map.copyOf(lateFailures);
 		}
 
-		awaitSteps();
-		checkMayBegin();
+		for (var each : failures.entrySet()) {
+			if (!channel.exchange(Channel.request("unawaited", each.getKey())).text("result").equals("finished")) {
+				return each.getValue();
+			}
+		}
+		return null;
 	}
 
 	/** Refuses to complete a job whose work is not done. */
 	synchronized void checkMayComplete() {
 		checkRunGoesOn();
-		Throwable stopped = (undone != null) ? undone : lateFailure;
+		Throwable stopped = (undone != null) ? undone : lateFailures.values().stream().findAny().orElse(null);
 		if (stopped != null) {
 			throw new Interrupted("a step was stopped, so the job's work is not done", stopped);
 		}
-		if (!steps.isEmpty()) {
-			throw refuse(steps.keySet().iterator().next(), "is still running; complete the job after its steps");
+
+		for (OpenCall call : calls) {
+			if (!losers.contains(call.thread)) {
+				throw refuse(call.name, "is still running; complete the job after its steps");
+			}
 		}
 	}
 
@@ -172,9 +237,12 @@ final class Flow {
 		return (mistake != null) ? mistake : undone;
 	}
 
-	/** Returns the error for an unsupported step or wait, and fails the attempt. */
-	synchronized PostriderException refuse(String step, String problem) {
-		PostriderException error = PostriderException.ofStep(step, problem);
+	/** Returns the error for a misused transaction, and fails the attempt. */
+	PostriderException refuse(String step, String problem) {
+		return noteMistake(PostriderException.ofStep(step, problem));
+	}
+
+	synchronized PostriderException noteMistake(PostriderException error) {
 		if (mistake == null) {
 			mistake = error;
 		}
@@ -184,13 +252,10 @@ final class Flow {
 		return error;
 	}
 
-	private void checkMayBegin() {
-		if (hasEnded && !isInsideStep()) {
-			throw new Interrupted(ENDED, null);
+	private void tellEnd() {
+		if (!calls.isEmpty()) {
+			channel.tell(JsonObject.line("end"));
 		}
-		cutIfInterrupted(null);
-		checkRunGoesOn();
-		checkNotCompleted();
 	}
 
 	private void checkRunGoesOn() {
@@ -203,21 +268,15 @@ final class Flow {
 	}
 
 	synchronized boolean usesThisThread() {
-		return isOnHandlerThread() || isInsideStep();
+		Thread current = Thread.currentThread();
+		return current.equals(handler) || branches.containsKey(current)
+				|| calls.stream().anyMatch((call) -> call.thread.equals(current));
 	}
 
-	private boolean isOnHandlerThread() {
-		return Thread.currentThread().equals(handler);
-	}
-
-	private boolean isInsideStep() {
-		return steps.values().stream().anyMatch(RunningStep::isOnThisThread);
-	}
-
-	/** The steps get an interruption too, and the engine limits how long they go on. */
-	private synchronized void awaitSteps() {
+	/** The calls get an interruption too, and the engine limits how long they go on. */
+	private synchronized void awaitCalls() {
 		boolean wasInterrupted = false;
-		while (!steps.isEmpty()) {
+		while (!calls.isEmpty()) {
 			try {
 				wait();
 			}
@@ -228,12 +287,6 @@ final class Flow {
 
 		if (wasInterrupted) {
 			Thread.currentThread().interrupt();
-		}
-	}
-
-	private record RunningStep(Thread thread, @Nullable Connection connection) {
-		boolean isOnThisThread() {
-			return thread.equals(Thread.currentThread());
 		}
 	}
 

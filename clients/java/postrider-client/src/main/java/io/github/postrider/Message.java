@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 
@@ -13,9 +14,8 @@ import org.jspecify.annotations.Nullable;
  * A job or a delivery, with its steps. After a failure or a wait the handler runs again
  * from its first line, and finished steps return their stored results.
  * <p>
- * Any thread may run a step. Sleeps, waits and children belong on the handler's own
- * thread, outside steps and transactions, because they end the run with
- * {@link Suspended}.
+ * Any thread may call these methods. Sleeps, waits and children belong outside steps and
+ * transactions, because they end the run with {@link Suspended}.
  */
 public interface Message extends Attempt {
 
@@ -93,6 +93,21 @@ public interface Message extends Attempt {
 
 	/** Runs children with options. */
 	<T> Children<T> map(ChildStep<T> step, List<NewJob> children);
+
+	/**
+	 * Runs branches side by side, each on a thread, and returns the first that ends. A
+	 * branch may use steps, sleeps, waits, children and races, on its own thread.
+	 * <p>
+	 * The winner's name is stored, and later runs call only that branch. The others are
+	 * interrupted, their waits end, and their children are cancelled. The error of a
+	 * branch ends the race too, but wins only if its step or child has failed for good.
+	 * In a test's own implementation, the first branch wins by default.
+	 */
+	default <T extends @Nullable Object> Winner<T> race(String name, Map<String, Callable<T>> branches)
+			throws Exception {
+		Map.Entry<String, Callable<T>> first = branches.entrySet().iterator().next();
+		return new Winner<>(first.getKey(), first.getValue().call());
+	}
 
 	/** Stores up to 1 KiB of JSON, for {@link Postrider#jobStatus} and operators. */
 	void reportProgress(Object progress);

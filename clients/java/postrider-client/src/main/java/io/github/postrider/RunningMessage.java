@@ -131,6 +131,12 @@ abstract class RunningMessage extends RunningAttempt implements Message {
 	}
 
 	@Override
+	public <T extends @Nullable Object> Winner<T> race(String name, Map<String, Callable<T>> branches)
+			throws Exception {
+		return new Race<>(ownLease(), name, branches).run();
+	}
+
+	@Override
 	public void reportProgress(Object progress) {
 		ownLease().flow.checkNotCompleted();
 		lease.channel

@@ -30,11 +30,15 @@ final class StepRunner<T extends @Nullable Object> {
 	T run(Callable<T> work) throws Exception {
 		Connection connection = step.connection;
 		if (connection == null) {
-			return runOnce(() -> saveByEngine(work));
+			return runOnce((call) -> saveByEngine(call, work));
 		}
 
 		Sql.requireTransaction(connection, "the step");
-		return runOnce(() -> stopTimer(step.hasAttempts() ? saveOrUndo(connection, work) : save(connection, work)));
+		return runOnce((call) -> {
+			String transactionId = beginWriting(call, connection);
+			Callable<String> saving = () -> save(connection, transactionId, work);
+			return endWriting(call, step.hasAttempts() ? saveOrUndo(connection, saving) : saving.call());
+		});
 	}
 
 	T runInTransaction(Transactions.Work<T> work) throws Exception {
@@ -43,60 +47,55 @@ final class StepRunner<T extends @Nullable Object> {
 		}
 
 		Transactions transactions = lease.transactions();
-		return runOnce(() -> stopTimer(transactions.run((connection) -> save(connection, () -> work.run(connection)))));
+		return runOnce((call) -> endWriting(call, transactions
+			.run((connection) -> save(connection, beginWriting(call, connection), () -> work.run(connection)))));
 	}
 
-	private T runOnce(Callable<String> storing) throws Exception {
-		JsonObject request = Channel.request("step", step.name).withAll(step.options);
-
-		lease.flow.beginStep(step.name, step.connection);
-		try {
-			JsonFields reply = lease.channel.ask(request);
-			String json = Channel.mustRun(reply) ? attempt(storing) : Channel.outputOf(step.name, reply);
+	private T runOnce(OpenCall.Exchange<String, Exception> storing) throws Exception {
+		return OpenCall.during(lease, step.name, (call) -> {
+			JsonFields reply = call.begin(call.request("step").withAll(step.options));
+			String json = Channel.mustRun(reply) ? attempt(call, storing) : reply.json("output");
 			return lease.readResult(step.name, json, step.result);
-		}
-		catch (Throwable error) {
-			lease.flow.noteFailure(error);
-			throw error;
-		}
-		finally {
-			lease.flow.endStep(step.name);
-		}
+		});
 	}
 
-	private String attempt(Callable<String> storing) throws Exception {
+	private String attempt(OpenCall call, OpenCall.Exchange<String, Exception> storing) throws Exception {
 		try {
 			lease.flow.throwIfInterrupted();
-			return storing.call();
+			return storing.run(call);
 		}
 		catch (Throwable error) {
 			if (step.hasAttempts()) {
-				endOwnAttempt(Failures.unwrap(error));
+				endOwnAttempt(call, Failures.unwrap(error));
 			}
 			lease.flow.cutIfInterrupted(error);
 			throw error;
 		}
 	}
 
-	private void endOwnAttempt(Throwable error) {
+	private void endOwnAttempt(OpenCall call, Throwable error) {
+		if (lease.flow.hasThisThreadLost()) {
+			return;
+		}
 		if (lease.flow.isInterrupted()) {
-			// The engine counts a timeout itself, and must still know which step ran.
+			// The engine counts a timeout itself.
 			lease.retriedStep = error;
 			return;
 		}
 		if (isWorkDone || concernsWholeRun(error)) {
-			lease.channel.tell(Channel.request("saved", step.name));
 			return;
 		}
 
 		JsonObject failure = Failures.report("step `" + step.name + "` of job " + lease.id, error, Failures.BYTES_MAX);
+		Throwable earlier = lease.retriedStep;
 		try {
-			JsonFields reply = lease.channel.ask(Channel.request("fail", step.name).withAll(failure));
-			Channel.throwStoredFailure(step.name, reply, error);
-		}
-		catch (Suspended suspended) {
+			// In a race, the handler's thread may learn of the suspension first.
 			lease.retriedStep = error;
-			throw suspended;
+			call.ask(call.request("fail").withAll(failure), error);
+		}
+		catch (RuntimeException | Interrupted notRetried) {
+			lease.retriedStep = earlier;
+			throw notRetried;
 		}
 	}
 
@@ -106,16 +105,22 @@ final class StepRunner<T extends @Nullable Object> {
 				|| error instanceof Suspended || error instanceof Interrupted || lease.flow.hiddenError() != null;
 	}
 
-	private String saveByEngine(Callable<T> work) throws Exception {
+	private String saveByEngine(OpenCall call, Callable<T> work) throws Exception {
 		String json = lease.writeResult(step.name, work.call(), step.result);
 		isWorkDone = true;
 
-		lease.channel.ask(Channel.request("save", step.name).withJson("output", json));
+		call.ask(call.request("save").withJson("output", json));
 		return json;
 	}
 
-	private String save(Connection connection, Callable<T> work) throws Exception {
+	/** Returns the id of the transaction, once the engine has let the step use it. */
+	private String beginWriting(OpenCall call, Connection connection) throws SQLException {
 		String transactionId = lease.transactionId(connection);
+		call.announce(call.request("write").with("transaction", transactionId), false);
+		return transactionId;
+	}
+
+	private String save(Connection connection, String transactionId, Callable<T> work) throws Exception {
 		long began = System.nanoTime();
 		String json = lease.writeResult(step.name, work.call(), step.result);
 
@@ -127,10 +132,10 @@ final class StepRunner<T extends @Nullable Object> {
 	/**
 	 * Undoes a failed step's writes, so that the handler can go on in the transaction.
 	 */
-	private String saveOrUndo(Connection connection, Callable<T> work) throws Exception {
+	private String saveOrUndo(Connection connection, Callable<String> saving) throws Exception {
 		Savepoint savepoint = connection.setSavepoint();
 		try {
-			String json = save(connection, work);
+			String json = saving.call();
 			connection.releaseSavepoint(savepoint);
 			return json;
 		}
@@ -145,10 +150,8 @@ final class StepRunner<T extends @Nullable Object> {
 		}
 	}
 
-	private String stopTimer(String json) {
-		if (step.hasAttempts()) {
-			lease.channel.ask(Channel.request("saved", step.name));
-		}
+	private String endWriting(OpenCall call, String json) {
+		call.announce(call.request("saved"), true);
 		return json;
 	}
 

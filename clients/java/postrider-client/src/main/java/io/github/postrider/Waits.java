@@ -37,22 +37,19 @@ final class Waits {
 
 	/** The check runs after the engine has opened the wait, so no change is missed. */
 	<T> @Nullable T until(String name, Wait<?> wait, TypeRef<T> result, Callable<@Nullable T> check) throws Exception {
-		if (wait.fields.has("since") || wait.fields.has("filter")) {
-			throw PostriderException.ofStep(name, "a condition takes neither `since` nor `filter`");
-		}
-
-		JsonFields reply = ask("until", name, wait.fields);
-		String json = Channel.mustRun(reply) ? check(name, result, check) : reply.json("output");
+		String json = OpenCall.during(lease, name, (call) -> {
+			JsonFields reply = call.begin(call.request("until").withAll(wait.fields));
+			return Channel.mustRun(reply) ? check(call, result, check) : reply.json("output");
+		});
 		return lease.readResult(name, json, result);
 	}
 
-	private String check(String name, TypeRef<?> result, Callable<?> check) throws Exception {
-		lease.flow.beginStep(name, null);
+	private String check(OpenCall call, TypeRef<?> result, Callable<?> check) throws Exception {
 		try {
 			Object value = check.call();
 			if (value != null && !value.equals(false)) {
-				String json = lease.writeResult(name, value, result);
-				lease.channel.ask(Channel.request("save", name).withJson("output", json));
+				String json = lease.writeResult(call.name, value, result);
+				call.ask(call.request("save").withJson("output", json));
 				return json;
 			}
 		}
@@ -60,11 +57,8 @@ final class Waits {
 			lease.flow.cutIfInterrupted(error);
 			throw error;
 		}
-		finally {
-			lease.flow.endStep(name);
-		}
 
-		return ask("not_yet", name, JsonObject.EMPTY).json("output");
+		return call.ask(call.request("not_yet")).json("output");
 	}
 
 	<T> Children<T> forChildren(ChildStep<T> step, List<NewJob> children) {
@@ -73,7 +67,14 @@ final class Waits {
 					"step `" + step.name + "`: may have " + CHILDREN_MAX + " children; give each child several items");
 		}
 
-		// Parts are written on demand, because a later run needs only the first.
+		JsonFields reply = OpenCall.during(lease, step.name, (call) -> send(call, step, children));
+		JsonFields counts = storedAs(step.name, reply, "total");
+		return new Children<>((int) counts.number("total"), (int) counts.number("failed"),
+				(first) -> page(step, first));
+	}
+
+	/** Writes parts on demand, because a later run needs only the first. */
+	private JsonFields send(OpenCall call, ChildStep<?> step, List<NewJob> children) {
 		JsonFields reply;
 		int from = 0;
 		do {
@@ -82,13 +83,10 @@ final class Waits {
 				.with("from", from)
 				.with("jobs", part);
 			from += part.size();
-			reply = ask("children", step.name, fields.with("more", from < children.size()));
+			reply = call.begin(call.request("children").withAll(fields).with("more", from < children.size()));
 		}
 		while (Channel.mustRun(reply) && from < children.size());
-
-		JsonFields counts = storedAs(step.name, reply, "total");
-		return new Children<>((int) counts.number("total"), (int) counts.number("failed"),
-				(first) -> page(step, first));
+		return reply;
 	}
 
 	private List<JsonObject> firstPart(String name, List<NewJob> children) {
@@ -138,12 +136,7 @@ final class Waits {
 	}
 
 	private JsonFields ask(String type, String name, JsonObject fields) {
-		JsonObject request = Channel.request(type, name).withAll(fields);
-		lease.flow.beginWait(name);
-
-		JsonFields reply = lease.channel.ask(request);
-		Channel.throwStoredFailure(name, reply, null);
-		return reply;
+		return OpenCall.during(lease, name, (call) -> call.begin(call.request(type).withAll(fields)));
 	}
 
 }

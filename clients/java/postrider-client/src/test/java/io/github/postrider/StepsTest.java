@@ -2,6 +2,8 @@ package io.github.postrider;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -139,6 +141,33 @@ class StepsTest extends DatabaseTest {
 
 		other.shutdown();
 		assertThat(status.error()).contains(handlerFails ? "its own" : "nobody waited");
+	}
+
+	@Test
+	void theLoserOfARaceIsInterruptedAndDoesNotKeepTheJobFromCompleting() throws Exception {
+		CountDownLatch hasBegun = new CountDownLatch(1);
+		CountDownLatch isCompleted = new CountDownLatch(1);
+
+		JobStatus status = run((job) -> {
+			Callable<Integer> slow = () -> {
+				hasBegun.countDown();
+				assertThatThrownBy(isCompleted::await).isInstanceOf(InterruptedException.class);
+				isCompleted.await();
+				throw new IOException("this failure is nobody's");
+			};
+			Winner<Integer> winner = job.race("quote",
+					Map.of("slow", () -> job.step("slow", Integer.class, slow), "quick", () -> {
+						hasBegun.await();
+						return 7;
+					}));
+
+			job.completeInTransaction((connection) -> write(connection, winner.branch() + " " + winner.value()));
+			isCompleted.countDown();
+			return null;
+		});
+
+		assertThat(status.state()).as("%s", status).isEqualTo(JobState.COMPLETED);
+		assertThat(written()).containsExactly("quick 7");
 	}
 
 	@Test
