@@ -1,7 +1,7 @@
 """What the runner does in the database, and sees there.
 
-It uses the public SQL functions and commands. Only `has_session`, `expire_sessions` and
-`set_idempotency_key` touch Postrider's tables, because nothing public does their work.
+It uses the public SQL functions and commands, and Postrider's tables only where nothing public does
+the work.
 """
 
 import contextlib
@@ -85,6 +85,31 @@ class Database:
 
     def pass_a_day(self) -> None:
         self.connection.execute("select postrider.advance_time('1 day')")
+
+    def pass_short_delays(self) -> bool:
+        """Ends the backoffs and the sleeps of a few hours. Returns whether there was one."""
+        statement = """select postrider.advance_time('3 hours') where exists (
+            select from postrider.job where state = 'pending' and due_at < now() + '3 hours')"""
+        try:
+            return self.connection.execute(statement).rowcount > 0
+        except psycopg.errors.DeadlockDetected:  # A job was being woken.
+            return True
+
+    def unfinished(self) -> list[str]:
+        query = "select arguments ->> 'name' as name from postrider.job order by id"
+        return [job["name"] for job in self.connection.execute(query)]
+
+    def rests(self, but: list[str]) -> bool:
+        """Whether no job is due or runs, apart from those with these names."""
+        query = """select from postrider.job
+            where (state = 'running' and arguments ->> 'name' <> all(%s))
+                or (state = 'pending' and due_at <= now())"""
+        return self.connection.execute(query, [but]).rowcount == 0
+
+    def finished_steps(self, names: list[str]) -> set[str]:
+        query = f"""select s.name from ({JOBS}) job join postrider.job_step s on s.job_id = job.id
+            where job.name = any(%s) and s.finished_at is not null"""
+        return {step["name"] for step in self.connection.execute(query, [names])}
 
     def cancel_unfinished(self, names: list[str]) -> None:
         for name in self._jobs.keys() & names:

@@ -12,7 +12,7 @@ from matching import Keys, matches
 from process import Worker
 from table import Fields, Row
 
-REPORTED = ("runs", "effects", "results", "failures", "heard")
+REPORTED = ("runs", "effects", "results", "failures", "heard", "winners")
 STORED = ("state", "attempt", "error", "output", "progress", "waits_in")
 
 

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import tempfile
 from collections import defaultdict
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -23,9 +24,14 @@ class Worker:
         self._unfinished_line = b""
         self._reports: defaultdict[tuple[str, str], list[Any]] = defaultdict(list)
 
-    def start(self, grace_ms: int) -> None:
+    def start(self, grace_ms: int, released: Iterable[str] = ()) -> None:
         # Each process has its own gates, so a released job is held again after a restart.
         self._gates = Path(tempfile.mkdtemp(dir=self._folder))
+        for name in released:
+            self.release(name)
+
+        if self._process:
+            self.read_reports()
         self.grace_ms, self._unfinished_line = grace_ms, b""
 
         settings = {"CONFORMANCE_GATES": str(self._gates), "CONFORMANCE_GRACE_MS": str(grace_ms)}
@@ -67,6 +73,11 @@ class Worker:
 
     def reports(self, name: str, field: str) -> list[Any]:
         """Returns the values of a field that the handler of a job or event has reported."""
+        self.read_reports()
+        return self._reports[name, field]
+
+    def read_reports(self) -> None:
+        """Empties the worker's pipes, so that it does not block on them."""
         assert self._process and self._process.stdout
         self._read_log()
 
@@ -79,8 +90,6 @@ class Worker:
                 self._reports[reported_name, reported_field].append(value)
             else:
                 self.log += line + b"\n"
-
-        return self._reports[name, field]
 
     def _read_log(self) -> bool:
         """Reads what standard error holds, and returns whether it is closed."""

@@ -1,4 +1,4 @@
-"""Runs the table of scenarios against a worker. See README.md."""
+"""Runs the table of scenarios, or generated programs, against a worker. See README.md."""
 
 import argparse
 import contextlib
@@ -14,6 +14,7 @@ import table
 from database import PROGRAM, Database
 from play import Awaits, Play, RowError
 from process import Worker
+from trials import Trials
 
 POLL_SECONDS = 0.1
 LOG_BYTES_SHOWN = 4000
@@ -24,6 +25,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--only", default="", metavar="TEXT", help="run the rules with this text")
     parser.add_argument(
         "--patience", type=float, default=60, metavar="SECONDS", help="the longest wait of a row"
+    )
+    parser.add_argument(
+        "--programs", type=int, metavar="COUNT", help="run generated programs instead of the table"
     )
     parser.add_argument("language", help="the name by which the table's exceptions know the worker")
     parser.add_argument("command", nargs=argparse.REMAINDER, help="starts the worker")
@@ -107,13 +111,37 @@ def run_rows(rows: list[table.Row], command: list[str], patience: float) -> int:
             worker.kill()
 
     if failures:
-        log = worker.log[-LOG_BYTES_SHOWN:].decode(errors="replace")
-        print(f"The end of the worker's log:\n{log}")
+        show_log(worker)
     return failures
+
+
+def run_programs(count: int, command: list[str], patience: float) -> int:
+    with temporary_database() as database, tempfile.TemporaryDirectory() as folder:
+        worker = Worker(command, Path(folder))
+        try:
+            failures = Trials(database, worker, patience).run(count)
+        except RowError as error:
+            print(f"FAILED {error}")
+            failures = 1
+        finally:
+            worker.kill()
+
+    if failures:
+        show_log(worker)
+    print(f"{count} programs, {failures} failures")
+    return failures
+
+
+def show_log(worker: Worker) -> None:
+    log = worker.log[-LOG_BYTES_SHOWN:].decode(errors="replace")
+    print(f"The end of the worker's log:\n{log}")
 
 
 def main() -> int:
     arguments = parse_arguments()
+    if arguments.programs:
+        return 1 if run_programs(arguments.programs, arguments.command, arguments.patience) else 0
+
     chosen = [row for row in table.load() if arguments.only in row.rule]
     if not chosen:
         sys.exit(f"no rule contains {arguments.only!r}")

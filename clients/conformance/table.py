@@ -1,6 +1,7 @@
 """Reads the table of scenarios."""
 
 import tomllib
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -25,28 +26,31 @@ class Row:
         return f"{self.number}.{short_name}"
 
     def script(self, actions: list[Fields]) -> list[Fields]:
-        """Returns actions as a worker gets them: the field `action` names the first key."""
-        return [self._action(action) for action in actions]
+        return script(actions, self.name)
 
-    def _action(self, action: Fields) -> Fields:
-        prepared: Fields = {"action": next(iter(action))}
 
-        for key, value in action.items():
-            if key == "child":
-                prepared[key] = self._child(value)
-            elif key == "children":
-                prepared[key] = [self._child(child) for child in value]
-            elif isinstance(value, list) and key != "types":
-                prepared[key] = self.script(value)
-            elif key in ("enqueue", "record"):
-                prepared[key] = self.name(value)
-            else:
-                prepared[key] = value
+def script(actions: list[Fields], name_of: Callable[[str], str]) -> list[Fields]:
+    """Returns actions as a worker gets them: the field `action` names the first key."""
 
-        return prepared
+    def child(fields: Fields) -> Fields:
+        return {"name": name_of(fields["name"]), "does": script(fields["does"], name_of)}
 
-    def _child(self, child: Fields) -> Fields:
-        return {"name": self.name(child["name"]), "does": self.script(child["does"])}
+    def prepared(key: str, value: Any) -> Any:
+        match key:
+            case "child":
+                return child(value)
+            case "children":
+                return [child(each) for each in value]
+            case "branches":
+                return [{**each, "does": script(each["does"], name_of)} for each in value]
+            case "enqueue" | "record":
+                return name_of(value)
+        return script(value, name_of) if isinstance(value, list) and key != "types" else value
+
+    return [
+        {"action": next(iter(action))} | {key: prepared(key, action[key]) for key in action}
+        for action in actions
+    ]
 
 
 def load() -> list[Row]:

@@ -7,10 +7,12 @@ import {
   App,
   ChildFailed,
   Discard,
+  Interrupted,
   parse,
   Retry,
   Snooze,
   StepFailed,
+  Suspended,
   stringify,
 } from "postrider-client";
 
@@ -25,6 +27,7 @@ import {
  * @property {Received<RunningJob | RunningDelivery>} message
  * @property {RunningBatch} [batch] What `complete` applies to, in place of the message.
  * @property {pg.PoolClient} [connection]
+ * @property {AbortSignal} [signal] That of a branch, in place of the message's.
  */
 
 const HOUR = 3_600_000;
@@ -111,8 +114,11 @@ async function perform(run, action) {
     case "try":
       return await attempt(run, argument, action.catch);
     case "together":
-      await Promise.all(argument.map((/** @type {Action} */ each) => perform(run, each)));
-      return;
+      return await together(run, argument, action.style);
+    case "sequence":
+      return await performAll(run, argument);
+    case "pause_ms":
+      return await setTimeout(argument);
 
     case "step":
       return await step(run, argument, action);
@@ -128,6 +134,8 @@ async function perform(run, action) {
       return await callChild(run, argument, action);
     case "map":
       return await mapChildren(run, argument, action.children);
+    case "race":
+      return await race(run, argument, action.branches);
     case "progress":
       return await message.reportProgress(toValue(argument));
 
@@ -149,7 +157,7 @@ async function perform(run, action) {
 }
 
 /** @param {Run} run */
-async function hold({ name, message: { signal } }) {
+async function hold({ name, message, signal = message.signal }) {
   report(name, "effects", "held");
   try {
     while (!isReleased(name)) {
@@ -166,9 +174,28 @@ async function attempt(run, actions, afterError) {
   try {
     await performAll(run, actions);
   } catch (error) {
+    if (error instanceof Suspended || error instanceof Interrupted) throw error;
     if (error instanceof StepFailed) reportFailure(run.name, error);
     await performAll(run, afterError);
   }
+}
+
+/** @param {Run} run @param {Action[]} actions */
+async function together(run, actions, style = 0) {
+  const branches = actions.map((each) => perform(run, each));
+  if (style > 0) await Promise.allSettled(branches);
+  await Promise.all(branches);
+}
+
+/** @param {Run} run @param {string} name @param {Action[]} branches */
+async function race(run, name, branches) {
+  const works = branches.map((each) => [
+    each.name,
+    (/** @type {AbortSignal} */ signal) => performAll({ ...run, signal }, each.does),
+  ]);
+
+  const winner = await run.message.race(name, Object.fromEntries(works));
+  report(run.name, "winners", `${name}: ${winner.branch}`);
 }
 
 /** @param {Run} run @param {string} name @param {Action} action */
@@ -198,9 +225,9 @@ async function wait(run, name, { types, hours, filter, without_tenant }) {
 }
 
 /** @param {Run} run @param {string} name @param {Action} action */
-async function waitUntil(run, name, { result, hours }) {
+async function waitUntil(run, name, { result, hours, gate = run.name }) {
   const check = () => {
-    const value = isReleased(run.name) && toValue(result);
+    const value = isReleased(gate) && toValue(result);
     report(run.name, "effects", name);
     return value;
   };
@@ -294,7 +321,7 @@ async function handleBatch(batch) {
   }
 }
 
-const app = new App();
+const app = new App({ strict: true });
 const signalled = app.event("test.signal");
 app.event("test.card.declined");
 const single = app.event("test.single", { data: script });

@@ -9,9 +9,12 @@ import json
 import os
 import signal
 import sys
+import time
 from collections.abc import AsyncIterator, Callable, Coroutine
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
+from functools import partial
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -136,8 +139,14 @@ class Run:
                 return await self.perform_all(action["does"])
             case "try":
                 await self.attempt(argument, action["catch"])
+            case "sequence":
+                return await self.perform_all(argument)
             case "together":
-                await asyncio.gather(*map(self.perform, argument))
+                await self.together(argument, action.get("style", 0))
+            case "pause_ms" if IN_THREADS:
+                time.sleep(argument / 1000)
+            case "pause_ms":
+                await asyncio.sleep(argument / 1000)
 
             case "step":
                 await self.step(argument, action)
@@ -148,11 +157,13 @@ class Run:
             case "wait":
                 await self.wait(argument, action, delay)
             case "wait_until":
-                await self.wait_until(argument, action["result"], delay)
+                await self.wait_until(argument, action, delay)
             case "call":
                 await self.call_child(argument, action)
             case "map":
                 await self.map_children(argument, action["children"])
+            case "race":
+                await self.race(argument, action["branches"])
             case "progress":
                 await call(message, "report_progress", value_of(argument))
 
@@ -193,6 +204,28 @@ class Run:
                 self.report_failure(error)
             await self.perform_all(after_error)
 
+    async def together(self, actions: list[Action], style: int) -> None:
+        if IN_THREADS:
+            with ThreadPoolExecutor(len(actions)) as threads:
+                list(threads.map(in_style(self.perform), actions))
+        elif style == 0:
+            await asyncio.gather(*map(self.perform, actions))
+        elif style == 1:
+            async with asyncio.TaskGroup() as group:
+                for action in actions:
+                    group.create_task(self.perform(action))
+        else:
+            for end in await asyncio.gather(*map(self.perform, actions), return_exceptions=True):
+                if isinstance(end, BaseException):
+                    raise end
+
+    async def race(self, name: str, branches: list[Action]) -> None:
+        works = {
+            each["name"]: in_style(partial(self.perform_all, each["does"])) for each in branches
+        }
+        winner = await call(self.message, "race", name, works)
+        self.report("winners", f"{name}: {winner.branch}")
+
     async def step(self, name: str, action: Action) -> None:
         async def work() -> object:
             self.report("effects", name)
@@ -216,11 +249,11 @@ class Run:
         self.report("heard", event and event.type)
         self.report("results", dumps(event and event.data))
 
-    async def wait_until(self, name: str, result: str, timeout: timedelta) -> None:
+    async def wait_until(self, name: str, action: Action, timeout: timedelta) -> None:
         async def check() -> object:
-            is_released = (GATES / self.name).exists()
+            is_released = (GATES / action.get("gate", self.name)).exists()
             self.report("effects", name)
-            return is_released and value_of(result)
+            return is_released and value_of(action["result"])
 
         found = await call(
             self.message, "wait_until", name, in_style(check), signalled, self.name, timeout=timeout
@@ -298,7 +331,7 @@ async def handle_batch(batch: Batch[Script]) -> None:
         await Run(script.name, delivery, batch).perform_all(script.batch_does)
 
 
-app = App()
+app = App(strict=True)
 signalled = app.event("test.signal")
 app.event("test.card.declined")
 single, batched, both = (

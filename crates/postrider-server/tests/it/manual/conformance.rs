@@ -1,4 +1,4 @@
-//! Each language's client passes the table of scenarios in `clients/conformance`.
+//! Each language's client passes the scenarios and the generated programs of `clients/conformance`.
 
 use super::{ROOT, Shell, java_library};
 use crate::program::Program;
@@ -10,13 +10,23 @@ mod rust_worker;
 const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
 const TABLE: &str = r#""$ROOT/clients/conformance""#;
 
-/// Runs the script `prepare`, and then the table against the worker that `command` starts.
+/// Runs the script `prepare`, and then the table and the programs against the worker that `command`
+/// starts.
 async fn passes(language: &str, prepare: &str, command: &str) {
+    passes_with(language, prepare, command, command).await;
+}
+
+async fn passes_with(language: &str, prepare: &str, for_table: &str, for_programs: &str) {
     let program = Program::empty().await;
     let shell = Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT);
     let shell = shell.with("TESTS", std::env::current_exe().unwrap().to_str().unwrap());
 
-    let script = format!("{prepare}\nexec {PYTHON} {TABLE}/run.py {language} {command}");
+    let count = postrider_testkit::by_tier(12, 300);
+    let script = format!(
+        "{prepare}
+        {PYTHON} {TABLE}/run.py {language} {for_table} || exit
+        exec {PYTHON} {TABLE}/run.py --programs {count} {language} {for_programs}"
+    );
     let ended = shell.run(&script).await;
     assert_eq!(ended.code, 0, "{}\n{}", ended.out, ended.err);
 }
@@ -42,9 +52,11 @@ async fn the_node_package_keeps_every_rule() {
         npm run --silent --prefix "$source" build -- --declaration false --outDir "$package/dist"
         cp "$source/package.json" "$package"
         ln -s "$source/node_modules/pg" node_modules
-        cp {TABLE}/workers/worker.mjs ."#
+        cp {TABLE}/workers/worker.mjs .
+        "$source/node_modules/.bin/esbuild" worker.mjs --outfile=minified.mjs --minify --bundle \
+            --platform=node --format=esm --external:pg --log-level=error"#
     );
-    passes("node", &prepare, "node worker.mjs").await;
+    passes_with("node", &prepare, "node worker.mjs", "node minified.mjs").await;
 }
 
 #[tokio::test]

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
@@ -151,6 +152,10 @@ public final class ConformanceWorker {
 			}
 			case "try" -> attempt(argument, action.get("catch"));
 			case "together" -> together(argument);
+			case "sequence" -> {
+				return performAll(argument);
+			}
+			case "pause_ms" -> Thread.sleep(argument.asLong());
 
 			case "step" -> step(text, action);
 			case "step_key" -> report("effects", message.stepIdempotencyKey(text));
@@ -159,6 +164,7 @@ public final class ConformanceWorker {
 			case "wait_until" -> waitUntil(text, action);
 			case "call" -> call(text, action);
 			case "map" -> map(text, action.get("children"));
+			case "race" -> race(text, action.get("branches"));
 			case "progress" -> message.reportProgress(valueOf(argument));
 
 			case "transaction" -> Transactions.of(DATABASE)
@@ -175,14 +181,14 @@ public final class ConformanceWorker {
 		throw new IllegalStateException(text, (cause != null) ? new IOException(cause.asString()) : null);
 	}
 
-	private boolean isReleased() {
-		return Files.exists(Path.of(System.getenv("CONFORMANCE_GATES"), name));
+	private static boolean isReleased(String gate) {
+		return Files.exists(Path.of(System.getenv("CONFORMANCE_GATES"), gate));
 	}
 
 	private void hold() throws Exception {
 		report("effects", "held");
 		try {
-			while (!isReleased()) {
+			while (!isReleased(name)) {
 				Thread.sleep(50);
 			}
 		}
@@ -208,8 +214,22 @@ public final class ConformanceWorker {
 		List<Callable<Object>> branches = new ArrayList<>();
 		actions.forEach((action) -> branches.add(() -> perform(action)));
 		for (var branch : BRANCHES.invokeAll(branches)) {
-			branch.get();
+			try {
+				branch.get();
+			}
+			catch (ExecutionException wrapper) {
+				if (wrapper.getCause() instanceof Error error) {
+					throw error;
+				}
+				throw (Exception) wrapper.getCause();
+			}
 		}
+	}
+
+	private void race(String step, JsonNode branches) throws Exception {
+		Map<String, Callable<Object>> works = new HashMap<>();
+		branches.forEach((each) -> works.put(each.get("name").asString(), () -> performAll(each.get("does"))));
+		report("winners", step + ": " + message.race(step, works).branch());
 	}
 
 	private void step(String stepName, JsonNode action) throws Exception {
@@ -246,7 +266,7 @@ public final class ConformanceWorker {
 
 	private void waitUntil(String step, JsonNode action) throws Exception {
 		reportResult(message.waitUntil(step, waitOf(action), Object.class, () -> {
-			boolean isReleased = isReleased();
+			boolean isReleased = isReleased(action.path("gate").asString(name));
 			report("effects", step);
 			return isReleased ? valueOf(action.get("result")) : null;
 		}));
