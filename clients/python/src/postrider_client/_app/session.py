@@ -26,7 +26,7 @@ from .._handlers.loop import Watch, Watched
 from .._handlers.messages import Batch, Delivery, Job, to_delivery, to_job
 from .._handlers.monitoring import flush
 from .._recording.drivers import quote
-from .._steps.channel import Reply, Waiter, wake
+from .._steps.channel import Handover, wake
 from .._steps.flow import ENDED
 from .._steps.lease import Lease
 from .._values.json import Codec
@@ -77,7 +77,7 @@ class Session:
         self._threads = Threads()
         self._tasks: set[asyncio.Task[None]] = set()
         self._unstarted: dict[Call, bool] = {}
-        self._replies: list[tuple[Waiter, Reply]] = []
+        self._replies: list[Handover] = []
         self._is_over = self._is_retiring = False
         self._ended, self._idle = asyncio.Event(), threading.Event()
         self.ready = asyncio.Event()
@@ -217,8 +217,8 @@ class Session:
                     self._give_back(call, "the process exited before it began")
             case "reply" if running := self.running.get(fields["id"]):
                 channel = running.message._held().opened
-                if channel and (waiter := channel.take(fields)):
-                    self._replies.append((waiter, fields))
+                if channel and (handover := channel.take(fields)):
+                    self._replies.append(handover)
             case "probe" if running := self.running.get(fields["id"]):
                 self._wake()
                 if channel := running.message._held().opened:

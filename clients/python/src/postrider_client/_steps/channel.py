@@ -9,8 +9,9 @@ import contextlib
 import itertools
 import threading
 from collections.abc import Callable
+from functools import partial
 from queue import SimpleQueue
-from typing import Any
+from typing import Any, NamedTuple
 
 from .._base.errors import StepError
 from .._base.outcomes import Interrupted, Suspended, Unstorable
@@ -23,6 +24,14 @@ Waiter = asyncio.Future[Reply] | Callable[[Reply], None]
 
 # Shared by all jobs, so that a late reply matches no request of a later attempt.
 CALLS = itertools.count(1)
+
+
+class Handover(NamedTuple):
+    """A reply on its way to the code that awaits it."""
+
+    flow: Flow
+    waiter: Waiter
+    reply: Reply
 
 
 class Channel:
@@ -111,20 +120,21 @@ class Channel:
             return False
         return True
 
-    def take(self, reply: Reply) -> Waiter | None:
-        """Returns the waiter for a reply. A suspension counts even if that was cancelled."""
+    def take(self, reply: Reply) -> Handover | None:
+        """Finds the waiter for a reply. A suspension counts even if that was cancelled."""
         with self._lock:
             waiter = self._open.pop(reply["call"], None)
             if waiter is not None and reply["result"] == "suspended":
                 self.is_suspended = True
-        return waiter
+        return None if waiter is None else Handover(self.flow, waiter, reply)
 
     def close(self, reason: str) -> None:
         with self._lock:
             self._closed_because = reason
             unanswered, self._open = self._open, {}
         if unanswered:
-            wake([(each, {"result": "closed", "error": reason}) for each in unanswered.values()])
+            closed = {"result": "closed", "error": reason}
+            wake([Handover(self.flow, each, closed) for each in unanswered.values()])
 
     def _send(self, request: str, waiter: Waiter) -> None:
         with self._lock:
@@ -146,20 +156,29 @@ def refuse_on_event_loop() -> None:
     )
 
 
-def wake(replies: list[tuple[Waiter, Reply]]) -> None:
+def wake(handovers: list[Handover]) -> None:
     """Hands replies to their waiters, and wakes each event loop only once."""
-    by_loop: dict[asyncio.AbstractEventLoop, list[tuple[asyncio.Future[Reply], Reply]]] = {}
-    for waiter, reply in replies:
-        if isinstance(waiter, asyncio.Future):
-            by_loop.setdefault(waiter.get_loop(), []).append((waiter, reply))
+    by_loop: dict[asyncio.AbstractEventLoop, list[Handover]] = {}
+    for handover in handovers:
+        if isinstance(handover.waiter, asyncio.Future):
+            by_loop.setdefault(handover.waiter.get_loop(), []).append(handover)
         else:
-            waiter(reply)
-    for loop, futures in by_loop.items():
+            handover.waiter(handover.reply)
+
+    for loop, on_loop in by_loop.items():
         with contextlib.suppress(RuntimeError):  # The loop is closed.
-            loop.call_soon_threadsafe(resolve, futures)
+            loop.call_soon_threadsafe(resolve_all, on_loop)
 
 
-def resolve(futures: list[tuple[asyncio.Future[Reply], Reply]]) -> None:
-    for future, reply in futures:
-        if not future.cancelled():
-            future.set_result(reply)
+def resolve_all(handovers: list[Handover]) -> None:
+    for handover in handovers:
+        handover.flow.pace().add(partial(resolve, *handover))
+
+
+def resolve(flow: Flow, waiter: Waiter, reply: Reply) -> bool:
+    """Returns whether the handler has got a result, and has other calls open."""
+    if not isinstance(waiter, asyncio.Future) or waiter.cancelled():
+        return False
+
+    waiter.set_result(reply)
+    return reply["result"] in ("finished", "step_failed") and flow.count() > 1

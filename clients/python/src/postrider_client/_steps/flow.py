@@ -14,14 +14,13 @@ from typing import Any, NamedTuple
 
 from .._base.outcomes import Interrupted
 from .._base.threads import start_thread
+from .pace import Pace
 
 Task = asyncio.Task[Any]
 Loop = asyncio.AbstractEventLoop
 
 ENDED = "the job's handler has ended; finish all steps before it does"
 
-# A result needs up to three turns of the event loop to pass each `gather` or task around it.
-QUIET_TURNS = 20
 # The seconds that threads which the handler has started get to make their calls before a wait.
 LINGER = 0.1
 
@@ -49,6 +48,7 @@ class Flow:
         self._answer: Callable[[], None] | None = None
         self._failures: list[Failure] = []
         self._probe: Probe | None = None
+        self._paces: dict[Loop, Pace] = {}
 
         self.own_threads = {own_thread}
         """The handler's thread and those of its races, of which the engine knows."""
@@ -85,6 +85,13 @@ class Flow:
 
     def count(self) -> int:
         return len(self._open)
+
+    def pace(self) -> Pace:
+        """Returns that of the running event loop."""
+        loop = asyncio.get_running_loop()
+        if loop not in self._paces:
+            self._paces[loop] = Pace(loop)
+        return self._paces[loop]
 
     def tasks(self) -> list[Task]:
         with self._lock:
@@ -127,17 +134,19 @@ class Flow:
             self._probe = probe = Probe(self._loops(), then)
             loops = list(probe.loops)
 
-        def count_down(loop: Loop, turns: int) -> None:
-            if turns:
-                loop.call_soon(count_down, loop, turns - 1)
-                return
+        def pass_turns() -> None:
+            self.pace().add(lambda: True)
+            self.pace().add(note_idle)
+
+        def note_idle() -> bool:
             with self._lock:
-                probe.loops.discard(loop)
+                probe.loops.discard(asyncio.get_running_loop())
             self._answer_if_idle()
+            return False
 
         for loop in loops:
             with contextlib.suppress(RuntimeError):  # The loop has just closed.
-                loop.call_soon_threadsafe(count_down, loop, QUIET_TURNS)
+                loop.call_soon_threadsafe(pass_turns)
         self._answer_if_idle()
 
     def _answer_if_idle(self) -> None:

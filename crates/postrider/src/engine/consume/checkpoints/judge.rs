@@ -14,7 +14,7 @@ use super::rank::Rank;
 use super::rules::{Rules, Verdict};
 use super::runners::LastCall;
 use super::turns::{Turn, Turns};
-use super::{Branch, Checkpoints, Host, Place, Reply, Request, StepHalt, Suspension, Ticket, Work};
+use super::{Branch, Checkpoints, Place, Reply, Request, StepHalt, Suspension, Ticket, Work};
 
 /// The judge's line to a handler.
 pub(in super::super) trait Caller {
@@ -45,14 +45,13 @@ struct Judge<'a, C> {
 
 /// Answers a handler's requests until its run is over.
 pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller) {
-    let mut turns = Turns::default();
-    turns.needs_no_probes = run.host == Host::WorkerWithoutProbes;
+    let turns = Turns::new(run.host);
     let calls = Calls::default();
     let mut judge = Judge { run, caller, calls, turns, unhandled: Vec::new(), steps_at_most: None };
 
     loop {
         // A request that has arrived may change whose turn it is.
-        let may_act = judge.turns.needs_no_probes || !judge.caller.has_request();
+        let may_act = judge.turns.needs_no_probes() || !judge.caller.has_request();
         if may_act && let Some(turn) = judge.next_turn() {
             judge.take_turn(turn).await;
             continue;
@@ -203,7 +202,7 @@ impl<C: Caller> Judge<'_, C> {
         ticket: Option<Ticket>,
     ) {
         self.turns.note_call(place.is_alone);
-        if self.turns.needs_no_probes {
+        if self.turns.needs_no_probes() {
             // An earlier call with this name has failed without a word.
             self.calls.remove(&name);
         }

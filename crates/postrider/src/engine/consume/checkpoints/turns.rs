@@ -12,10 +12,10 @@
 use std::collections::HashSet;
 use std::time::Instant;
 
-use super::Work;
 use super::calls::{Call, Calls, Kind, Review, Stage};
 use super::races::Decision;
 use super::rank::Rank;
+use super::{Host, Work};
 
 /// What the judge does next.
 pub(super) enum Turn {
@@ -33,9 +33,8 @@ pub(super) enum Turn {
 }
 
 /// How sure the judge is that the handler has nothing left to do.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Calm {
-    #[default]
     Unknown,
     /// It has acted on all results.
     AfterResults,
@@ -43,10 +42,8 @@ enum Calm {
     AfterAll,
 }
 
-#[derive(Default)]
 pub(super) struct Turns {
-    /// Whether the handler orders its own calls.
-    pub(super) needs_no_probes: bool,
+    host: Host,
     calm: Calm,
     /// What the answer to the open probe will show.
     probe: Option<Calm>,
@@ -55,13 +52,26 @@ pub(super) struct Turns {
 }
 
 impl Turns {
+    pub(super) fn new(host: Host) -> Self {
+        Self { host, calm: Calm::Unknown, probe: None, has_returned: false }
+    }
+
+    /// Whether the handler orders its own calls.
+    pub(super) fn needs_no_probes(&self) -> bool {
+        self.host == Host::WorkerWithoutProbes
+    }
+
     pub(super) fn next(&self, calls: &Calls) -> Option<Turn> {
         if let Some((call, rank)) = calls.first_finished() {
             let is_early = match rank {
                 Rank::Stored(order) => calls.expected.first().is_some_and(|first| *first < order),
                 _ => false,
             };
-            return self.after_results(is_early, Turn::Return(call.name.clone()));
+            let turn = Turn::Return(call.name.clone());
+
+            // A worker lets its handler act on one reply before the next, which spares a probe.
+            let is_paced = self.host == Host::Worker && !is_early;
+            return if is_paced { Some(turn) } else { self.after_results(is_early, turn) };
         }
 
         if let Some(turn) = calls.urgent_wait().or_else(|| calls.decision().map(Turn::Decide)) {
@@ -75,7 +85,7 @@ impl Turns {
             return self.after_results(is_early, Turn::Begin(call.name.clone()));
         }
 
-        if self.needs_no_probes || !calls.is_busy() {
+        if self.needs_no_probes() || !calls.is_busy() {
             if let Some(call) = calls.open.iter().find(|call| matches!(call.stage, Stage::Asked(_)))
             {
                 return self.after(Calm::AfterAll, Turn::Begin(call.name.clone()));
@@ -107,7 +117,7 @@ impl Turns {
     }
 
     fn after(&self, needed: Calm, turn: Turn) -> Option<Turn> {
-        if self.needs_no_probes || self.calm >= needed {
+        if self.needs_no_probes() || self.calm >= needed {
             return Some(turn);
         }
         self.probe.is_none().then_some(Turn::Probe { lingers: needed == Calm::AfterAll })
