@@ -49,7 +49,7 @@ sentry_sdk.init(
     http_proxy="",
 )
 
-app = App()
+app = App(strict=True)
 placed = app.event(f"{WAY}.placed")
 # A job's attempts raise the same object, which Sentry would send only once.
 failures: dict[int, Exception] = {}

@@ -53,7 +53,7 @@ STOPPER = """
         return "{type} {name}".format_map(json.loads(request))
 
     example.ask_service = stopping(example.ask_service, lambda order, effect, key: effect)
-    Channel.ask = stopping(Channel.ask, name_of_request)
+    Channel.exchange = stopping(Channel.exchange, name_of_request)
     logging.disable()
     example.app.run(concurrency=len(points) + 2, migrate=False)
 """

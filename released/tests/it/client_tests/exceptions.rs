@@ -153,6 +153,18 @@ const WITHDRAWN_REFUSALS: &[Exception] = &[
         reason: STEP_NEEDS_STRICT,
     },
     Exception {
+        suite: (69, Python),
+        test: "test_monitoring::test_only_a_failure_sets_the_status_of_its_span[app]",
+        fails_with: "StepError",
+        reason: STEP_NEEDS_STRICT,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_monitoring::test_sentry_gets_each_failed_attempt_once_and_nothing_else[app]",
+        fails_with: "StepError",
+        reason: STEP_NEEDS_STRICT,
+    },
+    Exception {
         suite: (69, Node),
         test: "steps > fail at a sleep or wait that cannot work, even if that is caught",
         fails_with: "step-worker.js:47",
@@ -209,6 +221,12 @@ const DETAILS: &[Exception] = &[
         test: "interruptions do not change the effects of generated handlers",
         fails_with: "the slow step won",
         reason: "it runs on a model of the engine, which lets the package order the results",
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_order_process::test_each_effect_happens_once",
+        fails_with: "TimeoutError",
+        reason: "it replaces a private method, through which the requests of steps do not go",
     },
 ];
 
