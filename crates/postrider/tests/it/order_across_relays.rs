@@ -172,9 +172,10 @@ async fn a_poisoned_event_holds_its_key_and_no_other_until_a_person_decides() {
     for engine in engines {
         engine.shutdown().await;
     }
-    // Each was made only after those before it.
+    // Each was made only after those before it. Ids show that, but not `created_at`, which is when
+    // a relay's transaction began: that may be before the predecessor's did.
     let sql = "select count(*) from postrider.job a join postrider.job b
-        on a.lane_id = b.lane_id and a.place < b.place and a.created_at > b.created_at";
+        on a.lane_id = b.lane_id and a.place < b.place and a.id > b.id";
     assert_eq!(fixture.count(sql).await, 0);
 }
 
