@@ -54,14 +54,15 @@ const BESIDE: [&str; 14] = [
 ];
 
 /// The functions that those for batches and lanes call with the caller's privileges, and those that
-/// only the claims of 0.2.0 call.
-const CALLED_INSIDE: [&str; 21] = [
+/// only engines of 0.2.0 call.
+const CALLED_INSIDE: [&str; 22] = [
     "admit_first_job",
     "batch_rows",
     "choose_in_own_lane",
     "choose_in_shared_lane",
     "choose_whole_rows",
     "divide_batch",
+    "finished_steps",
     "first_rows",
     "fitting_rows",
     "lane_floor",
