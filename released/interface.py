@@ -71,6 +71,12 @@ def function(item: str, value: Callable[..., object]) -> None:
         provides.extend((item, f"takes {name}: {of}") for of in alternatives(parameter.annotation))
     requires.extend((item, f"may return {of}") for of in alternatives(signature.return_annotation))
 
+    # Type checkers see the overloads, whose types may be narrower than the implementation's.
+    for overload in typing.get_overloads(value):
+        for name, annotation in inspect.get_annotations(overload).items():
+            if name != "return" and typing.get_origin(annotation) is not typing.Unpack:
+                provides.extend((item, f"takes {name}: {of}") for of in alternatives(annotation))
+
 
 def members(item: str, value: type) -> None:
     provides.extend((item, f"is {base.__name__}") for base in value.__mro__ if is_public(base))
