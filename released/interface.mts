@@ -20,13 +20,30 @@ const options = { strict: true, module: ts.ModuleKind.NodeNext, lib: ["lib.es202
 const program = ts.createProgram(entries.map(typesOf), { ...options, types: ["node"] });
 const checker = program.getTypeChecker();
 
+/** Leaves out the type of a job's output, an optional parameter that releases do not have. */
+function withoutOutput(name: string): string {
+  return name
+    .replace(/\b(JobKind|JobHandler)<(\w+), (unknown|Result|OutputOf<Awaited<Result>>)>/g, "$1<$2>")
+    .replace(/\bJobStatus<(unknown|Output)>/g, "JobStatus")
+    .replaceAll("NoInfer<Output>", "Output");
+}
+
+/** Returns whether this is a type parameter that is `unknown` for users who leave it out. */
+function defaultsToUnknown(type: ts.Type): boolean {
+  const fallback = type.isTypeParameter() && checker.getDefaultFromTypeParameter(type);
+  return Boolean(fallback && fallback.flags & ts.TypeFlags.Unknown);
+}
+
 /** Names the members of a union. Sorts nested literals, which TypeScript orders by first use. */
 function alternatives(type: ts.Type): string[] {
+  if (type.isUnion() && type.types.some(defaultsToUnknown)) return ["unknown"];
+
   const parts = type.isUnion() ? type.types : [type];
   return parts.map((part) =>
-    checker
-      .typeToString(part, undefined, ts.TypeFormatFlags.NoTruncation)
-      .replace(/"\w+"( \| "\w+")+/g, (literals) => literals.split(" | ").sort().join(" | ")),
+    withoutOutput(checker.typeToString(part, undefined, ts.TypeFormatFlags.NoTruncation)).replace(
+      /"\w+"( \| "\w+")+/g,
+      (literals) => literals.split(" | ").sort().join(" | "),
+    ),
   );
 }
 
@@ -69,9 +86,23 @@ function properties(item: string, type: ts.Type, isInput: boolean): void {
   }
 }
 
+/** Describes overloads. Users choose among them, so they need only what all of them need. */
+function overloads(item: string, signatures: readonly ts.Signature[]): void {
+  const demands = signatures.map((call) => {
+    const before = requires.length;
+    signature(item, call);
+    return requires.splice(before);
+  });
+
+  for (const [name, fact] of demands.flat()) {
+    const isShared = demands.every((each) => each.some((it) => it[0] === name && it[1] === fact));
+    if (isShared || !fact.startsWith("needs")) requires.push([name, fact]);
+  }
+}
+
 function calls(item: string, type: ts.Type): void {
-  for (const call of type.getCallSignatures()) signature(item, call);
-  for (const call of type.getConstructSignatures()) signature(`new ${item}`, call);
+  overloads(item, type.getCallSignatures());
+  overloads(`new ${item}`, type.getConstructSignatures());
 }
 
 /** The interfaces that users write. They only read the others. */
