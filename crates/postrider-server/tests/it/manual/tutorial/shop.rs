@@ -35,6 +35,7 @@ fn shop(database: &Database, mail: fn(String)) -> Result<EngineBuilder> {
         Ok::<_, HandlerError>(())
     };
     Ok(Engine::builder(database.clone())
+        .strict(true)
         .declare(EventType::new("order.placed")?.external())
         .subscribe(Subscription::new("receipts", ["order.placed"])?, send_receipt)
         .migrate_on_start())
