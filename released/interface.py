@@ -73,9 +73,10 @@ def function(item: str, value: Callable[..., object]) -> None:
 
     # Type checkers see the overloads, whose types may be narrower than the implementation's.
     for overload in typing.get_overloads(value):
-        for name, annotation in inspect.get_annotations(overload).items():
-            if name != "return" and typing.get_origin(annotation) is not typing.Unpack:
-                provides.extend((item, f"takes {name}: {of}") for of in alternatives(annotation))
+        for name, parameter in inspect.signature(overload).parameters.items():
+            if parameter.kind is not Parameter.VAR_KEYWORD:
+                accepted = alternatives(parameter.annotation)
+                provides.extend((item, f"takes {name}: {of}") for of in accepted)
 
 
 def members(item: str, value: type) -> None:
