@@ -3,7 +3,13 @@
 
 import type pg from "pg";
 import { z } from "zod";
-import { App, ChildFailed, type JobKind } from "../src/index.js";
+import {
+  App,
+  ChildFailed,
+  type JobKind,
+  type JobStatus,
+  type WorkflowSteps,
+} from "../src/index.js";
 
 const HOUR = 3_600_000;
 
@@ -18,6 +24,46 @@ const untyped = app.job<number>("untyped", () => "anything");
 const silent = app.job("silent", async () => {});
 
 ticket satisfies JobKind<{ seat: number }>;
+ticket satisfies JobKind<{ seat: number }, { code: string }>;
+// @ts-expect-error The output is no number.
+ticket satisfies JobKind<{ seat: number }, number>;
+
+app satisfies App;
+
+const total = app.job("total", () => 1);
+const label = app.job("label", () => "text");
+// @ts-expect-error Their outputs differ.
+label satisfies typeof total;
+
+/** Compiles only if both types are the same, and not `any`. */
+declare function same<A, B>(
+  proof: 0 extends 1 & A ? never : [A, B] extends [B, A] ? true : never,
+): void;
+
+export async function eitherOf(job: WorkflowSteps, pool: pg.Pool, isTotal: boolean) {
+  const either = isTotal ? total : label;
+  const output = await job.call("either", either, {});
+  same<typeof output, number | string>(true);
+  const stored = (await either.status(pool, 1))?.output;
+  same<typeof stored, number | string | null | undefined>(true);
+
+  // @ts-expect-error The output is no string.
+  const _status: JobStatus<string> | null = await total.status(pool, 1);
+}
+
+// Without `strict`, outputs have their types too.
+const lenient = new App();
+const sum = lenient.job("sum", async () => 1);
+const relay = lenient.job("relay", async (job) => job.call("sum", sum, {}));
+
+export async function sumOf(job: WorkflowSteps, pool: pg.Pool) {
+  const output = await job.call("relay", relay, {});
+  same<typeof output, number>(true);
+  const outputs = await (await job.map("sums", sum, [{}])).outputs();
+  same<typeof outputs, number[]>(true);
+  const stored = (await sum.status(pool, 1))?.output;
+  same<typeof stored, number | null | undefined>(true);
+}
 
 app.job("order", async (job) => {
   const one = await job.call("one", ticket, { seat: 1 });

@@ -42,7 +42,7 @@ const SILENT: Logger = { warn() {}, error() {} };
 /** How long the application may clean up after a signal, while work of its jobs may go on. */
 const EXIT_WITHIN_MS = 3_000;
 
-export interface AppOptions {
+export interface AppOptions<Strict extends boolean = boolean> {
   /** Defaults to DATABASE_URL. */
   databaseUrl?: string | undefined;
   /** Gives the engine the password for new connections, if the URL has none. */
@@ -55,7 +55,7 @@ export interface AppOptions {
    * Turns on the rules that programs of earlier versions cannot keep. Set it in every new app.
    * Defaults to POSTRIDER_STRICT.
    */
-  strict?: boolean | undefined;
+  strict?: Strict | undefined;
   /** Defaults to standard error. */
   logger?: Logger;
   /** Gets each failed attempt: `import * as Sentry from "@sentry/node"`. */
@@ -95,7 +95,10 @@ type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data
   : OfGlobs;
 /** A handler that returns nothing can still give `complete` an output. */
 // biome-ignore lint/suspicious/noConfusingVoidType: It is a function's result.
-type OutputOf<Result> = [Result] extends [void] ? unknown : Stored<Result>;
+type Returned<Result> = [Awaited<Result>] extends [void] ? unknown : Stored<Awaited<Result>>;
+/** Without `strict`, kinds with different outputs can stand for each other. */
+// biome-ignore lint/suspicious/noExplicitAny: Only `any` is assignable in both directions.
+type Checked<Output, Strict> = Strict extends true ? Output : any;
 
 type JobHandler<T, Result = unknown> = (job: Received<RunningJob<T>>) => Result;
 type EventHandler<T> = (delivery: Received<RunningDelivery<T>>) => unknown;
@@ -124,7 +127,7 @@ export let inside: (app: App) => Inside;
  * Declares job kinds, event types and subscriptions, and runs their handlers. Nothing connects
  * until `run`, `start`, `serve` or `declare`.
  */
-export class App {
+export class App<Strict extends boolean = boolean> {
   readonly #database: Target;
   readonly #fleet: Fleet | undefined;
   readonly #logger: Logger;
@@ -151,7 +154,7 @@ export class App {
     });
   }
 
-  constructor(options: AppOptions = {}) {
+  constructor(options: AppOptions<Strict> = {}) {
     const { password } = options;
     if (password !== undefined && typeof password !== "function") {
       throw invalid("password", "must be a function that returns the password");
@@ -194,12 +197,12 @@ export class App {
   job<T = unknown, Result = unknown>(
     name: string,
     handler: JobHandler<T, Result>,
-  ): JobKind<T, OutputOf<Awaited<Result>>>;
+  ): JobKind<T, Returned<Result>, Checked<Returned<Result>, Strict>>;
   job<Input = unknown, Output = Input, Result = unknown>(
     name: string,
     options: KindOptions<Input, Output>,
     handler: JobHandler<Output, Result>,
-  ): JobKind<Input, OutputOf<Awaited<Result>>>;
+  ): JobKind<Input, Returned<Result>, Checked<Returned<Result>, Strict>>;
   job(name: string, ...rest: unknown[]): JobKind {
     const [options, handle] = split<KindOptions<unknown, unknown>, JobHandler<unknown>>(rest);
     const { arguments: schema, completesInTransaction, ...policy } = options;

@@ -19,12 +19,26 @@ type Payload<Input, Options> =
     ? [payload?: Input, options?: Options]
     : [payload: Input, options?: Options];
 
-/** Holds the type of a kind's output, and exists only for the compiler. */
-declare const outputType: unique symbol;
+/** Holds the type by which kinds are compared, and exists only for the compiler. */
+declare const checkedType: unique symbol;
 
-/** A job kind, from `App.job`. `Output` is what its handler returns, after its way through JSON. */
-export class JobKind<Input = unknown, Output = unknown> {
-  declare readonly [outputType]?: [Output];
+/** The output of a kind. If that is not checked, a type that the caller expects comes first. */
+export type OutputOf<Kind, Expected> =
+  Kind extends JobKind<infer _Input, infer Output, infer Checked>
+    ? [unknown, unknown] extends [Checked, Expected]
+      ? Output
+      : unknown extends Checked
+        ? Expected
+        : Output
+    : Expected;
+
+/**
+ * A job kind, from `App.job`. `Output` is what its handler returns, after its way through JSON.
+ * Only `Checked` decides whether one kind can stand for another. Without `strict` it is `any`.
+ */
+export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
+  // No member may mention `Output`, or the compiler would compare that too.
+  declare readonly [checkedType]?: [Checked];
   readonly name: string;
   readonly schema: StandardSchema<Input, unknown> | undefined;
   readonly #recorder: Recorder;
@@ -58,13 +72,16 @@ export class JobKind<Input = unknown, Output = unknown> {
   }
 
   /** Returns the state, progress and result of a job of this kind, or null if there is none. */
-  status(
+  status<Kind, Expected>(
+    this: Kind,
     tx: Transaction,
     id: number,
     options?: { tenant?: string },
-  ): Promise<JobStatus<Output> | null> {
-    const status = this.#recorder.jobStatus(tx, id, { ...options, kind: this.name });
-    return status as Promise<JobStatus<Output> | null>;
+  ): Promise<JobStatus<OutputOf<Kind, Expected>> | null>;
+  // This signature lets a test replace the method with a plain function.
+  status(tx: Transaction, id: number, options?: { tenant?: string }): Promise<JobStatus | null>;
+  status(tx: Transaction, id: number, options?: { tenant?: string }): Promise<JobStatus | null> {
+    return this.#recorder.jobStatus(tx, id, { ...options, kind: this.name });
   }
 
   /** Cancels a job of this kind when the transaction commits. Call it last. */

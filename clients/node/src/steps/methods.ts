@@ -1,7 +1,7 @@
 // Steps as handlers see them.
 
 import type { ChildFailed } from "../base/outcomes.js";
-import type { JobKind } from "../recording/definitions.js";
+import type { JobKind, OutputOf } from "../recording/definitions.js";
 import type { Transaction } from "../recording/drivers.js";
 import type { Event } from "../recording/events.js";
 import type { JobOptions } from "../recording/recorder.js";
@@ -57,9 +57,6 @@ export interface Children<Output = unknown> extends AsyncIterable<Output | Child
 /** A job kind's name, or its definition from `App.job`. */
 export type ChildKind<Input = unknown> =
   string | { name: string; schema: StandardSchema<Input, unknown> | undefined };
-
-/** A definition whose handler gives its output a type. */
-type TypedKind<Input, Output> = JobKind<Input, Output> & (unknown extends Output ? never : unknown);
 
 type WithoutSchema = ChildOptions & { output?: undefined };
 
@@ -182,12 +179,12 @@ export interface WorkflowSteps {
    * @throws {ChildFailed} if it is discarded or cancelled.
    */
   readonly call: {
-    <Output, Input>(
+    <Kind, Input, Expected>(
       name: string,
-      kind: TypedKind<Input, Output>,
+      kind: Kind & JobKind<Input>,
       args: NoInfer<Input>,
       options?: WithoutSchema,
-    ): Promise<NoInfer<Output>>;
+    ): Promise<OutputOf<Kind, Expected>>;
     <Output = unknown, Input = unknown>(
       name: string,
       kind: ChildKind<Input>,
@@ -197,12 +194,12 @@ export interface WorkflowSteps {
   };
   /** Runs a child for each of up to 100,000 items, and returns when all have ended. */
   readonly map: {
-    <Output, Input>(
+    <Kind, Input, Expected>(
       name: string,
-      kind: TypedKind<Input, Output>,
+      kind: Kind & JobKind<Input>,
       items: Iterable<NoInfer<Input>>,
       options?: WithoutSchema,
-    ): Promise<Children<NoInfer<Output>>>;
+    ): Promise<Children<OutputOf<Kind, Expected>>>;
     <Output = unknown, Input = unknown>(
       name: string,
       kind: ChildKind<Input>,
