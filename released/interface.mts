@@ -20,12 +20,15 @@ const options = { strict: true, module: ts.ModuleKind.NodeNext, lib: ["lib.es202
 const program = ts.createProgram(entries.map(typesOf), { ...options, types: ["node"] });
 const checker = program.getTypeChecker();
 
-/** Leaves out the type of a job's output, an optional parameter that releases do not have. */
+/** Leaves out the type parameters for a job's output, which are optional and not in releases. */
 function withoutOutput(name: string): string {
   return name
-    .replace(/\b(JobKind|JobHandler)<(\w+), (unknown|Result|OutputOf<Awaited<Result>>)>/g, "$1<$2>")
-    .replace(/\bJobStatus<(unknown|Output)>/g, "JobStatus")
-    .replaceAll("NoInfer<Output>", "Output");
+    .replace(/\b(App|AppOptions)<(boolean|Strict)>/g, "$1")
+    .replace(/\bJobHandler<(\w+), Result>/g, "JobHandler<$1>")
+    .replace(/\bJobKind<(\w+), unknown, unknown>/g, "JobKind<$1>")
+    .replaceAll(", Returned<Result>, Checked<Returned<Result>, Strict>>", ">")
+    .replaceAll("OutputOf<Kind, Expected>", "Output")
+    .replace(/\bJobStatus<(unknown|Output)>/g, "JobStatus");
 }
 
 /** Returns whether this is a type parameter that is `unknown` for users who leave it out. */
@@ -54,21 +57,38 @@ function isPublic({ declarations: [declaration] = [], name }: ts.Symbol): boolea
   return !name.startsWith("#") && !(ts.getCombinedModifierFlags(declaration) & hidden);
 }
 
-/** Describes a value that users pass. An object without a name is described by its properties. */
-function input(item: string, type: ts.Type): void {
+/**
+ * Describes a value that users pass, and names what it may be. An object without a name is
+ * described by its properties.
+ */
+function input(item: string, type: ts.Type): string[] {
   const given = checker.getNonNullableType(type);
-  const isUnnamed = given.isIntersection() || given.symbol?.name === "__type";
-  if (isUnnamed && given.getProperties().length > 0) properties(item, given, true);
-  else for (const part of alternatives(type)) provides.push([item, `may be ${part}`]);
+  const isMerged = given.isIntersection() && !given.types.some((part) => part.isTypeParameter());
+  const isUnnamed = isMerged || given.symbol?.name === "__type";
+  if (isUnnamed && given.getProperties().length > 0) {
+    properties(item, given, true);
+    return ["an object"];
+  }
+
+  const parts = alternatives(type);
+  for (const part of parts) provides.push([item, `may be ${part}`]);
+  return parts;
 }
 
+/** Describes each list of arguments as a whole, so that one overload cannot cover for another. */
 function signature(item: string, call: ts.Signature): void {
-  provides.push([item, "can be called"]);
+  let lists: string[][] = [[]];
+  const accept = () => {
+    for (const list of lists) provides.push([item, `takes (${list.join(", ")})`]);
+  };
+
   for (const [position, parameter] of call.parameters.entries()) {
-    const isOptional = checker.isOptionalParameter(parameter.valueDeclaration as never);
-    if (!isOptional) requires.push([item, `needs argument ${position}`]);
-    input(`${item} argument ${position}`, checker.getTypeOfSymbol(parameter));
+    if (checker.isOptionalParameter(parameter.valueDeclaration as never)) accept();
+    const parts = input(`${item} argument ${position}`, checker.getTypeOfSymbol(parameter));
+    lists = lists.flatMap((list) => parts.map((part) => [...list, part]));
   }
+  accept();
+
   for (const type of alternatives(call.getReturnType()))
     requires.push([item, `may return ${type}`]);
 }
@@ -86,23 +106,9 @@ function properties(item: string, type: ts.Type, isInput: boolean): void {
   }
 }
 
-/** Describes overloads. Users choose among them, so they need only what all of them need. */
-function overloads(item: string, signatures: readonly ts.Signature[]): void {
-  const demands = signatures.map((call) => {
-    const before = requires.length;
-    signature(item, call);
-    return requires.splice(before);
-  });
-
-  for (const [name, fact] of demands.flat()) {
-    const isShared = demands.every((each) => each.some((it) => it[0] === name && it[1] === fact));
-    if (isShared || !fact.startsWith("needs")) requires.push([name, fact]);
-  }
-}
-
 function calls(item: string, type: ts.Type): void {
-  overloads(item, type.getCallSignatures());
-  overloads(`new ${item}`, type.getConstructSignatures());
+  for (const call of type.getCallSignatures()) signature(item, call);
+  for (const call of type.getConstructSignatures()) signature(`new ${item}`, call);
 }
 
 /** The interfaces that users write. They only read the others. */

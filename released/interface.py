@@ -4,6 +4,7 @@ import dis
 import importlib
 import importlib.util
 import inspect
+import itertools
 import json
 import re
 import subprocess
@@ -51,6 +52,23 @@ def options(item: str, declared: typing.Any) -> None:
         provides.extend((item, f"takes {name}: {of}") for of in alternatives(annotation))
 
 
+def calls(item: str, signature: inspect.Signature) -> None:
+    """Describes each set of arguments as a whole, so that one overload cannot cover for another."""
+    choices = []
+    for name, parameter in sorted(signature.parameters.items()):
+        if name.startswith("_") or parameter.kind is Parameter.VAR_KEYWORD:
+            continue
+        if name == "self" and parameter.annotation is Parameter.empty:
+            continue
+        passed = [f"{name}: {of}" for of in alternatives(parameter.annotation)]
+        is_variadic = parameter.kind is Parameter.VAR_POSITIONAL
+        is_optional = is_variadic or parameter.default is not Parameter.empty
+        choices.append([*passed, ""] if is_optional else passed)
+
+    for chosen in itertools.product(*choices):
+        provides.append((item, f"takes ({', '.join(filter(None, chosen))})"))
+
+
 def function(item: str, value: Callable[..., object]) -> None:
     provides.append((item, "is async" if inspect.iscoroutinefunction(value) else "is a function"))
     signature = inspect.signature(value)
@@ -72,7 +90,10 @@ def function(item: str, value: Callable[..., object]) -> None:
     requires.extend((item, f"may return {of}") for of in alternatives(signature.return_annotation))
 
     # Type checkers see the overloads, whose types may be narrower than the implementation's.
-    for overload in typing.get_overloads(value):
+    # Constructors have too many sets of arguments to list them without need.
+    alone = [] if item.endswith(".__init__") else [value]
+    for overload in typing.get_overloads(value) or alone:
+        calls(item, inspect.signature(overload))
         for name, parameter in inspect.signature(overload).parameters.items():
             if parameter.kind is not Parameter.VAR_KEYWORD:
                 accepted = alternatives(parameter.annotation)
