@@ -24,6 +24,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
 use http_body_util::BodyExt as _;
 use postrider::admin::{Admin, Incoming, Unread};
+use postrider::webhook::RequestBody;
 use postrider::webhook::{Reply, RequestOutcome, Webhooks};
 use tokio::time::{Instant, timeout};
 
@@ -102,9 +103,7 @@ impl Request {
     async fn handle(self, body: Body) -> Result<Reply, Reply> {
         let announced = body.size_hint().lower().try_into().unwrap_or(usize::MAX);
         let mut limit = self.body_limit(announced).await?;
-        let Some(encoding) = Encoding::of(&self.headers) else {
-            return Err(self.refuse(Unread::UnsupportedEncoding).await);
-        };
+        let encoding = Encoding::of(&self.headers);
         let spool = self.read(body, &mut limit).await?;
 
         // A large body is recorded in a task that outlives the connection, because GitHub hangs up
@@ -189,6 +188,10 @@ impl Request {
             }
         };
         drop(spool);
+
+        if encoding == Encoding::Unknown && matches!(body, RequestBody::Undecodable(_)) {
+            return Err(self.refuse(Unread::UnsupportedEncoding).await);
+        }
 
         let (incoming, _turn) = self.receivers.of(&self.extensions).await?;
         Ok(incoming.receive(&self.name, &self.headers, &body).await)

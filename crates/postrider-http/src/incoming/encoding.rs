@@ -14,24 +14,26 @@ pub(super) enum Encoding {
     Identity,
     Gzip,
     Deflate,
+    /// Another name, or several encodings on top of each other.
+    Unknown,
 }
 
 impl Encoding {
-    /// Returns `None` for an unknown encoding, and for several on top of each other.
-    pub(super) fn of(headers: &HeaderMap) -> Option<Self> {
+    pub(super) fn of(headers: &HeaderMap) -> Self {
         let mut found = Self::Identity;
         for value in headers.get_all(CONTENT_ENCODING) {
-            for name in value.to_str().ok()?.to_ascii_lowercase().split(',') {
+            let Ok(names) = value.to_str() else { return Self::Unknown };
+            for name in names.to_ascii_lowercase().split(',') {
                 found = match (name.trim(), found) {
                     // Some HTTP clients put the character set here.
                     ("" | "identity" | "utf-8" | "utf8", _) => found,
                     ("gzip" | "x-gzip", Self::Identity) => Self::Gzip,
                     ("deflate", Self::Identity) => Self::Deflate,
-                    _ => return None,
+                    _ => return Self::Unknown,
                 };
             }
         }
-        Some(found)
+        found
     }
 
     /// Decompresses a body. Stops and returns `None` once it is longer than `bytes_max`.
@@ -42,12 +44,20 @@ impl Encoding {
             Self::Deflate if has_zlib_header(sent) => Box::new(ZlibDecoder::new(sent)),
             // Against the standard, some senders leave out the zlib header.
             Self::Deflate => Box::new(DeflateDecoder::new(sent)),
+            Self::Unknown => return Err(io::ErrorKind::Unsupported.into()),
         };
 
         let mut plain = buffer::for_up_to(bytes_max);
         decoder.take(bytes_max as u64 + 1).read_to_end(&mut plain)?;
         Ok(Some(plain).filter(|plain| plain.len() <= bytes_max))
     }
+}
+
+/// Returns whether a body is readable as it is, whatever its header says. Senders name a character
+/// set or `none` there, and a proxy may have decompressed the body.
+pub(super) fn is_plain_text(sent: &[u8]) -> bool {
+    let is_binary = |letter: char| letter.is_ascii_control() && !letter.is_ascii_whitespace();
+    str::from_utf8(sent).is_ok_and(|text| !text.contains(is_binary))
 }
 
 fn has_zlib_header(sent: &[u8]) -> bool {
@@ -66,13 +76,13 @@ mod tests {
     #[test]
     fn only_one_known_encoding_is_accepted() {
         for (values, expected) in [
-            (&[][..], Some(Encoding::Identity)),
-            (&["UTF-8"], Some(Encoding::Identity)),
-            (&["identity, X-Gzip"], Some(Encoding::Gzip)),
-            (&["deflate"], Some(Encoding::Deflate)),
-            (&["br"], None),
-            (&["gzip, gzip"], None),
-            (&["gzip", "deflate"], None),
+            (&[][..], Encoding::Identity),
+            (&["UTF-8"], Encoding::Identity),
+            (&["identity, X-Gzip"], Encoding::Gzip),
+            (&["deflate"], Encoding::Deflate),
+            (&["br"], Encoding::Unknown),
+            (&["gzip, gzip"], Encoding::Unknown),
+            (&["gzip", "deflate"], Encoding::Unknown),
         ] {
             let headers = values.iter().map(|value| (CONTENT_ENCODING, value.parse().unwrap()));
             assert_eq!(Encoding::of(&headers.collect()), expected, "{values:?}");

@@ -12,7 +12,7 @@ use axum::body::Bytes;
 use postrider::webhook::RequestBody;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::encoding::Encoding;
+use super::encoding::{Encoding, is_plain_text};
 use super::spool::{SMALL_BYTES_MAX, Spool};
 
 const MEDIUM_BYTES_MAX: usize = 2 << 20;
@@ -59,7 +59,10 @@ impl Turn {
             return Self { bytes_max: SMALL_BYTES_MAX, permit: None };
         }
 
-        let [medium, large] = if encoding == Encoding::Identity { &PLAIN } else { &COMPRESSED };
+        let [medium, large] = match encoding {
+            Encoding::Identity | Encoding::Unknown => &PLAIN,
+            Encoding::Gzip | Encoding::Deflate => &COMPRESSED,
+        };
         let class = if length <= medium.bytes_max { medium } else { large };
         let permit = class.turns.acquire().await.expect("the semaphore is never closed");
         Self { bytes_max: class.bytes_max, permit: Some(permit) }
@@ -83,7 +86,8 @@ impl Turn {
 
         let load = move || {
             let sent = keep(spool.read()?);
-            if encoding == Encoding::Identity {
+            // Text is recognized first, because indented JSON happens to be valid `deflate`.
+            if encoding == Encoding::Identity || is_plain_text(&sent) {
                 return Ok(Some(RequestBody::Plain(sent)));
             }
             Ok(match encoding.decode(&sent, bytes_max) {

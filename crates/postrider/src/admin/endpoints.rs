@@ -343,7 +343,7 @@ impl Endpoints {
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the endpoint does not exist; [`ErrorKind::Invalid`] for a
-    /// reason over 1 MiB.
+    /// reason over 16 MiB.
     pub async fn disable(&self, id: i64, reason: &str) -> Result<Endpoint, Error> {
         check_length("reason", reason, REASON_BYTES_MAX)?;
         self.get(id).await?;

@@ -19,8 +19,9 @@ pub const STATUSES_MAX: usize = 50;
 pub const DESCRIPTION_BYTES_MAX: usize = 16 * 1024;
 /// The maximum number of event types in one declaration.
 pub const TYPES_MAX: usize = 100_000;
-/// The longest reason that is accepted. Only its first 4 KiB are stored.
-pub const REASON_BYTES_MAX: usize = 1024 * 1024;
+/// The longest reason that is accepted, which is any that fits into a request. Only its first
+/// 4 KiB are stored.
+pub const REASON_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Rejects a text that is longer than `bytes_max`.
 pub(crate) fn check_length(

@@ -94,9 +94,19 @@ async fn a_compressed_body_is_decoded_within_the_limit_whichever_form_is_signed(
     let cut = &small[..small.len() - 1];
     assert_eq!(stage.send_encoded("gzip", cut, cut).await, "400 invalid");
     assert_eq!(stage.send_encoded("gzip", cut, b"other").await, "401 wrong_signature");
-    assert_eq!(stage.send_encoded("br", b"x", b"x").await, "415 unsupported_encoding");
+    assert_eq!(stage.send_encoded("br", &small, &small).await, "415 unsupported_encoding");
     assert_eq!(outcome(stage.post(b"x").header("content-encoding", "br")).await, "401 unsigned");
     assert_eq!(stage.events("data ->> 'id'").await, ["1", "2"]);
+}
+
+#[tokio::test]
+async fn a_body_of_plain_text_is_recorded_whatever_its_encoding_is_called() {
+    let stage = Stage::new("--body-bytes-max 300000").await;
+    for (id, name) in (1..).zip(["none", "ISO-8859-1", "br", "gzip", "deflate", "gzip, br"]) {
+        let plain = compact(id, 200).replacen('{', "{\n  ", 1).into_bytes();
+        assert_eq!(stage.send_encoded(name, &plain, &plain).await, "200 recorded", "{name}");
+    }
+    assert_eq!(stage.events("data ->> 'id'").await, ["1", "2", "3", "4", "5", "6"]);
 }
 
 #[tokio::test]
