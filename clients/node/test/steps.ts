@@ -7,6 +7,7 @@ import { test } from "node:test";
 import {
   Interrupted,
   type Job,
+  Recorder,
   type RunningJob,
   type Stored,
   Suspended,
@@ -29,7 +30,7 @@ type Tree = string | Tree[] | { [key: string]: Tree };
 
 test("steps", async (t) => {
   const worker = await stepWorker(t);
-  const { url, db, app, recorder, rows, has, logged } = worker;
+  const { url, db, schema, app, recorder, rows, has, logged } = worker;
   const { packed, finished, failed, work, other, start, status, waitsIn, ends } = worker;
 
   const added = app.event("item.added");
@@ -359,6 +360,8 @@ test("steps", async (t) => {
       1,
       tenant,
     );
+    const strict = new Recorder({ schema, strict: true });
+    await assert.rejects(strict.closeGroup(db, group, finished), /have the tenant/);
     await recorder.closeGroup(db, group, finished, { tenant });
     await until(async () => (await recorder.jobStatus(db, id, { tenant }))?.output, counts);
   });

@@ -349,7 +349,9 @@ async def test_groups_cancellation_and_discard_events(server: Server) -> None:
     assert await file.cancel_async(own, jobs[3], tenant="acme") == "cancelled"
     assert Recorder(schema=SCHEMA).group_status(db, "files") is None
     with pytest.raises(InvalidError, match='have the tenant "acme"'):
-        await recorder.close_group(own, "files", finished)
+        Recorder(schema=SCHEMA, strict=True).close_group(db, "files", finished)
+    with db.transaction(force_rollback=True):
+        Recorder(schema=SCHEMA, strict=False).close_group(db, "files", finished)
     Recorder(schema=SCHEMA).close_group(db, "files", finished, tenant="acme")
     with pytest.raises(InvalidError, match="was closed with"):
         await recorder.close_group(own, "files", "import.failed", tenant="acme")

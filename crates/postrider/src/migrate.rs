@@ -319,11 +319,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 54;
+const FUNCTIONS_REVISION: i32 = 55;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xd9e2_fe78_b759_fad0;
+const FUNCTIONS_HASH: u64 = 0xfee8_58bc_7c3d_87d9;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

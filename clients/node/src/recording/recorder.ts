@@ -201,7 +201,8 @@ export class Recorder {
   ): Promise<void> {
     const input = [name, typeof type === "string" ? type : type?.name, options.tenant ?? ""];
     const call = `${this.#schema}.close_group(input ->> 0, input ->> 1, input ->> 2)`;
-    await run(tx, `(select true from ${call})`, input);
+    const rules = this.#rules.isStrict ? " from set_config('postrider.strict', 'on', true)" : "";
+    await run(tx, `(select ${call} is null${rules})`, input);
   }
 
   /** Cancels a group's unfinished jobs when the transaction commits. It then refuses new ones. */

@@ -32,8 +32,9 @@ Example:
 const CLOSE_HELP: &str = "\
 Once all jobs of a closed group have ended, an engine records one event with the
 group's name as its subject and the counts as its data. An unknown name is a
-group without jobs, which finishes at once. It is refused if an open group
-has that name, and --tenant was plainly forgotten here or for its jobs.
+group without jobs, which finishes at once. But if an open group has that name,
+and --tenant seems forgotten here or for its jobs, it waits until that one is
+closed. With POSTRIDER_STRICT=1, it is then refused.
 
 Example:
   postrider jobs enqueue import.file --group import:42

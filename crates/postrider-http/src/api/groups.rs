@@ -91,8 +91,9 @@ struct GroupToClose {
 /// Close a group
 ///
 /// Once its jobs have ended, one event is recorded with their counts. Closing it again changes
-/// nothing. An unknown name is a group without jobs, which finishes at once. It is refused if an
-/// open group has that name, and the tenant was plainly forgotten in one of the calls.
+/// nothing. An unknown name is a group without jobs, which finishes at once. But if an open group
+/// has that name, and the tenant seems forgotten in one of the calls, it waits until that one is
+/// closed. A server with `POSTRIDER_STRICT=1` then refuses it.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/groups/close", tag = "groups",
     request_body = GroupToClose,

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::doctor::{examine, expect};
 use crate::http::{Served, read_json};
-use crate::program::{Ended, Program};
+use crate::program::{Ended, Program, end};
 use crate::steps::text;
 use crate::timeline::submit;
 
@@ -38,10 +38,9 @@ async fn a_group_is_filled_closed_and_followed_to_its_end() {
     let page = text(&served, "/groups/1", &viewer).await;
     assert!(page.contains("1 of 3 ended") && page.contains("/jobs/2"), "{page}");
 
-    let forgotten = run(program, "groups close a/b --event import.finished").await;
-    forgotten.complains(r#"have the tenant "acme""#);
-    let forgotten = json!({ "group": "a/b", "type": "import.finished" });
-    assert_eq!(served.post("/v1/groups/close", &producer, &forgotten).await.status(), 400);
+    let mut forgotten = program.command(&["groups", "close", "a/b", "--event", "import.finished"]);
+    forgotten.env("POSTRIDER_STRICT", "1");
+    end(forgotten).await.complains(r#"have the tenant "acme""#);
 
     for (token, event, status) in [
         (&viewer, "import.finished", 403),

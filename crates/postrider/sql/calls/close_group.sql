@@ -4,4 +4,9 @@
 --   :name        text
 --   :event_type  text
 --   :tenant      text
+--   :strict      text  `on`, or null to leave the setting as it is
 select {schema}.close_group(:name, :event_type, :tenant)::text
+from (
+  select set_config('postrider.strict',
+    coalesce(:strict, current_setting('postrider.strict', true)), true)
+  offset 0) s

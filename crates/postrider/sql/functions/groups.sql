@@ -76,38 +76,50 @@ begin
 end
 $$;
 
--- Rejects the closing of an empty group that was plainly meant for another tenant's open one:
--- only one of the two has a tenant, or theirs differ only in case and blanks. Other tenants may use
--- the same name.
+-- Returns the tenant of another open group for which the closing of an empty one was probably
+-- meant: only one of the two has a tenant, or theirs differ only in case and blanks. Other tenants
+-- may use the same name.
+create or replace function {schema}.meant_tenant(closed {schema}.job_group) returns text
+  language plpgsql stable as $$
+begin
+  if exists (select from {schema}.group_member m where m.group_id = closed.id) then
+    return null;
+  end if;
+
+  return (
+    select g.tenant from (
+      select o.id, o.tenant from {schema}.job_group o
+      where o.name = closed.name and o.name <> '' and o.finished_at is null and o.closed_at is null
+        and closed.tenant = ''
+      union all
+      select o.id, o.tenant from {schema}.job_group o
+      where o.name = closed.name and o.name <> '' and o.finished_at is null and o.closed_at is null
+        and lower(btrim(o.tenant) collate "C") in ('', lower(btrim(closed.tenant) collate "C"))) g
+    where g.id <> closed.id and (select true from {schema}.group_member m
+      where m.group_id = g.id limit 1) limit 1);
+end
+$$;
+
+-- Refuses to close a group that has a `meant_tenant`, if `postrider.strict` is set. Otherwise it
+-- warns, and the group finishes only after the other is closed, so that no event comes too early.
 create or replace function {schema}.check_group_tenant(closing {schema}.job_group) returns void
   language plpgsql as $$
 declare
-  meant text;
+  meant text := case when closing.closed_at is null then {schema}.meant_tenant(closing) end;
+  problem text := format('tenant: the jobs of the group %s have %s, not %s', to_json(closing.name),
+    coalesce('the tenant ' || to_json(nullif(meant, '')), 'no tenant'),
+    coalesce('the tenant ' || to_json(nullif(closing.tenant, '')), 'an empty one'));
+  advice constant text := 'Close the group with the tenant of its jobs. If you meant an empty '
+    'group, give it another name.';
 begin
-  if closing.closed_at is not null
-      or exists (select from {schema}.group_member m where m.group_id = closing.id) then
+  if meant is null then
     return;
+  elsif lower(current_setting('postrider.strict', true)) in ('on', 'true', '1') then
+    perform {schema}.refuse('PR002', 'tenant', problem, advice);
   end if;
 
-  select g.tenant into meant from (
-    select o.id, o.tenant from {schema}.job_group o
-    where o.name = closing.name and o.name <> '' and o.finished_at is null and o.closed_at is null
-      and closing.tenant = ''
-    union all
-    select o.id, o.tenant from {schema}.job_group o
-    where o.name = closing.name and o.name <> '' and o.finished_at is null and o.closed_at is null
-      and lower(btrim(o.tenant) collate "C") in ('', lower(btrim(closing.tenant) collate "C"))) g
-  where g.id <> closing.id and (select true from {schema}.group_member m
-    where m.group_id = g.id limit 1) limit 1;
-
-  if found then
-    perform {schema}.refuse('PR002', 'tenant',
-      format('tenant: the jobs of the group %s have %s, not %s', to_json(closing.name),
-        coalesce('the tenant ' || to_json(nullif(meant, '')), 'no tenant'),
-        coalesce('the tenant ' || to_json(nullif(closing.tenant, '')), 'an empty one')),
-      'Close the group with the tenant of its jobs. If you meant an empty group, '
-      'give it another name.');
-  end if;
+  raise warning '%', problem using hint = advice,
+    detail = 'The empty group finishes once the other is closed. With `strict`, it is refused.';
 end
 $$;
 
@@ -216,6 +228,8 @@ begin
   -- During its tenant's move, a group may have members in another database.
   if not found or exists (select from {schema}.tenant_move m
       where m.finished_at is null and {schema}.tenant_moves(g.tenant, m.tenant, m.shard)) then
+    return;
+  elsif {schema}.meant_tenant(g) is not null then
     return;
   end if;
 

@@ -46,7 +46,8 @@ impl Recorder {
     ///
     /// # Errors
     /// [`crate::ErrorKind::UndeclaredType`]; [`crate::ErrorKind::Invalid`] if the group was closed
-    /// with another type, or if it is empty and `tenant` was plainly forgotten here or in its jobs.
+    /// with another type. With `POSTRIDER_STRICT=1`, also if it is empty and `tenant` was plainly
+    /// forgotten here or in its jobs.
     pub async fn close_group<T: Transaction>(
         &self,
         transaction: &mut T,
@@ -58,6 +59,7 @@ impl Recorder {
             name: Some(name),
             event_type: Some(event_type),
             tenant: Some(tenant),
+            strict: crate::strict::of_environment()?.then_some("on"),
         };
 
         self.call(transaction, call.into()).await?;

@@ -112,7 +112,12 @@ impl Store {
         event_type: &str,
         tenant: &str,
     ) -> Result<(), Error> {
-        let query = sql::GroupClose { name: &name, event_type: &event_type, tenant: &tenant };
+        let query = sql::GroupClose {
+            name: &name,
+            event_type: &event_type,
+            tenant: &tenant,
+            is_strict: &crate::strict::of_environment()?,
+        };
         self.query(query).await.map(drop)
     }
 

@@ -136,6 +136,12 @@ const WITHDRAWN_REFUSALS: &[Exception] = &[
     },
     Exception {
         suite: (69, Python),
+        test: "test_steps::test_groups_cancellation_and_discard_events",
+        fails_with: "DID NOT RAISE",
+        reason: "it demands that an empty group is refused which 0.1.1 closes; `strict` does that",
+    },
+    Exception {
+        suite: (69, Python),
         test: "test_interruptions::test_a_second_wait_fails_whether_or_not_the_first_is_over",
         fails_with: "SECOND_WAIT_WITHIN",
         reason: ONE_WAIT,
@@ -177,6 +183,9 @@ const WITHDRAWN_REFUSALS: &[Exception] = &[
         reason: STEP_NEEDS_STRICT,
     },
 ];
+
+const PRIVATE_MODULE: &str = "it demands that a stored error begins with the name of a private \
+                              module, while the tests of 0.2.0 demand that it does not";
 
 /// Tests that rely on something that was never promised. Each reason says what.
 const DETAILS: &[Exception] = &[
@@ -228,27 +237,20 @@ const DETAILS: &[Exception] = &[
         fails_with: "TimeoutError",
         reason: "it replaces a private method, through which the requests of steps do not go",
     },
-];
-
-/// Tests that demand a right result, which programs of that release no longer get. These are faults
-/// of the product: each reason says what breaks, and the entry goes when that is mended.
-const KNOWN_BREAKS: &[Exception] = &[
     Exception {
         suite: (56, Python),
         test: "test_app::test_definitions_declare_type_and_parse",
         fails_with: "test_app.py:76:",
-        reason: "a stored error of the package begins with `InvalidError:`, so a search for \
-                 `postrider_client._errors.InvalidError:` finds nothing",
+        reason: PRIVATE_MODULE,
     },
     Exception {
         suite: (56, Python),
         test: "test_batches::test_a_payload_that_does_not_fit_is_left_out",
         fails_with: "('discarded', 2, 'InvalidError: data.n: is missing') != ",
-        reason: "a stored error of the package begins with `InvalidError:`, so a search for \
-                 `postrider_client._errors.InvalidError:` finds nothing",
+        reason: PRIVATE_MODULE,
     },
 ];
 
 pub(super) fn all() -> impl Iterator<Item = &'static Exception> {
-    [CORRECTIONS, WITHDRAWN_REFUSALS, DETAILS, KNOWN_BREAKS].into_iter().flatten()
+    [CORRECTIONS, WITHDRAWN_REFUSALS, DETAILS].into_iter().flatten()
 }

@@ -147,7 +147,8 @@ class BaseRecorder:
 
     def _close_group(self, name: str, type: object, tenant: str) -> Call:
         function = f"{self._schema}.close_group(input ->> 0, input ->> 1, input ->> 2)"
-        return Call(f"(select true from {function})", [name, type, tenant])
+        rules = " from set_config('postrider.strict', 'on', true)" if self._codec.strict else ""
+        return Call(f"(select {function} is null{rules})", [name, type, tenant])
 
     def _cancel_group(self, name: str, tenant: str) -> Call:
         return Call(f"{self._schema}.cancel_group(input ->> 0, input ->> 1)", [name, tenant])

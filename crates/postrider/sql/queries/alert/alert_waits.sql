@@ -47,7 +47,7 @@ unfinished as materialized (
 
 -- The groups that are old enough to be stuck, and whose awaited job has ended.
 suspect as materialized (
-  select g.id,
+  select g.id, g.name,
     g.closed_at is not null as is_closed,
     g.awaited_job_id,
     row_number() over (partition by g.closed_at is null order by g.id) as nth
@@ -83,6 +83,13 @@ judged as materialized (
           )
         )
       ) then 'busy'
+      -- An empty group may wait until another of its name is closed.
+      when g.is_closed
+        and not exists (select from {schema}.group_member m where m.group_id = g.id)
+        and exists (
+          select from {schema}.job_group o
+          where o.name = g.name and o.name <> '' and o.finished_at is null and o.closed_at is null)
+        then 'busy'
       -- Unread members matter only in an open group: if a closed group had an unfinished member, an
       -- engine would have made it the awaited job by now.
       when not g.is_closed

@@ -4,6 +4,8 @@
 --   :name        text
 --   :event_type  text  of the event that the group records when it finishes
 --   :tenant      text
+--   :is_strict   boolean
 --
 -- Always one row.
 select {schema}.close_group(:name, :event_type, :tenant)
+from (select case when :is_strict then set_config('postrider.strict', 'on', true) end offset 0) s

@@ -93,12 +93,23 @@ async fn a_large_group_waits_for_a_member_that_was_retried_after_it_had_been_pas
 }
 
 #[tokio::test]
-async fn an_empty_group_is_refused_only_if_it_was_plainly_meant_for_another_tenant() {
+async fn an_empty_group_that_may_have_been_meant_for_another_tenant_finishes_once_that_is_closed() {
+    let fixture = declared().await;
+    let member = r#"select enqueue_many('[{"kind": "k", "group": "g", "tenant": "acme"}]')"#;
+    fixture.sql(&format!("{member}; select close_group('g', 'a'); {FINISH}")).await;
+    assert_eq!(fixture.count("select count(*) from event").await, 0);
+
+    fixture.sql(&format!("select close_group('g', 'a', 'acme'); {FINISH}")).await;
+    assert_eq!(fixture.texts("select tenant || ':' || subject from event").await, [":g"]);
+}
+
+#[tokio::test]
+async fn strict_refuses_an_empty_group_only_if_it_was_plainly_meant_for_another_tenant() {
     let fixture = declared().await;
     let members = r#"select enqueue_many('[
         {"kind": "k", "group": "g", "tenant": "acme"}, {"kind": "k", "group": "h"}]')"#;
     fixture.sql(members).await;
-
+    fixture.sql("set postrider.strict = on").await;
     for (call, has) in [
         ("close_group('g', 'a')", r#"the tenant "acme", not an empty one"#),
         ("close_group('g', 'a', 'Acme ')", r#"the tenant "acme", not the tenant "Acme ""#),

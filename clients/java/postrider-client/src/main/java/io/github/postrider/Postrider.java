@@ -146,7 +146,8 @@ public final class Postrider {
 
 	/** Closes a group. Once its jobs have ended, an event of this type counts them. */
 	public void closeGroup(Connection connection, String name, EventType<?> type, String tenant) throws SQLException {
-		sql.query(connection, "select {schema}.close_group(?, ?, ?)", name, type.name(), tenant);
+		String strictly = "select {schema}.close_group(?, ?, ?) from set_config('postrider.strict', 'on', true)";
+		sql.query(connection, strictly, name, type.name(), tenant);
 	}
 
 	/** Cancels a group's unfinished jobs. It then refuses new ones. */

@@ -95,6 +95,7 @@ class RecordingTest extends DatabaseTest {
 	@Test
 	void aGroupCountsItsJobs() throws Exception {
 		postrider.enqueueAll(db, List.of(MAIL.job(ORDER).group("kept"), MAIL.job(ORDER).group("dropped")));
+		assertThatThrownBy(() -> postrider.closeGroup(db, "kept", NOTED, "acme")).hasMessageContaining("no tenant");
 		postrider.closeGroup(db, "kept", NOTED, "");
 		assertThat(postrider.cancelGroup(db, "dropped", "")).isEqualTo(Cancellation.CANCELLED);
 
