@@ -215,5 +215,6 @@ fn failures(frame: &Frame, position: usize, step: &JobStep) -> Markup {
         @if step.is_handled && step.state == StepState::Failed {
             span .sub .handled { "The handler went on after this failure." }
         }
+        @if step.has_lost() { span .sub { "It lost a race." } }
     }
 }

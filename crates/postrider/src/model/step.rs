@@ -100,7 +100,7 @@ pub enum StepState {
     Received,
     /// A wait that reached its deadline without an event.
     TimedOut,
-    /// A sleep or wait whose job ended first.
+    /// A sleep or wait whose job ended first, or a step with children that has lost a race.
     Interrupted,
     /// It failed in the latest attempt, and the job has another.
     Retrying,
@@ -207,6 +207,12 @@ impl JobStep {
             children: None,
             is_stored: false,
         }
+    }
+
+    /// Returns whether it started children, and another branch of a race ended before them.
+    #[must_use]
+    pub fn has_lost(&self) -> bool {
+        self.state == StepState::Interrupted && self.finished_at.is_some()
     }
 
     /// Returns when it finished or last failed, or `None` for an unfinished sleep or wait.

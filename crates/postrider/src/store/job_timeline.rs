@@ -114,7 +114,9 @@ fn state(row: &Row, kind: StepKind) -> Result<StepState, Error> {
     let stored_kind: Option<&str> = row.try_get("kind")?;
     let failures: i32 = row.try_get("failures")?;
     let has_output: bool = row.try_get("has_output")?;
+    let has_lost: Option<bool> = row.try_get("has_lost")?;
     Ok(match kind {
+        StepKind::Children if has_lost == Some(true) => StepState::Interrupted,
         StepKind::Work if stored_kind == Some("failure") => StepState::Failed,
         StepKind::Children if failures > 0 => StepState::Failed,
         StepKind::Work | StepKind::Children => StepState::Completed,

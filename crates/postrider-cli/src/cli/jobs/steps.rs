@@ -37,6 +37,8 @@ fn details(step: &JobStep) -> String {
     let lead = if step.kind == StepKind::Condition { "condition, checked after " } else { "" };
     let awaited = step.event_type.as_ref().zip(step.subject.as_ref());
 
+    let sequel = if step.has_lost() { "lost a race" } else { "the handler went on" };
+
     let details = [
         awaited.map(|(types, subject)| {
             format!("{lead}{} about {subject}", types.replace(", ", " or "))
@@ -47,7 +49,7 @@ fn details(step: &JobStep) -> String {
         step.checked_at.map(|at| format!("last checked {}", time(at))),
         step.children.as_ref().map(children),
         (step.failures > 0).then(|| counted(step.failures, "failed attempt")),
-        step.is_handled.then(|| "the handler went on".to_owned()),
+        step.is_handled.then(|| sequel.to_owned()),
         step.error.as_deref().map(|error| error_line(error, RESULT_SHOWN)),
         result(step),
     ];

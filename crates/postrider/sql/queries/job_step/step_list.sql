@@ -4,11 +4,15 @@
 --   :job_id     bigint
 --   :bytes_max  bigint  the most bytes of results, of which the largest are omitted
 --
--- Indexes: a_step_is_stored_once, job_pkey.
+-- Indexes: a_step_is_stored_once, job_pkey, and the unique name of a group.
 select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
   s.discard_event_id,
   coalesce(s.failures, 0) as failures,
   s.is_handled is true as is_handled,
+  -- Only a race ends a step before its children.
+  s.kind = 'children' and s.is_handled and (
+    select g.finished_at is null or g.finished_at > s.finished_at from {schema}.job_group g
+    where g.tenant = s.tenant and g.name = s.subject) as has_lost,
   case when s.has_terms then s.due_at end as deadline,
   case when s.has_terms then s.type end as type,
   case when s.has_terms then s.subject end as subject,
