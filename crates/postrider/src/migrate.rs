@@ -277,6 +277,7 @@ const FUNCTIONS: &[&str] = &[
     function!("group_cancel"),
     function!("children"),
     function!("races"),
+    function!("step_cancellation"),
     function!("job_control"),
     function!("erase_rows"),
     function!("erase_steps"),
@@ -319,11 +320,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 55;
+const FUNCTIONS_REVISION: i32 = 56;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xfee8_58bc_7c3d_87d9;
+const FUNCTIONS_HASH: u64 = 0x8221_863d_0df8_a3b2;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -241,3 +241,20 @@ async fn lists_show_the_first_line_of_an_error_and_the_job_shows_its_stack_once(
         assert_eq!((frames.count(), shown.matches("in address").count()), (1, 1), "{shown}");
     }
 }
+
+#[tokio::test]
+async fn a_worker_without_probes_hears_of_a_cancellation_in_a_reply_that_it_knows() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    worker.ask(json!({ "type": "step", "name": "first" }), "run").await;
+    program.ok(&["jobs", "cancel", "1"]).await;
+    worker.ask(json!({ "type": "save", "name": "first", "output": 1 }), "finished").await;
+
+    for name in ["second", "third"] {
+        worker.ask(json!({ "type": "step", "name": name }), "failed").await;
+    }
+    assert_eq!(worker.line("interrupt", 1).await["reason"], "cancelled");
+
+    worker.end(program, json!({ "type": "done", "id": 1 })).await;
+    program.ok(&["jobs", "show", "1"]).await.says("cancelled");
+}

@@ -95,11 +95,7 @@ begin
         'Give the child another key or kind.');
     end if;
 
-    select s.job_id into parent from {schema}.job_step s
-      where s.kind = 'children' and s.subject = (
-        select g.name from {schema}.job_group g where g.id = (
-          select m.group_id from {schema}.group_member m
-          where m.job_id = parent and m.job_id > 0 limit 1));
+    parent := (select l.parent_id from ({step_of_child(child => parent)}) l);
   end loop;
 end
 $$;

@@ -166,6 +166,7 @@ listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'review_wait', 'execute'),
   ('engine', 'function', 'end_race', 'execute'),
   ('engine', 'function', 'leave_wait', 'execute'),
+  ('engine', 'function', 'notice_cancellation', 'execute'),
   ('engine', 'function', 'stored_steps', 'execute'),
   ('engine', 'function', 'finished_steps', 'execute'),
   ('engine', 'function', 'fail_step', 'execute'),

@@ -39,6 +39,7 @@ mod sinks;
 mod sql;
 mod step_calls;
 mod steps;
+mod stop;
 mod supervisor;
 mod task;
 mod timeout;

@@ -55,11 +55,11 @@ pub(crate) struct StoredSteps {
     pub(crate) finished: Vec<FinishedStep>,
     /// In the order of their deadlines.
     pub(crate) open: Vec<OpenWait>,
+    pub(crate) is_job_cancelled: bool,
 }
 
 impl FinishedStep {
-    fn of(row: &Row) -> Result<Self, Error> {
-        let name: String = row.try_get("name")?;
+    fn of(name: String, row: &Row) -> Result<Self, Error> {
         let result = match row.try_get("error")? {
             Some(error) => {
                 let attempts = row.try_get("failures")?;
@@ -99,14 +99,22 @@ impl Store {
     pub(crate) async fn load_steps(&self, job: JobLease) -> Result<StoredSteps, Error> {
         let mut steps = StoredSteps::default();
         for row in self.query(sql::StepLoad { job_id: &job.job_id, token: &job.token }).await? {
+            steps.is_job_cancelled = row.try_get("is_cancelled")?;
+            let Some(name) = row.try_get("name")? else { break };
+
             if row.try_get("is_open")? {
-                let name = row.try_get("name")?;
                 steps.open.push(OpenWait { name, is_sleep: row.try_get("is_sleep")? });
             } else {
-                steps.finished.push(FinishedStep::of(&row)?);
+                steps.finished.push(FinishedStep::of(name, &row)?);
             }
         }
         Ok(steps)
+    }
+
+    /// Whether a running job or a parent of it is cancelled.
+    pub(crate) async fn is_cancelled(&self, job: JobLease) -> Result<bool, Error> {
+        let query = sql::StepCheck { job_id: &job.job_id, token: &job.token };
+        Ok(self.only_row(query).await?.try_get("is_cancelled")?)
     }
 
     pub(crate) async fn report_progress(

@@ -35,7 +35,13 @@ struct GatheredStep {
     output: String,
     took: Duration,
     /// Is dropped without an answer if the step must be saved alone.
-    answer: oneshot::Sender<Result<(), Error>>,
+    answer: oneshot::Sender<Result<Saved, Error>>,
+}
+
+/// What the database says about a job when it stores a step.
+#[derive(Debug)]
+pub(crate) struct Saved {
+    pub(crate) is_job_cancelled: bool,
 }
 
 impl Default for StepSaves {
@@ -69,7 +75,7 @@ impl Store {
         name: &str,
         output: &RawValue,
         took: Duration,
-    ) -> Result<(), Error> {
+    ) -> Result<Saved, Error> {
         let output = output.get();
         let saves = &self.step_saves;
         let permit = saves.alone.try_acquire().ok().filter(|_| saves.gathered().is_none());
@@ -95,7 +101,7 @@ impl Store {
             output: &output,
             duration_us: &micros(took),
         };
-        self.query(query).await.map(drop)
+        Ok(Saved { is_job_cancelled: self.only_row(query).await?.try_get("is_cancelled")? })
     }
 
     /// Queues a step. A task saves the chunks, because any caller may be cancelled.
@@ -125,14 +131,16 @@ impl Store {
             durations_us: &Vec::from_iter(steps.iter().map(|step| micros(step.took))),
         };
 
-        let failure = match self.query(query).await {
+        let cancelled: Result<Vec<i64>, Error> = match self.only_row(query).await {
             Err(error) if error.sqlstate().is_some() && !error.is_server_outage() => return,
             // After any other error the chunk may have committed, so it is not repeated.
-            answer => answer.err(),
+            answer => answer.and_then(|row| Ok(row.try_get("cancelled")?)),
         };
         for step in steps {
-            let error = failure.as_ref().map(|error| Error::new(error.kind(), error.chain()));
-            let _ = step.answer.send(error.map_or(Ok(()), Err));
+            let _ = step.answer.send(match &cancelled {
+                Ok(jobs) => Ok(Saved { is_job_cancelled: jobs.contains(&step.job.job_id) }),
+                Err(error) => Err(Error::new(error.kind(), error.chain())),
+            });
         }
     }
 }
@@ -161,7 +169,7 @@ mod tests {
     }
 
     /// Saves the job's id as its result.
-    async fn save(test: &StoppedClock, job_id: i64, token: i64) -> Result<(), Error> {
+    async fn save(test: &StoppedClock, job_id: i64, token: i64) -> Result<Saved, Error> {
         let output = serde_json::value::to_raw_value(&job_id).unwrap();
         test.store.save_step(JobLease { job_id, token }, "step", &output, Duration::ZERO).await
     }
@@ -175,6 +183,17 @@ mod tests {
         assert_eq!(test.count("job_step where output = to_jsonb(job_id)").await, 20);
         // tidy: sql — the check of a test.
         assert_eq!(test.count("(select distinct xmin::text from job_step) commits").await, 1);
+    }
+
+    #[tokio::test]
+    async fn each_save_tells_whether_its_own_job_is_cancelled() {
+        let test = running_jobs().await;
+        // tidy: sql — the data of a test.
+        test.sql("update job set cancel_requested_at = now() where id % 2 = 0").await;
+
+        for (job, saved) in (1..).zip(join_all((1..=20).map(|job| save(&test, job, 7))).await) {
+            assert_eq!(saved.unwrap().is_job_cancelled, job % 2 == 0, "job {job}");
+        }
     }
 
     #[tokio::test]

@@ -2,6 +2,7 @@
 
 mod attempts;
 mod beside;
+mod cancellation;
 mod children;
 mod conditions;
 mod control;

@@ -1,5 +1,6 @@
 -- The finished steps of a job in the order in which they finished, each with the text of its result
--- or with its error. Its open waits follow, in the order of their deadlines.
+-- or with its error. Its open waits follow, in the order of their deadlines. Every row tells
+-- whether the job is cancelled, and a job without steps has one row without a name for that.
 --
 -- Parameters:
 --   :job_id  bigint
@@ -12,7 +13,9 @@ select s.name::text collate "default" as name,
   s.failures,
   (s.kind is not null and s.failures > 0 and s.is_handled is null) is true as is_unhandled,
   s.finished_at is null as is_open,
-  s.type is null as is_sleep
-from {schema}.stored_steps(:job_id, :token) s
-where s.finished_at is not null or s.kind is distinct from 'failure'
+  s.type is null as is_sleep,
+  is_cancelled
+from {schema}.notice_cancellation(:job_id, :token) is_cancelled
+left join {schema}.stored_steps(:job_id, :token) s
+  on s.finished_at is not null or s.kind is distinct from 'failure'
 order by s.finished_at, s.due_at

@@ -1,4 +1,4 @@
--- Stores a step.
+-- Stores a step, and tells whether its job is cancelled.
 --
 -- Parameters:
 --   :job_id       bigint
@@ -8,5 +8,6 @@
 --   :duration_us  bigint
 --
 -- Always one row.
-select {schema}.save_step_text(
+select {schema}.notice_cancellation(:job_id, :token) as is_cancelled
+from {schema}.save_step_text(
   :job_id, :token, :name, :output, :duration_us * interval '1 microsecond')

@@ -8,9 +8,14 @@
 --   :outputs       text[]    the results, as JSON text
 --   :durations_us  bigint[]
 --
--- Always one row.
-select count({schema}.save_step_text(
-  s.job_id, s.token, s.name, s.output, s.duration_us * interval '1 microsecond'))
-from unnest((select :job_ids), :tokens, :names, :outputs, :durations_us)
-  s(job_id, token, name, output, duration_us)
-where (select set_config('lock_timeout', '10ms', true)) is not null
+-- Always one row, with the jobs among them that are cancelled.
+select array(
+  select saved.job_id
+  from (
+    select s.job_id, s.token, {schema}.save_step_text(
+      s.job_id, s.token, s.name, s.output, s.duration_us * interval '1 microsecond')
+    from unnest((select :job_ids), :tokens, :names, :outputs, :durations_us)
+      s(job_id, token, name, output, duration_us)
+    where (select set_config('lock_timeout', '10ms', true)) is not null
+    offset 0) saved
+  where {schema}.notice_cancellation(saved.job_id, saved.token)) as cancelled

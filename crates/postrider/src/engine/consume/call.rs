@@ -9,11 +9,11 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
-use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::sync::watch;
 
 use super::checkpoints::{Checkpoints, OpenSteps};
+pub(crate) use super::stop::StopReason;
 use crate::engine::settle::AttemptEnd;
 
 /// Why the supervisor's wait for a call ended.
@@ -25,17 +25,6 @@ pub(crate) enum CallExit {
     TimedOut(Duration),
     /// The engine stopped the call, through no fault of its jobs.
     Stopped(StopReason),
-}
-
-/// Why a consumer should stop.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum StopReason {
-    Timeout,
-    Cancelled,
-    Shutdown,
-    /// Another process may be running the jobs.
-    LeaseLost,
 }
 
 /// How the attempts of one call ended. Jobs are named by their index in the call.
@@ -127,7 +116,7 @@ fn entry<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
 /// A running call's connection to its supervisor: the request to stop, the saved results, and the
 /// steps.
 pub(crate) struct CallContext {
-    stop_request: watch::Sender<Option<StopReason>>,
+    pub(super) stop_request: watch::Sender<Option<StopReason>>,
     /// `None` once the results were taken. Whatever is saved after that is ignored.
     saved: Mutex<Option<CallResult>>,
     pub(super) open_steps: Arc<OpenSteps>,
@@ -184,6 +173,11 @@ impl CallContext {
         let is_awaiting = self.stop_request.receiver_count() > 0;
         self.stop_request.send_replace(Some(reason));
         is_awaiting || self.stop_request.receiver_count() > 0
+    }
+
+    /// Whether the call has stopped itself, because a step has found its job cancelled.
+    pub(super) fn has_found_cancellation(&self) -> bool {
+        self.steps.get().is_some_and(|steps| steps.is_cancelled())
     }
 
     /// Resolves when the consumer should stop.

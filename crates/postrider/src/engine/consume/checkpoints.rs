@@ -5,6 +5,7 @@
 //! others go on in their [`turns`]. A job without steps costs no judge and no statement.
 
 mod calls;
+mod cancellation;
 mod failures;
 mod halt;
 mod judge;
@@ -21,6 +22,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use postrider_core::Outcome;
+use tokio::sync::watch;
 
 pub(super) use self::failures::StepError;
 pub(super) use self::halt::StepHalt;
@@ -28,9 +30,14 @@ pub(super) use self::judge::{Caller, serve};
 pub(super) use self::open_steps::OpenSteps;
 pub(super) use self::races::RaceResult;
 pub(super) use self::request::{Branch, Place, Reply, Request, Ticket, Work};
+pub(super) use self::rules::warning_of_timeout;
+use super::stop::StopReason;
 use crate::JobLease;
 use crate::engine::settle::AttemptEnd;
 use crate::store::{ClaimPolicy, Store};
+
+/// The limit that `admit_step` enforces when a step is stored.
+const STEPS_MAX: usize = 1_000;
 
 /// Where a handler runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,6 +75,9 @@ pub(super) struct Checkpoints {
     pub(super) suspension: OnceLock<Suspension>,
     /// The words of a refusal that fails the attempt, even if the handler catches it.
     mistake: OnceLock<String>,
+    /// The call's request to stop, which the judge makes itself after a cancellation.
+    stop_request: watch::Sender<Option<StopReason>>,
+    is_cancelled: AtomicBool,
     are_used: AtomicBool,
     /// Whether the handler may rely on this attempt being its last.
     knows_last_attempt: AtomicBool,
@@ -88,6 +98,7 @@ impl Checkpoints {
         handler: &Arc<str>,
         policy: &Arc<ClaimPolicy>,
         open: &Arc<OpenSteps>,
+        stop_request: &watch::Sender<Option<StopReason>>,
     ) -> Arc<Self> {
         Arc::new(Self {
             store: Arc::clone(&terms.store),
@@ -99,6 +110,8 @@ impl Checkpoints {
             open: Arc::clone(open),
             suspension: OnceLock::new(),
             mistake: OnceLock::new(),
+            stop_request: stop_request.clone(),
+            is_cancelled: AtomicBool::new(false),
             are_used: AtomicBool::new(false),
             knows_last_attempt: AtomicBool::new(false),
         })
@@ -118,8 +131,39 @@ impl Checkpoints {
         self.suspension.get().is_some()
     }
 
+    /// Returns how often the job's timeout has begun anew in this run.
+    pub(super) fn timeout_renewals(&self) -> usize {
+        // Steps whose transactions roll back could go on for ever.
+        if self.is_strict { self.open.stored().min(STEPS_MAX) } else { 0 }
+    }
+
+    /// Whether a step was refused because the job is cancelled.
+    pub(super) fn is_cancelled(&self) -> bool {
+        self.is_cancelled.load(Ordering::Acquire)
+    }
+
+    /// Ends the run of a cancelled job, without waiting for its session to hear of that.
+    fn stop_for_cancellation(&self) {
+        self.is_cancelled.store(true, Ordering::Release);
+        self.stop_request.send_modify(|reason| _ = reason.get_or_insert(StopReason::Cancelled));
+    }
+
+    /// Node's package of 0.2.0 takes a reply that it does not know for a result.
+    fn halt_of_cancellation(&self) -> StepHalt {
+        match self.host {
+            Host::WorkerWithoutProbes => {
+                StepHalt::Failed { error: StepHalt::CLOSED.to_owned(), is_permanent: false }
+            }
+            _ => StepHalt::Closed,
+        }
+    }
+
     /// Returns why the run can neither go on nor complete its job.
     pub(super) fn halt(&self) -> Option<StepHalt> {
+        if self.is_cancelled() {
+            return Some(self.halt_of_cancellation());
+        }
+
         let suspended = self.is_suspended().then_some(StepHalt::Suspended);
         suspended.or_else(|| self.mistake.get().cloned().map(StepHalt::Mistake))
     }
@@ -140,6 +184,10 @@ impl Checkpoints {
 
     /// Returns the end of an attempt whose handler has chosen `end`.
     pub(super) fn overrule(&self, end: AttemptEnd) -> AttemptEnd {
+        if self.is_cancelled() {
+            return AttemptEnd::Stopped(None);
+        }
+
         let hidden = self.mistake.get().filter(|_| end.failure().is_none());
         let failed = hidden.map(|words| AttemptEnd::Outcome(Outcome::Retry(words.clone())));
         self.suspended_end().or(failed).unwrap_or(end)

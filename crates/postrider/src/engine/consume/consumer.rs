@@ -103,6 +103,7 @@ impl JobInput {
                 &self.subscription,
                 &self.policy,
                 &context.open_steps,
+                &context.stop_request,
             )
         })
     }

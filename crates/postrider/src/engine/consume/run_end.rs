@@ -13,7 +13,7 @@ use serde_json::value::to_raw_value;
 use serde_json::{Map, Value};
 
 use super::call::{CallExit, StopReason};
-use super::checkpoints::{Checkpoints, StepError, StepHalt, Suspension};
+use super::checkpoints::{Checkpoints, StepError, StepHalt, Suspension, warning_of_timeout};
 use super::task::STOP_GRACE;
 use crate::engine::settle::{AttemptEnd, AttemptResult};
 use crate::store::Forgives;
@@ -25,6 +25,12 @@ pub(super) async fn conclude(steps: &Checkpoints, exit: &CallExit, result: &mut 
     // After a lost lease, the rescue renews the attempts.
     if is_done || matches!(exit, CallExit::Stopped(StopReason::LeaseLost)) {
         return;
+    }
+
+    if matches!(exit, CallExit::TimedOut(_))
+        && let Some(words) = warning_of_timeout(steps)
+    {
+        tracing::warn!("{words}");
     }
 
     let concluding = async {

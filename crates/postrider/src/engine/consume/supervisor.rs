@@ -348,14 +348,19 @@ impl Supervisor {
         let work = handler_span.around(work);
         let mut task = CallTask::spawn(timeout.measure(work).instrument(span));
 
+        // The job's timeout pauses while a step runs under its own.
         let steps = &context.open_steps;
+        let is_paused = || steps.has_timer();
+        let renewals = || context.steps.get().map_or(0, |steps| steps.timeout_renewals());
+
         let exit = tokio::select! {
             biased;
+            // Only the judge of the call's steps makes this request before the supervisor does.
+            reason = context.stop_requested() => CallExit::Stopped(reason),
             exit = task.exit() => exit,
             reason = self.until_stop(jobs, is_in_limited_queue) => CallExit::Stopped(reason),
-            // The job's timeout pauses while a step runs under its own.
             limit = steps.until_timeout() => CallExit::TimedOut(limit),
-            () = timeout.elapsed(|| steps.has_timer()) => CallExit::TimedOut(timeout.limit()),
+            () = timeout.elapsed(is_paused, renewals) => CallExit::TimedOut(timeout.limit()),
         };
 
         let was_asked_to_stop = self.ask_to_stop(&exit, &context, &mut task).await;
@@ -430,7 +435,7 @@ impl Supervisor {
             // A consumer in this process may clean up after a cancellation or at a shutdown, if it
             // listens for the request. After a timeout or a lost lease, it is aborted at once.
             matches!(reason, StopReason::Cancelled | StopReason::Shutdown)
-                && context.ask_to_stop(reason)
+                && (context.ask_to_stop(reason) || context.has_found_cancellation())
         };
 
         if was_asked {

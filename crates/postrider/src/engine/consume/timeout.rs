@@ -50,11 +50,13 @@ impl Timeout {
     }
 
     /// Resolves when the call has used up its time. A part does not count if the timeout
-    /// `is_paused` at its end.
-    pub(super) async fn elapsed(&self, is_paused: impl Fn() -> bool) {
+    /// `is_paused` at its end. The time begins anew whenever the number of `renewals` changes.
+    pub(super) async fn elapsed(&self, is_paused: impl Fn() -> bool, renewals: impl Fn() -> usize) {
         let mut spent = Duration::ZERO;
-        let mut busy_in_pauses = Duration::ZERO;
-        while spent.max(self.busy().saturating_sub(busy_in_pauses)) < self.limit {
+        let mut uncounted_busy = Duration::ZERO;
+        let mut renewed = 0;
+
+        while spent.max(self.busy().saturating_sub(uncounted_busy)) < self.limit {
             let part = (self.limit / PARTS).max(PART_MIN).min(self.limit.saturating_sub(spent));
             let began = Instant::now();
             let busy_before = self.busy();
@@ -62,8 +64,12 @@ impl Timeout {
 
             let took = began.elapsed();
             let own = self.busy().saturating_sub(busy_before);
-            if is_paused() {
-                busy_in_pauses += own;
+            if renewals() != renewed {
+                renewed = renewals();
+                spent = Duration::ZERO;
+                uncounted_busy = self.busy();
+            } else if is_paused() {
+                uncounted_busy += own;
             } else {
                 spent += if took > part + LATENESS_MAX { own.clamp(part, took) } else { took };
             }
@@ -87,23 +93,31 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_undisturbed_attempt_gets_its_limit() {
         let began = Instant::now();
-        Timeout::new(LIMIT).elapsed(|| false).await;
+        Timeout::new(LIMIT).elapsed(|| false, || 0).await;
         assert_eq!(began.elapsed().as_secs(), LIMIT.as_secs());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_pause_does_not_count() {
         let began = Instant::now();
-        Timeout::new(LIMIT).elapsed(|| began.elapsed() <= 2 * LIMIT).await;
+        Timeout::new(LIMIT).elapsed(|| began.elapsed() <= 2 * LIMIT, || 0).await;
         assert_eq!(began.elapsed().as_secs(), 3 * LIMIT.as_secs());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn each_renewal_gives_the_whole_limit_again() {
+        let began = Instant::now();
+        let renewals = || usize::try_from(began.elapsed().as_secs() / 45).unwrap().min(4);
+        Timeout::new(LIMIT).elapsed(|| false, renewals).await;
+        assert_eq!(began.elapsed().as_secs(), 4 * 45 + LIMIT.as_secs());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_stall_counts_only_against_the_attempt_that_caused_it() {
         let healthy = Timeout::new(LIMIT);
         let guilty = Timeout::new(LIMIT);
-        let mut of_healthy = pin!(healthy.elapsed(|| false));
-        let mut of_guilty = pin!(guilty.elapsed(|| false));
+        let mut of_healthy = pin!(healthy.elapsed(|| false, || 0));
+        let mut of_guilty = pin!(guilty.elapsed(|| false, || 0));
         assert_eq!([(&mut of_healthy).now_or_never(), (&mut of_guilty).now_or_never()], [None; 2]);
 
         // The clock jumps within one poll, as it does for a blocking call.

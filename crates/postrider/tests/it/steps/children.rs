@@ -12,7 +12,7 @@ fn child(arguments: &Value) -> NewJob {
 
 /// Has a child for each item of an array. Fails once for "flaky", sleeps for "naps", and otherwise
 /// returns its arguments.
-async fn tree(job: Job<Value>) -> Output {
+pub(super) async fn tree(job: Job<Value>) -> Output {
     let steps = job.steps();
     if let Some(items) = job.arguments.as_array() {
         let jobs = Vec::from_iter(items.iter().map(child));

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use serde_json::value::RawValue;
 
 use super::calls::{Call, Calls, Ending, Kind, Stage};
+use super::cancellation::Cancellation;
 use super::races::RaceResult;
 use super::rank::Rank;
 use super::rules::{Rules, Verdict};
@@ -37,6 +38,7 @@ struct Judge<'a, C> {
     caller: &'a mut C,
     calls: Calls,
     turns: Turns,
+    cancellation: Cancellation,
     /// The steps whose failure the handler has got since it last began one.
     unhandled: Vec<String>,
     /// No fewer than the steps that the job has, once they are loaded.
@@ -47,7 +49,15 @@ struct Judge<'a, C> {
 pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller) {
     let turns = Turns::new(run.host);
     let calls = Calls::default();
-    let mut judge = Judge { run, caller, calls, turns, unhandled: Vec::new(), steps_at_most: None };
+    let mut judge = Judge {
+        run,
+        caller,
+        calls,
+        turns,
+        cancellation: Cancellation::default(),
+        unhandled: Vec::new(),
+        steps_at_most: None,
+    };
 
     loop {
         // A request that has arrived may change whose turn it is.
@@ -241,6 +251,7 @@ impl<C: Caller> Judge<'_, C> {
             let steps = loaded.map_err(|error| StepHalt::of(name, &error))?;
 
             self.steps_at_most = Some(steps.finished.len());
+            self.cancellation.note(steps.is_job_cancelled);
             self.calls.load(steps);
             self.run.are_used.store(true, Ordering::Release);
         }
@@ -290,7 +301,9 @@ impl<C: Caller> Judge<'_, C> {
     /// The step's name stays free, because its transaction may roll back.
     fn note_saved(&mut self, name: &str, ticket: Option<Ticket>) {
         self.run.open.stop_timer(name);
+        self.cancellation.outdate();
         if self.resume(name, ticket) {
+            self.run.open.note_stored();
             let rank = Rank::New(self.calls.tick());
             self.go_on(name, Ok(Stage::Finished(rank)));
             if ticket.is_none() {
@@ -317,6 +330,7 @@ impl<C: Caller> Judge<'_, C> {
     }
 
     fn leave(&mut self, name: &str, has_failed: bool) {
+        self.cancellation.outdate();
         let Some(call) = self.calls.get(name) else {
             // The result was on its way, so the next call with this name gets it.
             self.calls.results.get_mut(name).into_iter().for_each(|it| it.is_returned = false);

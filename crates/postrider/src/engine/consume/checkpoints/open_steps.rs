@@ -31,6 +31,8 @@ pub(super) struct OpenStep {
 #[derive(Default)]
 struct State {
     steps: Vec<OpenStep>,
+    /// How many steps the call has stored.
+    stored: usize,
     /// The step whose timeout has ended the call, and that timeout.
     timed_out: Option<(String, Duration)>,
     /// The step whose work has panicked.
@@ -64,6 +66,14 @@ impl OpenSteps {
             earlier.passed_by.get_or_insert_with(|| name.to_owned());
         }
         self.close(name);
+    }
+
+    pub(super) fn note_stored(&self) {
+        self.state().stored += 1;
+    }
+
+    pub(super) fn stored(&self) -> usize {
+        self.state().stored
     }
 
     /// Names the step with which the handler went on, although this one had no result.

@@ -205,19 +205,30 @@ impl Rules<'_> {
         Ok(self.warning(name, &format!("{problem}. With `strict`, this fails the attempt")))
     }
 
-    /// Returns the words of a warning, unless this process has given it for the same place.
     fn warning(&self, name: &str, problem: &str) -> Option<String> {
-        static WARNED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-
         // A name may differ in each job after its first word, as in `ship:7`.
-        let words = format!("in `{}`, {}", self.run.handler, about(name, problem));
         let first_word = name.split(|letter: char| !letter.is_alphabetic()).next()?;
         let rule = problem.split('`').next()?;
-        let place = format!("{} {first_word} {rule}", self.run.handler);
-
-        let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
-        (warned.len() < WARNINGS_MAX && warned.insert(place)).then_some(words)
+        first_warning(self.run, &format!("{first_word} {rule}"), &about(name, problem))
     }
+}
+
+/// Returns a warning for a run whose job has timed out, if `strict` might have spared it.
+pub(in super::super) fn warning_of_timeout(run: &Checkpoints) -> Option<String> {
+    let problem = "the timeout has ended a run that was storing steps. With `strict`, each stored \
+                   step renews it";
+    let would_renew = !run.is_strict && run.open.stored() > 0 && run.open.timed_out().is_none();
+    would_renew.then(|| first_warning(run, "timeout", problem))?
+}
+
+/// Returns the words of a warning, unless this process has given it for the same place.
+fn first_warning(run: &Checkpoints, place: &str, problem: &str) -> Option<String> {
+    static WARNED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+    let place = format!("{} {place}", run.handler);
+    let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_first = warned.len() < WARNINGS_MAX && warned.insert(place);
+    is_first.then(|| format!("in `{}`, {problem}", run.handler))
 }
 
 fn is_name(name: &str) -> bool {

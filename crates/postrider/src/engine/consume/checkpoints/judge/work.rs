@@ -8,16 +8,13 @@ use super::super::calls::{Call, Kind, Review, Stage, Stored};
 use super::super::failures::Counted;
 use super::super::races::{Decision, RaceResult};
 use super::super::rank::Rank;
-use super::super::{StepError, StepHalt, Work};
+use super::super::{STEPS_MAX, StepError, StepHalt, Work};
 use super::{Caller, Judge};
 use crate::model::children::ChildCounts;
 use crate::model::step_failure::StepResult;
 use crate::model::wait::Wait;
 use crate::store::Waited;
 use crate::{Error, ErrorKind};
-
-/// The limit that `admit_step` enforces when a step is stored.
-const STEPS_MAX: usize = 1_000;
 
 /// How often, and at which intervals, a review looks whether the events before a deadline have
 /// arrived. The job is then suspended for a while.
@@ -34,6 +31,7 @@ impl<C: Caller> Judge<'_, C> {
         let Stage::Asked(work) = std::mem::replace(&mut call.stage, Stage::Racing) else {
             return Err(StepHalt::not_running(name));
         };
+        self.check_cancellation(name).await?;
         self.prepare(name).await?;
 
         let store = &self.run.store;
@@ -62,6 +60,25 @@ impl<C: Caller> Judge<'_, C> {
             Work::Children(children) => store.await_children(lease, name, &children).await,
         };
         Ok(self.after_wait(name, waited.map_err(|error| StepHalt::of(name, &error))?))
+    }
+
+    async fn check_cancellation(&mut self, name: &str) -> Result<(), StepHalt> {
+        let is_cancelled = if let Some(is_cancelled) = self.cancellation.known() {
+            is_cancelled
+        } else {
+            let asked = self.run.store.is_cancelled(self.run.lease()?).await;
+            let is_cancelled = asked.map_err(|error| StepHalt::of(name, &error))?;
+            self.cancellation.note(is_cancelled);
+            is_cancelled
+        };
+        if !is_cancelled {
+            return Ok(());
+        }
+
+        // The yield lets a worker get its interruption before the refusal.
+        self.run.stop_for_cancellation();
+        tokio::task::yield_now().await;
+        Err(self.run.halt_of_cancellation())
     }
 
     async fn prepare(&mut self, name: &str) -> Result<(), StepHalt> {
@@ -189,11 +206,12 @@ impl<C: Caller> Judge<'_, C> {
 
         let saved =
             self.run.store.save_step(self.run.lease()?, name, &result, step.began.elapsed());
-        saved.await.map_err(|error| match step.max_attempts {
+        let saved = saved.await.map_err(|error| match step.max_attempts {
             Some(_) => self.run.unstored(name, &error),
             None => StepHalt::of(name, &error),
         })?;
 
+        self.cancellation.note(saved.is_job_cancelled);
         self.run.open.finish(name);
         Ok(self.keep(name, Ok(result), false, is_deadline))
     }
@@ -207,6 +225,7 @@ impl<C: Caller> Judge<'_, C> {
         }
 
         let is_racing = self.calls.is_racing(call);
+        self.cancellation.outdate();
         match self.run.count_failure(name, failure).await? {
             Counted::Final(_) if self.run.is_suspended() => Err(StepHalt::Suspended),
             Counted::Final(failure) => Ok(self.keep(name, Err(failure), true, false)),
@@ -247,6 +266,8 @@ impl<C: Caller> Judge<'_, C> {
         has_failed: bool,
         is_deadline: bool,
     ) -> Stage {
+        self.run.open.note_stored();
+
         let rank = self.rank_of(name, is_deadline);
         if is_deadline {
             // An event may have come since its wait was last looked at.
