@@ -320,11 +320,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 56;
+const FUNCTIONS_REVISION: i32 = 57;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x8221_863d_0df8_a3b2;
+const FUNCTIONS_HASH: u64 = 0xd9d4_5a90_11bd_75ef;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -5,6 +5,12 @@
 -- returns the `last` id read (null at the end), its `counts`, and what it `waits_for` if the same
 -- rows must be read again.
 
+-- Returns the mark on the steps that link an erased job to its children. It is the same whether
+-- the erasure clears or deletes, so that any check of the selection finds those children.
+create or replace function {schema}.link_mark(w jsonb) returns text language sql immutable as $$
+  select jsonb_hash_extended(w - '{dry_run,last_seq,delete}'::text[], 0)::text
+$$;
+
 -- Returns the value of the header `postrider-erased`. When deleting, it is specific to the
 -- selection, so that another erasure cannot delete an event before its jobs.
 create or replace function {schema}.erasure_mark(w jsonb) returns text language sql immutable as $$
@@ -36,13 +42,16 @@ $$;
 -- selects the jobs that send its alerts. A finished job whose event has expired could be anybody's
 -- in its tenant, so it is selected if it has a result. A generic plan would lock the partitions of
 -- tables that the call does not read.
+--
+-- The descendants of a selected job are selected too, because they get its data. An ancestor that
+-- this erasure has cleared or deleted already is recognized by the mark on its step.
 create or replace function {schema}.selected_jobs(w jsonb, source text, after bigint,
   out last bigint, out ids bigint[]) language plpgsql set plan_cache_mode = force_custom_plan as $$
 declare
   needs_no_event boolean := not w ?| '{subject,payload}';
   former_names text[] := {schema}.former_subscriptions(w);
 begin
-  with unfinished as (
+  with recursive unfinished as (
     {job_chunk(
       table => job,
       table_name => 'job',
@@ -63,10 +72,31 @@ begin
     select * from unfinished where source = 'job'
     union all
     select * from finished where source = 'job_history'
-  )
-  select (select max(id) from scanned having count(*) = 2000), array(
-    select j.id
-    from scanned j
+  ), lineage as (
+    select j.id, l.parent_id, l.selection ->> 'erasure' as mark
+    from scanned j, lateral ({step_of_child(child => j.id)}) l
+    where j.event_seq is null and not needs_no_event and coalesce(j.tenant = w ->> 'tenant', true)
+    union
+    select k.parent_id, l.parent_id, l.selection ->> 'erasure'
+    from lineage k, lateral ({step_of_child(child => k.parent_id)}) l
+  ), ancestors as (
+    -- An ancestor whose event has expired may be a stranger's, so it selects no children.
+    select a.*, false as has_result
+    from (select distinct k.parent_id as id from lineage k) p, lateral (
+      select j.id, j.event_seq, j.event_occurred_at, j.tenant, j.subscription_id, j.key, j.arguments
+      from {schema}.job j where j.id = p.id
+      union all
+      select j.id, j.event_seq, j.event_occurred_at, j.tenant, j.subscription_id, j.key, j.arguments
+      from {schema}.job_history j where j.id = p.id
+      limit 1) a
+  ), chosen as materialized (
+    select j.id, j.is_ancestor
+    from (
+      select id, event_seq, event_occurred_at, tenant, subscription_id, key, arguments, has_result,
+        false as is_ancestor
+      from scanned
+      union all
+      select *, true from ancestors) j
     where case
       when j.subscription_id in (select id from {schema}.subscription where name = 'webhook.alert')
         then needs_no_event and (w -> 'delete')::boolean
@@ -83,7 +113,18 @@ begin
          from {schema}.event e
          where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at),
         j.has_result)
-    end)
+    end
+  ), descendants as (
+    select k.id from lineage k
+    where k.parent_id in (select c.id from chosen c where c.is_ancestor)
+      or k.mark = {schema}.link_mark(w)
+    union
+    select k.id from descendants d join lineage k on k.parent_id = d.id
+  )
+  select (select max(id) from scanned having count(*) = 2000), array(
+    select c.id from chosen c where not c.is_ancestor
+    union
+    (select d.id from descendants d intersect select j.id from scanned j))
   into last, ids;
 end
 $$;
@@ -309,6 +350,22 @@ begin
     where (s.id, s.filter_error) in (
       select h.subscription_id, h.last_error from {schema}.job_history h where h.id = any(ids));
 
+  -- The steps that link later chunks to their parents stay until `erase_waits`, and as long as an
+  -- interrupted erasure can be continued. A job whose event has expired may be a stranger's.
+  with links as (
+    update {schema}.job_step s
+    set selection = jsonb_build_object('erasure', {schema}.link_mark(w)),
+      check_at = now() + interval '30 days'
+    where s.job_id = any(ids) and s.kind = 'children' and (
+      select h.event_seq is null or exists (
+        select from {schema}.event e
+        where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at)
+      from {schema}.job_history h where h.id = s.job_id limit 1)
+    returning s.job_id, s.name
+  )
+  delete from {schema}.job_step s
+    where s.job_id = any(ids) and (s.job_id, s.name) not in (table links);
+
   if deletes then
     perform {schema}.split_off_completed(ids);
     delete from {schema}.unique_key u where u.job_id = any(ids);
@@ -327,7 +384,6 @@ begin
   end if;
 
   perform {schema}.clear_child_results(ids);
-  delete from {schema}.job_step s where s.job_id = any(ids);
   delete from {schema}.endpoint_fanout f where f.job_id = any(ids);
   update {schema}.periodic p set last_error = null where p.last_job_id = any(ids);
 

@@ -40,7 +40,7 @@ create or replace function {schema}.copied_event(s {schema}.job_step) returns js
 $$;
 
 -- Clears the copies of selected events in the waits of any job, with the filters that matched them.
--- Deletes the steps of expired jobs.
+-- Deletes the steps of expired jobs, and those that `erase_finished` has left.
 create or replace function {schema}.erase_waits(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -81,8 +81,9 @@ begin
 
   delete from {schema}.job_step s
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
-      and (select true from {schema}.job j where j.id = s.job_id) is null
-      and (select true from {schema}.job_history h where h.id = s.job_id limit 1) is null;
+      and coalesce(s.selection ->> 'erasure' = {schema}.link_mark(w),
+        (select true from {schema}.job j where j.id = s.job_id) is null
+          and (select true from {schema}.job_history h where h.id = s.job_id limit 1) is null);
 end
 $$;
 

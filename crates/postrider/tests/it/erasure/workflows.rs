@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use postrider::admin::Erasure;
-use postrider::{HandlerError, Job, Kind, NewJob, Outcome, Wait};
+use postrider::{Delivery, HandlerError, Job, Kind, NewJob, Outcome, Wait};
 use serde_json::{Value, json};
 
 use crate::fixture::{Fixture, PATIENCE};
+use crate::support::eager;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
@@ -127,4 +128,118 @@ async fn a_parent_whose_group_is_deleted_gets_a_failure() {
     run_due(&fixture).await;
     let output = fixture.texts("select output::text from job_status(1, 'acme')").await;
     assert_eq!(output, [r#"[7, ["[erased]"]]"#]);
+}
+
+/// Passes its arguments on to two children, of which one is detached, for two generations. The
+/// last sleep if the arguments say so.
+async fn passes_on(job: Job<(Value, u8)>) -> Result<Outcome, HandlerError> {
+    let (data, depth) = &job.arguments;
+    let steps = job.steps();
+    if *depth < 2 {
+        let child = || NewJob::new("tree")?.arguments(&(data, depth + 1));
+        let owned = steps.map::<Value>("owned", [child()?]);
+        let detached = steps.map_detached::<Value>("free", [child()?]);
+        tokio::try_join!(owned, detached)?;
+    } else if data["sleeps"] == true {
+        steps.sleep("nap", DAY).await?;
+    }
+    Ok(Outcome::done_with(data)?)
+}
+
+#[tokio::test]
+async fn an_erased_job_takes_all_its_descendants_along_and_no_strangers() {
+    let holding = |word: &str| {
+        format!(
+            "select count(*) from (select t::text from job t union all
+            select t::text from job_history t union all select t::text from group_member t) t(line)
+            where line ~ '{word}'"
+        )
+    };
+
+    for (delete, sleeps) in [(false, false), (false, true), (true, false), (true, true)] {
+        let fixture = Fixture::new().await;
+        let worker = || fixture.engine().handle(Kind::named("tree").unwrap(), passes_on);
+        worker().declare_only().await.unwrap();
+
+        // The jobs in between put the first into another chunk than its descendants.
+        let root = |word: &str| json!([{ "word": word, "sleeps": sleeps }, 0]);
+        let [secret, public] = ["secret", "public"].map(root);
+        let start = format!(
+            "set search_path = postrider; select enqueue('tree', '{secret}', key => 'customer');
+            select count(cancel_job(job_id)) from enqueue_many((
+              select jsonb_agg(jsonb_build_object('kind', 'tree')) from generate_series(1, 2000)));
+            select enqueue('tree', '{public}', key => 'stranger')"
+        );
+        fixture.sql(&start).await;
+        worker().run_due().await.unwrap();
+        let of_stranger = fixture.count(&holding("public")).await;
+        assert!(fixture.count(&holding("secret")).await >= 7);
+
+        let mut erasure = Erasure::of_subject("customer");
+        erasure.delete = delete;
+        let preview = fixture.admin().await.preview_erasure(&erasure, PATIENCE).await.unwrap();
+        assert_eq!(preview.counts.jobs, 7);
+
+        erase(&fixture, None, Some("customer"), delete).await;
+        assert_eq!(fixture.count(&holding("secret")).await, 0);
+        assert_eq!(fixture.count(&holding("public")).await, of_stranger);
+        let links = "select count(*) from job_step where kind = 'children'";
+        assert_eq!(fixture.count(links).await, 6);
+    }
+}
+
+/// Returns a database in which a delivery about `customer` has failed with its child, and whose two
+/// jobs are in different chunks of an erasure.
+async fn with_failed_child() -> Fixture {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["paid"]).await;
+    let passes_on = async |delivery: Delivery| {
+        let child = NewJob::new("child")?.arguments(&"failure")?;
+        Ok::<_, HandlerError>(delivery.steps().call::<()>("child", child).await??)
+    };
+    let others = "select count(cancel_job(job_id)) from enqueue_many((
+        select jsonb_agg(jsonb_build_object('kind', 'child')) from generate_series(1, 2000)))";
+
+    let engine = || fixture.engine().subscribe(eager("parent", &["paid"], 1), passes_on);
+    let worker = || engine().handle(Kind::named("child").unwrap(), child);
+    worker().declare_only().await.unwrap();
+    fixture.admin().await.pause_subscription("parent").await.unwrap();
+    fixture.sql("set search_path = postrider; select record('paid', 'customer', '1')").await;
+    worker().run_due().await.unwrap();
+
+    fixture.sql(others).await;
+    fixture.admin().await.resume_subscription("parent").await.unwrap();
+    worker().run_due().await.unwrap();
+    fixture
+}
+
+const FAILED_CHILD: &str = r#"select id from job_history where arguments = '"failure"'"#;
+
+#[tokio::test]
+async fn the_child_of_a_parent_that_an_interrupted_erasure_has_deleted_is_still_found() {
+    let fixture = with_failed_child().await;
+    let admin = fixture.admin().await;
+    let mut erasure = Erasure::of_subject("customer");
+    erasure.delete = true;
+    while fixture.count("select count(*) from job_history where id = 1").await == 1 {
+        erasure.after = admin.erase(&erasure, Duration::ZERO).await.unwrap().next;
+    }
+
+    let check = admin.preview_erasure(&Erasure::of_subject("customer"), PATIENCE).await.unwrap();
+    assert_eq!(check.counts.jobs, 1);
+
+    admin.retry_job(fixture.count(FAILED_CHILD).await).await.unwrap();
+    erase(&fixture, None, Some("customer"), true).await;
+    assert_eq!(fixture.count("select count(*) from job").await, 0);
+    assert_eq!(fixture.count(&format!("select count(*) from ({FAILED_CHILD}) c")).await, 0);
+}
+
+#[tokio::test]
+async fn a_parent_of_unknown_owner_is_cleared_without_its_children() {
+    let fixture = with_failed_child().await;
+    fixture.sql("delete from event").await;
+
+    erase(&fixture, None, Some("stranger"), false).await;
+    assert_eq!(fixture.count("select count(*) from job_step").await, 0);
+    assert_eq!(fixture.count(&format!("select count(*) from ({FAILED_CHILD}) c")).await, 1);
 }
