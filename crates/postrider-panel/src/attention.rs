@@ -105,6 +105,7 @@ pub(super) fn title(kind: ConcernKind) -> &'static str {
         ConcernKind::UnservedDatabase => "Databases are not served",
         ConcernKind::DatabaseAlerts => "Databases have alerts",
         ConcernKind::UnfinishedMove => "A tenant is moving",
+        ConcernKind::WaitCycle => "Jobs wait for each other",
         _ => "Other problems",
     }
 }
@@ -153,6 +154,9 @@ pub(super) fn details(frame: &Frame, concern: &Concern) -> (&'static str, String
             ("View groups", "/groups?unfinished=true".to_owned())
         }
         ConcernKind::StalledWaits => ("View jobs", "/jobs?state=scheduled".to_owned()),
+        ConcernKind::WaitCycle => {
+            ("View job", format!("/jobs/{}", concern.job_id.unwrap_or_default()))
+        }
         ConcernKind::HeldKeys => ("View held keys", "/keys".to_owned()),
         ConcernKind::DiscardedJobs => ("View errors", jobs("discarded")),
         ConcernKind::FailingJobs | ConcernKind::UnreachableSink => {
@@ -183,6 +187,9 @@ fn action(frame: &Frame, concern: &Concern) -> Markup {
     };
 
     match (concern.kind, concern.job_id) {
+        (ConcernKind::DiscardedJobs, _) if concern.details.contains_key("parent_moved_on") => {
+            html! {}
+        }
         (ConcernKind::DiscardedJobs, _) => retry("discarded", "Retry…"),
         (ConcernKind::FailingJobs | ConcernKind::UnreachableSink, _) => {
             retry("retryable", "Try now…")

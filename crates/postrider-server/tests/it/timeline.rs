@@ -178,7 +178,8 @@ async fn assert_every_retry_warns(served: &Served) {
     run(program, "jobs bulk retry --all --dry-run").await.complains("gone out for 1 job,");
     let others = json!({ "action": "retry", "error": "no seat" });
     let counted = read_json(served.post("/v1/jobs/bulk/preview", "", &others).await).await.1;
-    assert!(counted["jobs"] == 1 && counted["warning"].is_null(), "{counted}");
+    assert!(counted["jobs"] == 1 && !counted.to_string().contains(warning), "{counted}");
+    assert_contains(&counted.to_string(), &["the parent of 1 job has moved on"]);
     run(program, "jobs retry 1 --from-step charge --dry-run").await.says("charge runs again");
     assert_eq!(program.count("select count(*) from postrider.job").await, 0);
 

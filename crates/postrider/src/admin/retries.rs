@@ -3,7 +3,7 @@
 use super::Admin;
 use crate::model::bulk::JobSelection;
 use crate::model::job::{JobView, Retried};
-use crate::model::retry_preview::{RetryPreview, StepEffect, warning_about, warning_about_many};
+use crate::model::retry_preview::{RetryPreview, StepEffect, warning_about, warning_about_parents};
 use crate::model::step::{JobStep, JobSteps};
 use crate::{Error, ErrorKind};
 
@@ -55,18 +55,23 @@ impl Admin {
         Ok(Some(preview))
     }
 
-    /// Warns of the discard event of a job's parent or of a child that would be retried with it,
-    /// and of children that are gone.
+    /// Warns of a parent that has moved on, of the discard event of a job's parent or of a child
+    /// that would be retried with it, and of children that are gone.
     async fn warning_about_relatives(
         &self,
         id: i64,
         steps: &JobSteps,
         preview: &RetryPreview,
     ) -> Result<Option<String>, Error> {
+        if let Some(parent) = self.parent_that_moved_on(id, steps).await? {
+            return Ok(Some(warning_about_parents(&parent)));
+        }
+
         let parent = Vec::from_iter(steps.parent.as_ref().map(|parent| parent.job_id));
         let children = retried_children(steps, preview);
         for (ids, words) in [(parent, "the parent"), (children, "a failed child")] {
-            if !ids.is_empty() && self.store.discard_events_of(&ids).await?.at_least > 0 {
+            if !ids.is_empty() && self.store.retry_risks_of(&ids).await?.discard_events.at_least > 0
+            {
                 return Ok(Some(warning_about(&format!("{words} of this job"))));
             }
         }
@@ -83,16 +88,24 @@ impl Admin {
         Ok(None)
     }
 
-    /// Returns a warning if any of these jobs has recorded its discard event.
+    /// Names the job's parent, if that will not take its result any more.
+    async fn parent_that_moved_on(&self, id: i64, job: &JobSteps) -> Result<Option<String>, Error> {
+        let has_moved_on = self.store.retry_risks_of(&[id]).await?.left_children.at_least > 0;
+        let number = job.parent.as_ref().map(|parent| format!(", job {},", parent.job_id));
+        Ok(has_moved_on.then(|| format!("this job's parent{}", number.unwrap_or_default())))
+    }
+
+    /// Returns a warning if any of these jobs has recorded its discard event, or has a parent that
+    /// has moved on.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn retry_warning(&self, ids: &[i64]) -> Result<Option<String>, Error> {
-        Ok(warning_about_many(self.store.discard_events_of(ids).await?))
+        Ok(self.store.retry_risks_of(ids).await?.warning())
     }
 
-    /// Like [`Admin::retry_warning`], for the discarded jobs of a bulk retry. It reads up to 10,000
-    /// jobs of the subscriptions and kinds that have a discard event.
+    /// Like [`Admin::retry_warning`], for the jobs of a bulk retry. It reads up to 10,000 discarded
+    /// jobs, and as many cancelled ones.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -100,10 +113,7 @@ impl Admin {
         &self,
         selection: &JobSelection,
     ) -> Result<Option<String>, Error> {
-        if !selection.states.is_empty() && !selection.states.contains(&JobView::Discarded) {
-            return Ok(None);
-        }
-        Ok(warning_about_many(self.store.discard_events_in(selection).await?))
+        Ok(self.store.retry_risks_in(selection).await?.warning())
     }
 }
 

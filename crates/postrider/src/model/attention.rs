@@ -69,6 +69,8 @@ pub enum ConcernKind {
     DatabaseAlerts,
     /// The work of a tenant is held, because its move is unfinished.
     UnfinishedMove,
+    /// Parents wait for children that are in order behind each other.
+    WaitCycle,
 }
 
 impl ConcernKind {
@@ -84,6 +86,7 @@ impl ConcernKind {
         let is_recoverable = self != Self::BrokenWatch;
         let ranks_as = match self {
             Self::StalledWaits | Self::UnservedDatabase | Self::UnfinishedMove => Self::OldBacklog,
+            Self::WaitCycle => Self::HeldKeys,
             kind => kind,
         };
         (is_recoverable, ranks_as)
@@ -93,6 +96,7 @@ impl ConcernKind {
     pub(crate) fn of_alert(cause: AlertCause, details: &Map<String, Value>) -> Self {
         let waits_for = details.get("waits_for").and_then(Value::as_str);
         match cause {
+            AlertCause::OldBacklog if details.contains_key("cycle") => Self::WaitCycle,
             AlertCause::OldBacklog if waits_for == Some("key") => Self::HeldKeys,
             AlertCause::OldBacklog if waits_for == Some("engine") => Self::StalledWaits,
             AlertCause::OldBacklog if waits_for == Some("fleet") => Self::UnservedDatabase,
@@ -121,6 +125,7 @@ impl ConcernKind {
             Self::OldBacklog
             | Self::UnhandledJobs
             | Self::HeldKeys
+            | Self::WaitCycle
             | Self::StalledWaits
             | Self::UnservedDatabase
             | Self::UnfinishedMove
@@ -143,8 +148,13 @@ impl ConcernKind {
     }
 
     /// Returns the suggested fix.
-    pub(crate) fn advice(self) -> &'static str {
+    pub(crate) fn advice(self, details: &Map<String, Value>) -> &'static str {
         match self {
+            Self::DiscardedJobs if details.contains_key("parent_moved_on") => {
+                "check the jobs' errors and fix the cause; leave the children whose parent has \
+                 moved on, because it may have compensated for them"
+            }
+            Self::WaitCycle => "cancel one of these jobs, and give its children other keys",
             Self::RefusedEvents => "deliver or cancel the waiting jobs, or raise the limit",
             Self::UnmeasuredBacklog => "run an engine of this version, or remove the limit",
             Self::StalledAdoption | Self::BrokenWatch => {
@@ -219,6 +229,7 @@ impl ConcernKind {
                 format!("{about}: jobs have been due for {age}, but {}", nobody(text("waits_for")))
             }
             Self::HeldKeys => format!("{about}: a failed job has been holding its key for {age}"),
+            Self::WaitCycle => wait_cycle(details),
             Self::DiscardedJobs => {
                 format!("{about}: {} discarded", count("jobs", "job was", "jobs were"))
             }
@@ -244,6 +255,12 @@ impl ConcernKind {
             Self::PinnedEvents => format!("{} kept past the retention period", events("events")),
         }
     }
+}
+
+fn wait_cycle(details: &Map<String, Value>) -> String {
+    let ids = details.get("cycle").and_then(Value::as_array).into_iter().flatten();
+    let jobs = Vec::from_iter(ids.map(Value::to_string)).join(", ");
+    format!("the jobs {jobs} wait for children that are in order behind each other")
 }
 
 fn disabling_warning(percent: i64) -> String {
@@ -315,7 +332,7 @@ impl Concern {
             kind,
             about: about.to_owned(),
             found: kind.sentence(about, &details),
-            advice: kind.advice(),
+            advice: kind.advice(&details),
             job_id: None,
             error: None,
             details,

@@ -82,7 +82,8 @@ pub struct RetryPreview {
     pub steps: Vec<RetriedStep>,
     /// The id of the event that was recorded when the job was discarded.
     pub discard_event_id: Option<Uuid>,
-    /// A warning, if that event or one of a child that would be retried has gone out.
+    /// A warning, if that event or one of a child that would be retried has gone out, or if the
+    /// job's parent has moved on.
     pub warning: Option<String>,
 }
 
@@ -131,14 +132,37 @@ pub(crate) fn warning_about(jobs: &str) -> String {
     )
 }
 
-/// Warns that the discard events of some jobs have been recorded, unless there are none.
-pub(crate) fn warning_about_many(jobs: Count) -> Option<String> {
-    if jobs.at_least == 0 && !jobs.exact {
-        return Some(
-            "discard events may have gone out; there are too many jobs to check".to_owned(),
-        );
-    }
+/// Warns that `parents` of failed jobs have moved on.
+pub(crate) fn warning_about_parents(parents: &str) -> String {
+    format!(
+        "{parents} has moved on, and may have compensated for the failure; a retry does not undo \
+         that, and the parent does not get its result"
+    )
+}
 
-    let noun = if jobs == Count::of(1) { "job" } else { "jobs" };
-    (jobs.at_least > 0).then(|| warning_about(&format!("{jobs} {noun}")))
+/// The reasons against retrying some jobs.
+pub(crate) struct RetryRisks {
+    /// The jobs whose discard event has been recorded.
+    pub(crate) discard_events: Count,
+    /// The children whose parent has moved on.
+    pub(crate) left_children: Count,
+}
+
+impl RetryRisks {
+    pub(crate) fn warning(&self) -> Option<String> {
+        let jobs = |count: Count| {
+            let noun = if count == Count::of(1) { "job" } else { "jobs" };
+            (count.at_least > 0).then(|| format!("{count} {noun}"))
+        };
+        let of_parents = |jobs| warning_about_parents(&format!("the parent of {jobs}"));
+        let warnings = [
+            jobs(self.discard_events).map(|jobs| warning_about(&jobs)),
+            jobs(self.left_children).map(of_parents),
+        ];
+
+        let unchecked = "discard events may have gone out, and parents may have moved on; there \
+                         are too many jobs to check";
+        let warning = warnings.into_iter().flatten().reduce(|one, other| one + ". Also, " + &other);
+        warning.or_else(|| (!self.discard_events.exact).then(|| unchecked.to_owned()))
+    }
 }

@@ -148,7 +148,7 @@ fn alert(row: &tokio_postgres::Row) -> Result<Alert, Error> {
         cause,
         found: kind.sentence(&about, &details),
         about,
-        advice: kind.advice(),
+        advice: kind.advice(&details),
         details,
         raised_at: row.try_get("raised_at")?,
         seen_at: row.try_get("seen_at")?,

@@ -45,6 +45,7 @@ pub(crate) struct AlertSurvey {
     pub(crate) moves: bool,
     pub(crate) sources: bool,
     pub(crate) waits: bool,
+    pub(crate) cycles: bool,
     pub(crate) watches: bool,
     pub(crate) snapshots: bool,
     pub(crate) pinned: bool,
@@ -67,6 +68,7 @@ impl Store {
             moves: row.try_get("moves")?,
             sources: row.try_get("sources")?,
             waits: row.try_get("waits")?,
+            cycles: row.try_get("cycles")?,
             watches: row.try_get("watches")?,
             snapshots: row.try_get("snapshots")?,
             pinned: row.try_get("pinned")?,
@@ -88,7 +90,11 @@ impl Store {
         let read = |row: &Row| {
             let name = row.try_get("subscription")?;
             let jobs = Count::of(row.try_get("jobs")?);
-            let details = json!({"jobs": jobs.at_least, "more": !jobs.exact});
+            let mut details = json!({"jobs": jobs.at_least, "more": !jobs.exact});
+            if row.try_get("has_left_children")? {
+                details["parent_moved_on"] = true.into();
+            }
+
             let concern = with_job(Concern::new(ConcernKind::DiscardedJobs, name, details), row)?;
             Ok((concern, Discards { jobs, is_recent: row.try_get("is_recent")? }))
         };
@@ -130,6 +136,22 @@ impl Store {
             concerns.push(with_job(concern, row)?);
         }
         Ok(concerns)
+    }
+
+    /// The parents that wait for each other's keys.
+    pub(crate) async fn wait_cycles(&self) -> Result<Vec<Concern>, Error> {
+        let rows = self.query(sql::AlertWaitCycles { limit: &Examined::SUMMARY.each_max }).await?;
+        let read = |row: &Row| {
+            let jobs: Vec<i64> = row.try_get("jobs")?;
+            let lasts_ms: i64 = row.try_get("lasts_ms")?;
+            let job_id = jobs.first().copied();
+
+            // `waits_for` makes 0.2.0 show the alert as one about a key.
+            let details = json!({"waits_for": "key", "cycle": jobs, "owed_age_ms": lasts_ms});
+            let about = format!("job {}", job_id.unwrap_or_default());
+            Ok(Concern { job_id, ..Concern::new(ConcernKind::WaitCycle, &about, details) })
+        };
+        rows.iter().map(read).collect()
     }
 
     /// The adopted tables with rows that will not become events until an operator acts.

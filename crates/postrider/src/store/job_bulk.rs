@@ -5,10 +5,12 @@
 
 use tokio_postgres::Row;
 
+use super::job_timeline::retry_risks;
 use super::{Store, check_time};
 use crate::Error;
 use crate::model::bulk::{BulkAction, JobSelection};
-use crate::model::count::{COUNT_MAX, Count};
+use crate::model::count::COUNT_MAX;
+use crate::model::retry_preview::RetryRisks;
 use crate::sql::{self, Query};
 
 /// The maximum number of rows scanned per chunk.
@@ -104,9 +106,12 @@ impl Store {
         })
     }
 
-    /// How many of the selected discarded jobs have recorded their discard event.
-    pub(crate) async fn discard_events_in(&self, selection: &JobSelection) -> Result<Count, Error> {
+    pub(crate) async fn retry_risks_in(
+        &self,
+        selection: &JobSelection,
+    ) -> Result<RetryRisks, Error> {
         check_time("created_before", selection.created_before)?;
+        let states = Vec::from_iter(selection.states.iter().map(|state| state.as_str()));
         let job_selection = sql::JobSelection {
             after_id: &0_i64,
             up_to_id: &i64::MAX,
@@ -115,11 +120,10 @@ impl Store {
             tenant: &selection.tenant,
             error: &selection.error,
             created_before: &selection.created_before,
-            states: &None::<&[&str]>,
+            states: &Some(states).filter(|states| !states.is_empty()),
         };
 
-        let row = self.only_row(sql::BulkCountDiscardEvents { job_selection }).await?;
-        Ok(Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?))
+        retry_risks(&self.only_row(sql::BulkRetryRisks { job_selection }).await?)
     }
 
     async fn change_chunk(

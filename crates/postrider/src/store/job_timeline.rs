@@ -8,6 +8,7 @@ use tokio_postgres::types::Json;
 use super::Store;
 use crate::model::count::Count;
 use crate::model::near_miss::{MissReason, NearMiss};
+use crate::model::retry_preview::RetryRisks;
 use crate::model::step::{JobStep, JobSteps, StepAttempt, StepChildren, StepKind, StepState};
 use crate::model::timeline::{LoggedFailure, add_failures};
 use crate::model::wait::CopiedEvent;
@@ -79,11 +80,17 @@ impl Store {
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("can_resume")?))
     }
 
-    /// How many of these jobs have recorded their discard event.
-    pub(crate) async fn discard_events_of(&self, ids: &[i64]) -> Result<Count, Error> {
-        let row = self.only_row(sql::DiscardEventsOfJobs { ids: &ids }).await?;
-        Ok(Count::of(row.try_get("jobs")?))
+    pub(crate) async fn retry_risks_of(&self, ids: &[i64]) -> Result<RetryRisks, Error> {
+        retry_risks(&self.only_row(sql::RetryRisks { ids: &ids }).await?)
     }
+}
+
+pub(super) fn retry_risks(row: &Row) -> Result<RetryRisks, Error> {
+    let is_cut = row.try_get("is_cut")?;
+    Ok(RetryRisks {
+        discard_events: Count::scanned(row.try_get("discard_events")?, is_cut),
+        left_children: Count::scanned(row.try_get("left_children")?, is_cut),
+    })
 }
 
 fn kind(row: &Row) -> Result<StepKind, Error> {

@@ -20,8 +20,9 @@ job becomes pending again, with the same id and a full set of attempts.
 Finished steps are not repeated, and a sleep or wait keeps its deadline, unless
 --from-step forgets them. `postrider jobs show` lists a job's steps.
 
-With --from-step, or if the job's discard event has gone out, it first says what
-will run again. To read that before you decide, use --dry-run.
+With --from-step, if the job's discard event has gone out, or if its parent has
+moved on, it first says what will run again. To read that before you decide, use
+--dry-run.
 
 Examples:
   postrider jobs retry 4711

@@ -1,4 +1,5 @@
--- Lists the subscriptions that have discarded jobs, with their number and the newest of them.
+-- Lists the subscriptions that have discarded jobs, with their number and the newest of them. Tells
+-- whether the parent of one of the newest 20 has moved on.
 --
 -- Parameters:
 --   :count_max     bigint  where a count stops; `jobs` is one higher if there are more
@@ -35,7 +36,14 @@ newest as (
 )
 
 select s.name as subscription, counted.jobs, n.id as job_id, n.last_error as error,
-  n.finished_at > {now} - interval '1 hour' as is_recent
+  n.finished_at > {now} - interval '1 hour' as is_recent,
+  exists (
+    select from (
+      select h.id from {schema}.job_discarded h
+      where h.subscription_id between s.id and s.id and h.state = 'discarded'
+        and s.source = 'enqueue'
+      order by h.subscription_id desc, h.id desc limit 20) h
+    where {has_parent_moved_on(job => h.id)}) as has_left_children
 from newest n
 join {schema}.subscription s
   on s.id = n.subscription_id

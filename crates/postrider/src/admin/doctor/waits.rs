@@ -8,7 +8,7 @@ use crate::model::duration::duration;
 use crate::model::group::Stalls;
 
 pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
-    let run_engine = ConcernKind::StalledWaits.advice();
+    let run_engine = ConcernKind::StalledWaits.advice(&serde_json::Map::new());
     let mut findings = vec![match stalls.overdue_ms {
         None if !stalls.unwoken.is_empty() => {
             let names = Vec::from_iter(stalls.unwoken.iter().map(|id| format!("job {id}")));

@@ -103,7 +103,7 @@ async fn send(webhooks: &Webhooks, listener: &Listener, job: &Job<Transition>) -
         cause: &transition.cause,
         about: &transition.about,
         found: concern.sentence(&transition.about, &transition.details),
-        advice: concern.advice(),
+        advice: concern.advice(&transition.details),
         details: &transition.details,
         raised_at: transition.raised_at,
         cleared_at: transition.cleared_at,

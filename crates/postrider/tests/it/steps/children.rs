@@ -1,5 +1,6 @@
 //! Children: their results, their retries and their cancellation.
 
+use postrider::admin::{ConcernKind, JobSelection};
 use postrider::{HandlerError, Job, Lanes, NewJob, OnFailure, Unique};
 use postrider_testkit::by_tier;
 use serde_json::{Value, json};
@@ -192,4 +193,88 @@ async fn a_child_that_would_wait_in_order_behind_its_ancestor_is_refused() {
 
     let errors = fixture.texts("select coalesce(last_error, '') from job order by id").await;
     assert!(errors.len() == 2 && errors[1].contains(&format!("behind job {root},")), "{errors:?}");
+}
+
+#[tokio::test]
+async fn parents_whose_children_are_in_order_behind_each_other_are_reported_until_one_is_cancelled()
+{
+    async fn handler(job: Job<Value>) -> Output {
+        let Some([key, rest @ ..]) = job.arguments.as_array().map(Vec::as_slice) else {
+            return Ok(Value::Null);
+        };
+        let child = child(&json!(rest)).key(key.as_str().unwrap());
+        Ok(job.steps().call("c", child).await??)
+    }
+    let fixture = declared().await;
+    let worker =
+        || fixture.worker(kind().lanes(Lanes::in_order(OnFailure::Park)).version(2), handler);
+    worker().declare_only().await.unwrap();
+
+    // The first waits for the second through a child. The third only waits behind the cycle.
+    let start = r#"select enqueue('k', '["c", "b"]', key => 'a'), enqueue('k', '["a"]', key => 'b'),
+        enqueue('k', '["a"]', key => 'd')"#;
+    fixture.sql(start).await;
+    worker().run_due().await.unwrap();
+
+    let admin = fixture.admin().await;
+    let concerns = admin.attention().await.unwrap().items;
+    let cycles = Vec::from_iter(concerns.iter().filter(|it| it.kind == ConcernKind::WaitCycle));
+    let first_of = async |key: &str| {
+        fixture.count(&format!("select min(id) from job where key = '{key}'")).await
+    };
+    let jobs = [first_of("a").await, first_of("c").await, first_of("b").await];
+    assert_eq!(cycles.len(), 1, "{concerns:?}");
+    assert_eq!(cycles[0].details["cycle"], json!(jobs));
+
+    fixture.sql(&format!("select cancel_job({})", jobs[2])).await;
+    worker().run_due().await.unwrap();
+    assert_eq!(fixture.count("select count(*) from job").await, 0);
+}
+
+#[tokio::test]
+async fn the_retry_of_a_child_warns_only_if_its_parent_has_moved_on() {
+    for (key, then, has_moved_on) in [
+        ("fails with it", "", false),
+        ("goes on", "", true),
+        ("goes on", "select cancel_job(1)", true),
+        ("fails with it", "delete from job_step", true),
+    ] {
+        let fixture = declared().await;
+        fixture.after(&format!(r#"select enqueue('k', '["flaky"]', key => '{key}')"#), tree).await;
+        fixture.sql(then).await;
+
+        let admin = fixture.admin().await;
+        let concerns = admin.attention().await.unwrap().items;
+        let discards = concerns.iter().find(|it| it.kind == ConcernKind::DiscardedJobs).unwrap();
+        for words in [
+            admin.preview_retry(2, None).await.unwrap().unwrap().warning,
+            admin.retry_warning(&[1, 2]).await.unwrap(),
+            admin.bulk_retry_warning(&JobSelection::default()).await.unwrap(),
+            Some(discards.advice.to_owned()),
+        ] {
+            let warns = words.as_ref().is_some_and(|words| words.contains("has moved on"));
+            assert_eq!(warns, has_moved_on, "{key}, {then}: {words:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn parents_that_race_such_children_against_a_deadline_are_not_reported() {
+    async fn handler(job: Job<Value>) -> Output {
+        let Some(key) = job.arguments.as_str() else { return Ok(Value::Null) };
+        let steps = job.steps();
+        let asks = async { Ok(steps.call::<()>("c", child(&Value::Null).key(key)).await??) };
+        steps.race("r").branch("asks", asks).branch("late", steps.sleep("s", HOUR)).await?;
+        Ok(Value::Null)
+    }
+    let fixture = declared().await;
+    let worker =
+        || fixture.worker(kind().lanes(Lanes::in_order(OnFailure::Park)).version(2), handler);
+    worker().declare_only().await.unwrap();
+    fixture.sql(r#"select enqueue('k', '"b"', key => 'a'), enqueue('k', '"a"', key => 'b')"#).await;
+    worker().run_due().await.unwrap();
+
+    assert_eq!(fixture.count("select count(*) from job").await, 4);
+    let concerns = fixture.admin().await.attention().await.unwrap().items;
+    assert!(concerns.iter().all(|it| it.kind != ConcernKind::WaitCycle), "{concerns:?}");
 }

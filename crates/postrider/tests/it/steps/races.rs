@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use postrider::admin::JobSelection;
 use postrider::{HandlerError, Job, NewJob, StepOptions, Steps, Wait};
 use serde_json::{Value, json};
 
@@ -120,6 +121,14 @@ async fn a_retry_leaves_the_children_of_a_loser_cancelled() {
     fixture.after("select enqueue('k')", handler).await;
     let ends = fixture.after("select advance_time('2 hours')", handler).await;
     assert!(ends[0] == "discarded 1 no" && ends[1].starts_with("cancelled 0"), "{ends:?}");
+
+    let admin = fixture.admin().await;
+    let warning = admin.bulk_retry_warning(&JobSelection::default()).await.unwrap().unwrap();
+    assert!(warning.starts_with("the parent of 1 job has moved on"), "{warning}");
+
+    let steps = admin.job_steps(1).await.unwrap().steps;
+    let losers = steps.iter().filter(|step| step.has_lost());
+    assert_eq!(Vec::from_iter(losers.map(|step| &*step.name)), ["child"]);
 
     fixture.sql("select forget_failures(1)").await;
     assert_eq!(fixture.count("select count(*) from job_step where finished_at is null").await, 0);

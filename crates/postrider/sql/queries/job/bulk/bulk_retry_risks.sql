@@ -1,0 +1,47 @@
+-- Counts the selected ended jobs whose discard event has been recorded, and those whose parent has
+-- moved on. It reads the newest discarded jobs of the subscriptions with such an event. If there
+-- are children, it reads those of all kinds too, and the newest cancelled jobs.
+--
+-- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary key
+-- of job_discarded, a_step_is_stored_once, and those of `step_of_child`.
+--
+-- Always one row.
+with children as (
+  select exists (select from {schema}.group_member m where m.place is not null) as exist
+),
+
+discarded as materialized (
+  select h.*
+  from {schema}.subscription u
+  cross join lateral (
+    select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
+    from {schema}.job_discarded h
+    -- Compares with a range, so that only job_discarded_of_subscription has this order.
+    where h.subscription_id between u.id and u.id
+      and h.state = 'discarded'
+      and h.id > :after_id
+      and h.id <= :up_to_id
+    order by h.subscription_id desc, h.id desc
+    limit :jobs_max) h
+  where (u.discard_event is not null or u.source = 'enqueue' and (select exist from children))
+    and (:subscription is null or u.name = :subscription)
+    and (:states is null or 'discarded' = any(:states))
+  limit :jobs_max
+),
+
+-- No index has only the cancelled jobs, so the discarded ones count towards this limit too.
+ended as materialized (
+  select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
+  from {schema}.job_discarded h
+  where (select exist from children) and (:states is null or 'cancelled' = any(:states))
+  order by h.id desc
+  limit :jobs_max
+)
+
+select
+  count((select x.discard_event_id from {schema}.job_step x where x.job_id = l.id and x.name = ''))
+    as discard_events,
+  count(*) filter (where {has_parent_moved_on(job => l.id)}) as left_children,
+  :jobs_max in ((select count(*) from discarded), (select count(*) from ended)) as is_cut
+from (select * from discarded union all select * from ended where shown = 'cancelled') l
+where {job_selection(job => l)}
