@@ -59,6 +59,7 @@ impl Axis {
         let class = match step.state {
             StepState::Failed | StepState::Retrying => "failed",
             StepState::Sleeping | StepState::Waiting => "open",
+            StepState::Interrupted => "idle",
             _ if step.deadline.is_some() || step.finished_at.is_none() => "idle",
             _ => "",
         };

@@ -261,13 +261,17 @@ pub struct StepChildren {
     pub completed_job_ids: Vec<i64>,
     /// Up to five that were discarded, and five that were cancelled.
     pub failed_job_ids: Vec<i64>,
+    /// Whether any of the failed ones was discarded.
+    #[serde(skip)]
+    pub(crate) has_discarded: bool,
 }
 
 impl StepChildren {
     /// Returns the name, the count and some ids for each state that has children, the worst first.
     pub fn by_state(&self) -> impl Iterator<Item = (&'static str, Count, &[i64])> {
+        let failed = if self.has_discarded { "failed" } else { "cancelled" };
         let states = [
-            ("failed", self.failed, self.failed_job_ids.as_slice()),
+            (failed, self.failed, self.failed_job_ids.as_slice()),
             ("unfinished", self.unfinished, self.unfinished_job_ids.as_slice()),
             ("completed", self.completed, self.completed_job_ids.as_slice()),
         ];

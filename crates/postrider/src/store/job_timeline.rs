@@ -208,6 +208,7 @@ fn children(row: &Row) -> Result<StepChildren, Error> {
         unfinished_job_ids,
         completed_job_ids,
         failed_job_ids,
+        has_discarded: number("discarded")? > 0,
     })
 }
 

@@ -129,6 +129,8 @@ async fn a_retry_leaves_the_children_of_a_loser_cancelled() {
     let steps = admin.job_steps(1).await.unwrap().steps;
     let losers = steps.iter().filter(|step| step.has_lost());
     assert_eq!(Vec::from_iter(losers.map(|step| &*step.name)), ["child"]);
+    let children = steps.iter().find_map(|step| step.children.as_ref()).unwrap();
+    assert_eq!(Vec::from_iter(children.by_state().map(|(state, ..)| state)), ["cancelled"]);
 
     fixture.sql("select forget_failures(1)").await;
     assert_eq!(fixture.count("select count(*) from job_step where finished_at is null").await, 0);
