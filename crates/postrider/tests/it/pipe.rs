@@ -289,3 +289,34 @@ async fn an_invalid_first_line_names_its_problem() {
         assert!(error.to_string().contains(problem), "{error}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_branch_that_lags_behind_another_still_gets_its_results_in_their_stored_order() {
+    let fixture = Fixture::new().await;
+    let mut worker = Worker::start(&fixture, json!({}), json!({ "probes": true })).await;
+    let request = |kind: &str, name: &str, call: u8| json!({ "type": kind, "id": 1, "call": call, "name": name, "alone": true });
+    let idle = || json!({ "type": "idle", "id": 1 });
+
+    worker.job().await;
+    for name in ["winner", "other branch", "loser"] {
+        for kind in ["step", "save"] {
+            worker.send(request(kind, name, 1)).await;
+            assert_eq!(worker.next().await["type"], "reply");
+        }
+    }
+    worker.send(json!({ "type": "snoozed", "id": 1 })).await;
+    worker.job().await;
+
+    worker.send(request("step", "other branch", 1)).await;
+    assert_eq!(worker.next().await["type"], "probe");
+    worker.send(idle()).await;
+    assert_eq!(worker.next().await["call"], 1);
+
+    // The request for the winner is still on its way.
+    worker.send(request("step", "loser", 2)).await;
+    assert_eq!(worker.next().await["type"], "probe");
+    worker.send(request("step", "winner", 3)).await;
+    worker.send(idle()).await;
+    assert_eq!(worker.next().await["call"], 3);
+    assert_eq!(worker.next().await["call"], 2);
+}

@@ -137,6 +137,8 @@ pub(super) struct Calls {
     pub(super) expected: BTreeSet<usize>,
     /// The orders of those that may belong to a race which is not decided.
     unasked: BTreeSet<usize>,
+    /// The orders of all that it has not asked for, as a branch that lags behind still may.
+    never_asked: BTreeSet<usize>,
     /// A counter that serves as the time.
     clock: usize,
 }
@@ -145,6 +147,7 @@ impl Calls {
     pub(super) fn load(&mut self, steps: StoredSteps) {
         self.expected = (0..steps.finished.len()).collect();
         self.unasked.clone_from(&self.expected);
+        self.never_asked.clone_from(&self.expected);
 
         for (order, step) in steps.finished.into_iter().enumerate() {
             let FinishedStep { name, result, is_unhandled } = step;
@@ -163,6 +166,7 @@ impl Calls {
         if let Stage::Finished(Rank::Stored(order)) = &call.stage {
             self.expected.remove(order);
             self.unasked.remove(order);
+            self.never_asked.remove(order);
         } else if let Some(wait) = self.resumed.get_mut(&call.name) {
             wait.is_asked = true;
         }
@@ -176,6 +180,11 @@ impl Calls {
     /// Whether an earlier run has got further than this one, in any branch.
     pub(super) fn is_catching_up(&self) -> bool {
         !self.unasked.is_empty() || self.resumed.values().any(|wait| !wait.is_asked)
+    }
+
+    /// Whether the handler may yet ask for a result that was stored before this one.
+    pub(super) fn may_ask_for_earlier(&self, order: usize) -> bool {
+        self.never_asked.first().is_some_and(|first| *first < order)
     }
 
     /// Notes that the handler gets a stored result, and so has passed over the earlier ones.

@@ -64,7 +64,7 @@ impl Turns {
     pub(super) fn next(&self, calls: &Calls) -> Option<Turn> {
         if let Some((call, rank)) = calls.first_finished() {
             let is_early = match rank {
-                Rank::Stored(order) => calls.expected.first().is_some_and(|first| *first < order),
+                Rank::Stored(order) => calls.may_ask_for_earlier(order),
                 _ => false,
             };
             let turn = Turn::Return(call.name.clone());
