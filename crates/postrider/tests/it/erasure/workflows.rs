@@ -236,10 +236,18 @@ async fn the_child_of_a_parent_that_an_interrupted_erasure_has_deleted_is_still_
 
 #[tokio::test]
 async fn a_parent_of_unknown_owner_is_cleared_without_its_children() {
-    let fixture = with_failed_child().await;
-    fixture.sql("delete from event").await;
+    for is_retried in [false, true] {
+        let fixture = with_failed_child().await;
+        let child = fixture.count(FAILED_CHILD).await;
+        if is_retried {
+            fixture.admin().await.retry_job(child).await.unwrap();
+        }
+        fixture.sql("delete from event").await;
 
-    erase(&fixture, None, Some("stranger"), false).await;
-    assert_eq!(fixture.count("select count(*) from job_step").await, 0);
-    assert_eq!(fixture.count(&format!("select count(*) from ({FAILED_CHILD}) c")).await, 1);
+        erase(&fixture, None, Some("stranger"), false).await;
+        assert_eq!(fixture.count("select count(*) from job_step").await, 0);
+        let state = if is_retried { "pending" } else { "discarded" };
+        let status = format!("select state || ': ' || error from job_status({child})");
+        assert_eq!(fixture.texts(&status).await, [format!("{state}: a secret error")]);
+    }
 }
