@@ -294,7 +294,9 @@ async fn an_invalid_first_line_names_its_problem() {
 async fn a_branch_that_lags_behind_another_still_gets_its_results_in_their_stored_order() {
     let fixture = Fixture::new().await;
     let mut worker = Worker::start(&fixture, json!({}), json!({ "probes": true })).await;
-    let request = |kind: &str, name: &str, call: u8| json!({ "type": kind, "id": 1, "call": call, "name": name, "alone": true });
+    let request = |kind: &str, name: &str, call: u8| -> serde_json::Value {
+        json!({ "type": kind, "id": 1, "call": call, "name": name, "alone": true })
+    };
     let idle = || json!({ "type": "idle", "id": 1 });
 
     worker.job().await;
