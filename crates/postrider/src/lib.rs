@@ -4,6 +4,7 @@
 mod error;
 mod inbox;
 mod record;
+mod strict;
 mod schema;
 mod sql;
 
@@ -32,8 +33,6 @@ mod model;
 mod periodic;
 #[cfg(feature = "engine")]
 mod store;
-#[cfg(feature = "engine")]
-mod strict;
 #[cfg(feature = "engine")]
 pub mod testing;
 #[cfg(feature = "webhook")]
