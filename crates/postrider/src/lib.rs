@@ -4,9 +4,9 @@
 mod error;
 mod inbox;
 mod record;
-mod strict;
 mod schema;
 mod sql;
+mod strict;
 
 #[cfg(feature = "engine")]
 pub mod admin;
