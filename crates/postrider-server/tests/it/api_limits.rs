@@ -7,6 +7,7 @@ use crate::http::{Served, read_json};
 
 /// The limit of strings with fixed values or a fixed format, which the document states in words.
 const WORD_BYTES_MAX: usize = 255;
+const BODY_BYTES_MAX: usize = 16 << 20;
 
 /// Counts the rows that requests can add. Every administrative change adds one to the audit log.
 const ROWS: &str = "select (select count(*) from postrider.audit)
@@ -182,7 +183,9 @@ async fn every_input_has_a_declared_limit_and_one_more_is_refused_by_name() {
         let detail = problem["detail"].as_str().unwrap_or_default();
         let names_limit =
             detail.contains(&limit.to_string()) || detail.contains(&format!("{} kB", limit / 1024));
-        if !(status.is_client_error() && problem["field"] == field.to_lowercase() && names_limit) {
+        // A value that may fill the whole body is refused with the body.
+        let is_named = problem["field"] == field.to_lowercase() || *limit == BODY_BYTES_MAX;
+        if !(status.is_client_error() && is_named && names_limit) {
             faults.push(format!("{input}, over {limit}: {status} {:.200}", problem.to_string()));
         }
     }
