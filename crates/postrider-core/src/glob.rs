@@ -175,6 +175,7 @@ struct Contents {
 pub(crate) struct Newer {
     pub(crate) batch_max: Option<i32>,
     pub(crate) discard_event: Option<Box<str>>,
+    pub(crate) cancel_event: Option<Box<str>>,
     pub(crate) is_pipelined: bool,
 }
 

@@ -78,6 +78,14 @@ impl<A> Kind<A> {
         self
     }
 
+    /// Records an event of this type whenever a job is cancelled, with the job's arguments and the
+    /// names of its finished steps.
+    #[must_use]
+    pub fn cancel_event(mut self, event_type: &str) -> Self {
+        self.declared = self.declared.cancel_event(event_type);
+        self
+    }
+
     /// Hands the jobs to pull clients instead of handlers. Every consumer token can then pull them.
     #[must_use]
     pub fn for_pull(mut self) -> Self {

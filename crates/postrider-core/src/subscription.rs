@@ -106,6 +106,8 @@ struct AllFields {
     batch: Option<i32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     discard_event: Option<Box<str>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cancel_event: Option<Box<str>>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pipelined: bool,
 }
@@ -115,6 +117,7 @@ impl From<Subscription> for AllFields {
         Self {
             batch: subscription.batch_max(),
             discard_event: subscription.discard_event_type().map(Into::into),
+            cancel_event: subscription.cancel_event_type().map(Into::into),
             pipelined: subscription.is_pipelined(),
             name: subscription.name,
             globs: subscription.globs,
@@ -132,8 +135,9 @@ impl From<Subscription> for AllFields {
 
 impl From<AllFields> for Subscription {
     fn from(mut fields: AllFields) -> Self {
-        let AllFields { batch: batch_max, discard_event, pipelined, .. } = fields;
-        *fields.globs.newer_mut() = Newer { batch_max, discard_event, is_pipelined: false };
+        let AllFields { batch: batch_max, discard_event, cancel_event, pipelined, .. } = fields;
+        *fields.globs.newer_mut() =
+            Newer { batch_max, discard_event, cancel_event, is_pipelined: false };
 
         let subscription = Self {
             name: fields.name,
@@ -209,6 +213,10 @@ impl Subscription {
         if !self.discard_event_type().is_none_or(is_type) {
             let problem = "must be an event type of your own, such as `order.failed`";
             return Err(Invalid::new("discard_event", problem));
+        }
+        if !self.cancel_event_type().is_none_or(is_type) {
+            let problem = "must be an event type of your own, such as `order.cancelled`";
+            return Err(Invalid::new("cancel_event", problem));
         }
 
         self.check_batch()?;
@@ -334,6 +342,20 @@ impl Subscription {
     #[must_use]
     pub fn discard_event_type(&self) -> Option<&str> {
         self.globs.newer().discard_event.as_deref()
+    }
+
+    /// Records an event of this type whenever a job is cancelled, with the job's payload and the
+    /// names of its finished steps. It is kept as [`Self::discard_event`] is.
+    #[must_use]
+    pub fn cancel_event(mut self, event_type: &str) -> Self {
+        self.globs.newer_mut().cancel_event = Some(event_type.into());
+        self
+    }
+
+    /// The type of the event that a cancelled job causes, if any.
+    #[must_use]
+    pub fn cancel_event_type(&self) -> Option<&str> {
+        self.globs.newer().cancel_event.as_deref()
     }
 
     /// Sets the policy.

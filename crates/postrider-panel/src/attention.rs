@@ -106,6 +106,7 @@ pub(super) fn title(kind: ConcernKind) -> &'static str {
         ConcernKind::DatabaseAlerts => "Databases have alerts",
         ConcernKind::UnfinishedMove => "A tenant is moving",
         ConcernKind::WaitCycle => "Jobs wait for each other",
+        ConcernKind::HeldJobs => "Jobs are held by a change of code",
         _ => "Other problems",
     }
 }
@@ -154,7 +155,7 @@ pub(super) fn details(frame: &Frame, concern: &Concern) -> (&'static str, String
             ("View groups", "/groups?unfinished=true".to_owned())
         }
         ConcernKind::StalledWaits => ("View jobs", "/jobs?state=scheduled".to_owned()),
-        ConcernKind::WaitCycle => {
+        ConcernKind::WaitCycle | ConcernKind::HeldJobs => {
             ("View job", format!("/jobs/{}", concern.job_id.unwrap_or_default()))
         }
         ConcernKind::HeldKeys => ("View held keys", "/keys".to_owned()),

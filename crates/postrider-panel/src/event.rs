@@ -122,18 +122,19 @@ fn about(frame: &Frame, event: &Event, found: &EventDetail) -> Markup {
     let same = address("/events", &[("subject", &event.subject)]);
     let by_key = address("/events", &[("key", &event.key)]);
     let headers = serde_json::to_string(&event.headers).unwrap_or_default();
-    let discarded: Option<i64> =
-        event.headers.get("postrider-discarded-job").and_then(|id| id.parse().ok());
+    let job_in = |header: &str| {
+        let job: Option<i64> = event.headers.get(header).and_then(|id| id.parse().ok());
+        html! { @if let Some(id) = job { a href=(format!("/jobs/{id}")) { (id) } } }
+    };
+
     facts([
         ("Id", html! { code { (event.id) } }),
         ("Number", html! { (frame.seq(found.seq)) }),
         ("Subject", html! { a href=(same) { (event.subject) } }),
         ("Key", html! { @if event.key != event.subject { a href=(by_key) { (event.key) } } }),
         ("Tenant", html! { (event.tenant) }),
-        (
-            "Discarded job",
-            html! { @if let Some(id) = discarded { a href=(format!("/jobs/{id}")) { (id) } } },
-        ),
+        ("Discarded job", job_in("postrider-discarded-job")),
+        ("Cancelled job", job_in("postrider-cancelled-job")),
         ("Recorded", html! { (display::timestamp(event.occurred_at)) }),
         ("Fanned out", time_or_none(found.fanned_out_at, frame.now)),
         ("Headers", html! { @if headers != "{}" { code { (headers) } } }),

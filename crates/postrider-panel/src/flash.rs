@@ -25,6 +25,8 @@ const MESSAGES: &[(&str, &str)] = &[
         "The job is running. Its worker was asked to stop it, which takes a few seconds.",
     ),
     ("already-finished", "Nothing was changed: the job has already finished."),
+    ("allowed", "The job may go on, and is due now."),
+    ("not-held", "Nothing was changed: the job is not held."),
     ("group-cancelled", "The group was cancelled. Its running jobs were asked to stop."),
     ("group-finished", "Nothing was changed: the group has already finished."),
     ("jobs-retried", "The selected jobs are due now."),

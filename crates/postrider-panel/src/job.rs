@@ -82,8 +82,9 @@ fn view(
             section #error data-live { (banners::error(shown)) }
             section #waiting data-live { @if let Some(waiting) = waiting {
                 (banners::wait(frame, job, waiting)) } }
+            section #differences data-live { (banners::differences(frame, stored)) }
             section #misses data-live { (banners::near_misses(frame, near_misses)) }
-            section #discard data-live { (banners::discard_event(shown)) }
+            section #discard data-live { (banners::end_events(shown)) }
         }
         section #progress data-live { (steps::progress(frame, stored)) }
         section #steps data-live { (steps::timeline(frame, of, &stored.steps, can_retry(job))) }
@@ -122,7 +123,7 @@ fn actions(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>) -> Markup
     html! {
         div .acts {
             @if let Some(text) = retry.filter(|_| can_retry(job)) {
-                @if shown.steps.discard_event_id.is_some() {
+                @if shown.steps.discard_event_id.or(shown.steps.cancel_event_id).is_some() {
                     a .button href=(action("retry")) { (text) "…" }
                 } @else {
                     (button(&frame.csrf, &action("retry"), text, ButtonStyle::Primary, ""))
@@ -208,6 +209,7 @@ fn about(frame: &Frame, shown: &ShownJob, url: Option<&str>) -> Markup {
             " " span .soft { (of.subject.as_deref().unwrap_or_default()) } } },
         ),
         ("Endpoint", endpoint(job, url)),
+        ("Version", html! { (stored.versions_in_words().unwrap_or_default()) }),
         ("Queue", html! { a href=(address("/jobs", &[("queue", &of.queue)])) { (of.queue) } }),
         ("Key", html! { (job.key.as_deref().filter(|_| url.is_none()).unwrap_or_default()) }),
         ("Tenant", html! { (of.tenant) }),
@@ -278,5 +280,10 @@ pub(super) async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<
         Cancelled::AlreadyFinished(_) => "already-finished",
         Cancelled::NotFound => return Err(missing(id)),
     };
+    Ok(flash::redirect(&format!("/jobs/{id}"), word))
+}
+
+pub(super) async fn allow(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
+    let word = if caller.redacted().allow_job(id).await? { "allowed" } else { "not-held" };
     Ok(flash::redirect(&format!("/jobs/{id}"), word))
 }

@@ -84,6 +84,7 @@ fn router() -> Router<Web> {
         .route("/jobs/all", post(bulk::act))
         .route("/jobs/selected", post(jobs::selection::act))
         .route("/jobs/{id}", get(job::page))
+        .route("/jobs/{id}/allow", post(job::allow))
         .route("/jobs/{id}/cancel", post(job::cancel))
         .route("/jobs/{id}/result", get(job::result::page))
         .route("/jobs/{id}/retry", get(job::retry::confirm))

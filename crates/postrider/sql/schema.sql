@@ -131,12 +131,15 @@ CREATE TABLE subscription (
   batch_max integer,
   discard_event text COLLATE "C",
   is_pipelined boolean,
+  unchecked_version integer,
+  cancel_event text COLLATE "C",
   CONSTRAINT subscription_pkey PRIMARY KEY (id),
   CONSTRAINT a_kind_filters_nothing CHECK (source <> 'enqueue'::text OR filter IS NULL AND tenant IS NULL AND NOT coalesces),
   CONSTRAINT a_rate_is_whole CHECK ((lane_rate_jobs IS NULL) = (lane_rate_per_ms IS NULL) AND (lane_rate_jobs IS NULL OR lane_by IS NOT NULL) AND lane_rate_jobs >= 1 AND lane_rate_jobs <= 1000000 AND lane_rate_per_ms >= 1 AND lane_rate_per_ms <= 86400000),
   CONSTRAINT attempts_are_bounded CHECK (max_attempts >= 1 AND max_attempts <= 1000),
   CONSTRAINT batch_is_bounded CHECK (batch_max >= 2 AND batch_max <= 1000),
   CONSTRAINT batches_are_of_events_without_limits CHECK (batch_max IS NULL OR source = 'events'::text AND lane_rate_jobs IS NULL AND (lane_by IS NULL OR lane_on_failure IS NOT NULL)),
+  CONSTRAINT cancel_event_is_a_type CHECK (cancel_event ~ '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$'::text AND cancel_event !~ '^postrider(\.|$)'::text AND octet_length(cancel_event) <= 255),
   CONSTRAINT custom_sink_is_well_formed CHECK (custom_sink ~ '^[a-z][a-z0-9_-]{0,39}$'::text),
   CONSTRAINT discard_event_is_a_type CHECK (discard_event ~ '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$'::text AND discard_event !~ '^postrider(\.|$)'::text AND octet_length(discard_event) <= 255),
   CONSTRAINT filter_error_has_a_time CHECK ((filter_error IS NULL) = (filter_error_at IS NULL)),
@@ -271,6 +274,7 @@ CREATE TABLE registration (
   session_id uuid NOT NULL,
   subscription_id integer NOT NULL,
   globs text[] NOT NULL,
+  version integer,
   CONSTRAINT a_session_registers_once PRIMARY KEY (session_id, subscription_id),
   CONSTRAINT registration_session_id_fkey FOREIGN KEY (session_id) REFERENCES session(id) ON DELETE CASCADE,
   CONSTRAINT registration_subscription_id_fkey FOREIGN KEY (subscription_id) REFERENCES subscription(id)
@@ -904,8 +908,16 @@ CREATE TABLE job_step (
   selection jsonb,
   search_seq bigint,
   discard_event_id uuid,
+  first_version integer,
+  highest_version integer,
+  outline jsonb,
+  differences jsonb,
+  hold jsonb,
+  cancel_event_id uuid,
+  digests bytea,
   CONSTRAINT a_step_is_stored_once PRIMARY KEY (job_id, name),
-  CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL)
+  CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL),
+  CONSTRAINT versions_are_positive CHECK ((first_version IS NULL) = (highest_version IS NULL) AND LEAST(first_version, highest_version) >= 1) NOT VALID
 );
 CREATE INDEX job_step_to_check ON job_step (check_at) WHERE check_at IS NOT NULL;
 CREATE INDEX job_step_waiting ON job_step (subject_hash, job_id) WHERE subject_hash IS NOT NULL AND finished_at IS NULL;
@@ -913,6 +925,7 @@ CREATE INDEX job_step_in_order ON job_step (job_id, ordinal) WHERE ordinal IS NO
 CREATE INDEX job_step_of_event ON job_step (job_id, subject_hash, event_seq) WHERE event_seq IS NOT NULL;
 CREATE INDEX job_step_to_renumber ON job_step (event_seq, job_id) WHERE event_seq IS NOT NULL;
 CREATE INDEX job_step_of_children ON job_step (subject) WHERE kind = 'children'::text;
+CREATE INDEX job_step_held ON job_step (job_id) WHERE hold IS NOT NULL;
 
 CREATE TABLE awaited_type (
   type text COLLATE "C" NOT NULL,

@@ -67,6 +67,7 @@ pub(crate) mod subscriptions;
 mod tenant_move;
 mod trail;
 mod types;
+mod versions;
 mod waiting;
 pub(crate) mod waiting_pulls;
 mod watches;
@@ -133,6 +134,7 @@ pub use crate::model::declarations::{DeclarationName, DeclarationSort, Declarati
 pub use crate::model::delivery::{
     Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled, WhyNot,
 };
+pub use crate::model::difference::{Difference, DifferenceKind, DifferenceState, VersionInUse};
 pub use crate::model::erasure::{Erased, Erasure, ErasureCounts};
 pub use crate::model::event::{
     EventDetail, EventFilter, EventJob, EventPage, EventRef, EventSearch, EventState, EventSummary,

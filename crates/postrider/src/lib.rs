@@ -68,6 +68,8 @@ pub use master_keys::MasterKeys;
 #[cfg(feature = "engine")]
 pub use model::awaited::{Awaited, JobEnd};
 #[cfg(feature = "engine")]
+pub use model::rehearsal::{Forecast, Rehearsal, RehearsalFinding};
+#[cfg(feature = "engine")]
 pub use model::step_failure::{StepFailed, StepOptions};
 #[cfg(feature = "engine")]
 pub use model::wait::Wait;

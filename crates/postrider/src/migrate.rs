@@ -215,6 +215,15 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(70, "oldest_program", "0070_oldest_program"),
     migration!(71, "pipelining", "0071_pipelining"),
     migration!(72, "lane_floors", "0072_lane_floors"),
+    migration!(73, "changing_code", "0073_changing_code"),
+    Migration {
+        indexes: &[Index {
+            name: "job_step_held",
+            table: "job_step",
+            definition: "(job_id) where hold is not null",
+        }],
+        ..migration!(74, "held_jobs", "0074_held_jobs")
+    },
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -278,6 +287,7 @@ const FUNCTIONS: &[&str] = &[
     function!("children"),
     function!("races"),
     function!("step_cancellation"),
+    function!("step_record"),
     function!("job_control"),
     function!("erase_rows"),
     function!("erase_steps"),
@@ -320,11 +330,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 57;
+const FUNCTIONS_REVISION: i32 = 58;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xd9d4_5a90_11bd_75ef;
+const FUNCTIONS_HASH: u64 = 0x1b6f_e0b9_cf69_a5f1;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

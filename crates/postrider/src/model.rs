@@ -18,6 +18,7 @@ pub(crate) mod count;
 pub(crate) mod declarations;
 #[cfg(feature = "webhook")]
 pub(crate) mod delivery;
+pub(crate) mod difference;
 pub(crate) mod duration;
 pub(crate) mod erasure;
 pub(crate) mod event;
@@ -32,6 +33,7 @@ pub(crate) mod near_miss;
 pub(crate) mod pace;
 pub(crate) mod page;
 pub(crate) mod periodic;
+pub(crate) mod rehearsal;
 pub(crate) mod replay;
 pub(crate) mod request_key;
 pub(crate) mod retention;

@@ -55,6 +55,7 @@ mod job_settle;
 mod job_step;
 mod job_step_children;
 mod job_step_failure;
+mod job_step_record;
 mod job_step_save;
 mod job_timeline;
 mod job_waiting;
@@ -127,8 +128,9 @@ pub(crate) use job_claim::{
     AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, JobPayload,
 };
 pub(crate) use job_settle::{JobToEnd, JobToReschedule, Settled, Whereabouts};
-pub(crate) use job_step::{FinishedStep, NextRound, StoredSteps, Waited, Woken};
+pub(crate) use job_step::{FinishedStep, NextRound, StoredRecord, StoredSteps, Waited, Woken};
 pub(crate) use job_step_failure::{Forgives, StepAttempts};
+pub(crate) use job_step_record::{HeldJobs, JobWithSteps};
 use kept_plans::Way;
 pub(crate) use kept_plans::{KeptPlans, PlansKeptBy};
 pub(crate) use lane::{HeldLane, InLane, LaneName};

@@ -8,11 +8,13 @@ mod kinds;
 mod list;
 mod retry;
 mod steps;
+mod versions;
 
 use std::process::ExitCode;
 
 use postrider::admin::{
-    Cancelled, JobContext, JobDetail, JobParent, JobSteps, JobSummary, NearMiss, Waiting,
+    Cancelled, DifferenceState, JobContext, JobDetail, JobParent, JobSteps, JobSummary, NearMiss,
+    Waiting,
 };
 use serde::Serialize;
 
@@ -51,6 +53,12 @@ pub(super) enum Command {
     /// Cancel a job.
     #[command(after_help = CANCEL_HELP)]
     Cancel(JobArgs),
+    /// Let a held job go on, although its code has changed.
+    #[command(after_help = versions::ALLOW_HELP)]
+    Allow(versions::AllowArgs),
+    /// Count the unfinished jobs with steps by the version of their code.
+    #[command(after_help = versions::VERSIONS_HELP)]
+    Versions(versions::VersionsArgs),
     /// Retry, cancel, move or purge many jobs at once.
     #[command(subcommand)]
     Bulk(bulk::Command),
@@ -100,6 +108,8 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Show(JobArgs { id }) => show(id, context).await,
         Command::Retry(args) => retry::run(args, context).await,
         Command::Cancel(JobArgs { id }) => cancel(id, context).await,
+        Command::Allow(args) => versions::allow(args, context).await,
+        Command::Versions(args) => versions::versions(args, context).await,
         Command::Bulk(command) => bulk::run(command, context).await,
         Command::Enqueue(args) => enqueue::run(args, context).await,
         Command::Kinds => kinds::list(context).await,
@@ -159,15 +169,19 @@ fn facts(shown: &Shown, output: Output) -> String {
         ("job", job.id.to_string()),
         ("state", output.word(state_word(job, waiting.as_ref()))),
         ("waiting", waiting.as_ref().map(|why| safe(&why.sentence)).unwrap_or_default()),
+        ("warning", differences(stored, DifferenceState::Warned)),
+        ("allowed", differences(stored, DifferenceState::Allowed)),
         ("near miss", steps::near_misses(near_misses)),
         (
             "failed in",
             failed_in.map(|step| format!("step {}", safe(&step.name))).unwrap_or_default(),
         ),
         ("discard event", stored.discard_event_id.map(|id| id.to_string()).unwrap_or_default()),
+        ("cancel event", stored.cancel_event_id.map(|id| id.to_string()).unwrap_or_default()),
         ("parent", stored.parent.as_ref().map(parent).unwrap_or_default()),
         ("progress", safe(stored.progress.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("subscription", format!("{}{deleted}", job.subscription)),
+        ("version", stored.versions_in_words().unwrap_or_default()),
         ("queue", job.queue.clone()),
         ("origin", job.origin.clone()),
         ("tenant", safe(&job.tenant)),
@@ -193,6 +207,11 @@ fn facts(shown: &Shown, output: Output) -> String {
         ("output", safe(detail.output.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("error", error_lines(job.unresolved_error())),
     ])
+}
+
+fn differences(stored: &JobSteps, state: DifferenceState) -> String {
+    let chosen = stored.differences.iter().filter(|difference| difference.state == state);
+    Vec::from_iter(chosen.map(|difference| safe(&difference.sentence))).join("\n")
 }
 
 fn render(shown: &Shown, output: Output) -> String {

@@ -47,6 +47,9 @@ pub(super) struct Args {
     /// Exit once no job is due. Works only in a database with the word "test" in its name.
     #[arg(long, conflicts_with_all = ["declare_only", "sinks", "once"])]
     until_idle: bool,
+    /// Report what the worker would do with its unfinished jobs, and exit. Runs no step.
+    #[arg(long, conflicts_with_all = ["declare_only", "until_idle", "migrate", "once"])]
+    rehearse: bool,
     #[command(flatten)]
     once: OnceArgs,
     /// Leave fan-out, periodic jobs, retention and alerts to other processes.
@@ -117,6 +120,11 @@ async fn serve(
     // drain.
     let ended = if args.until_idle {
         pipe.run_due(builder).await
+    } else if args.rehearse {
+        tokio::select! {
+            ended = Box::pin(pipe.rehearse(builder)) => ended,
+            () = signals.next() => Ok(()),
+        }
     } else if let Some(deadline) = args.once.deadline() {
         Box::pin(pipe.run_once(builder, deadline, signals.next())).await
     } else {

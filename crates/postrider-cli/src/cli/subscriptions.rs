@@ -281,6 +281,9 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
     if let Some(event_type) = info.declared.discard_event_type() {
         notes.push(format!("{name}: records {event_type} when a job is discarded"));
     }
+    if let Some(event_type) = info.declared.cancel_event_type() {
+        notes.push(format!("{name}: records {event_type} when a job is cancelled"));
+    }
     notes.extend(declared_lanes(info));
 
     if !info.left_out.is_empty() {

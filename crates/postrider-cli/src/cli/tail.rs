@@ -182,6 +182,7 @@ fn handle_jobs(
 
     let kind = Kind::named(name).map_err(Failure::usage)?;
     let kind = declared.discard_event_type().into_iter().fold(kind, Kind::discard_event);
+    let kind = declared.cancel_event_type().into_iter().fold(kind, Kind::cancel_event);
     Ok(builder.handle(kind.policy(declared.policy).version(declared.version), move |job| {
         let script = script.clone();
         let printer = Arc::clone(&printer);

@@ -145,6 +145,7 @@ async fn declaration(admin: &Admin, name: &str) -> Result<Subscription, Failure>
 fn kind<A>(declared: Subscription) -> Result<Kind<A>, Failure> {
     let kind = Kind::named(declared.name.as_str()).map_err(Failure::usage)?;
     let kind = declared.discard_event_type().into_iter().fold(kind, Kind::discard_event);
+    let kind = declared.cancel_event_type().into_iter().fold(kind, Kind::cancel_event);
     Ok(kind.policy(declared.policy).version(declared.version))
 }
 

@@ -37,6 +37,7 @@ pub(super) fn resource() -> Resource {
         POST "/jobs/{id}/retry-from-step" => retry_from_step,
         GET "/jobs/{id}/steps" => steps,
         POST "/jobs/{id}/cancel" => cancel,
+        POST "/jobs/{id}/allow" => allow,
     }
 }
 
@@ -460,6 +461,25 @@ async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Cancel
         }
         cancelled => Ok(Json(cancelled)),
     }
+}
+
+/// Let a held job go on, although its code has changed
+///
+/// It may then repeat finished work. Its steps say what it would do, under `differences`. Returns
+/// 409 if the job is not held.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/{id}/allow", tag = "jobs",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The job is due now.", body = Retried)),
+))]
+async fn allow(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Retried>, Problem> {
+    let admin = caller.redacted();
+    if admin.allow_job(id).await? {
+        return Ok(Json(Retried::DueNow));
+    }
+
+    admin.job(id).await?.ok_or_else(|| missing(id))?;
+    Err(Problem::conflict(format!("job {id} is not held")))
 }
 
 fn missing(id: i64) -> Problem {

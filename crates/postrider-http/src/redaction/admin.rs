@@ -164,6 +164,7 @@ impl RedactedAdmin {
         fn retry_job(id: i64) -> Retried;
         fn retry_job_from(id: i64, step: &str) -> Retried;
         fn cancel_job(id: i64) -> Cancelled;
+        fn allow_job(id: i64) -> bool;
         fn change_jobs_by_id(action: BulkAction, ids: &[i64]) -> BulkDone;
 
         fn groups(filter: &GroupFilter) -> Page<GroupSummary>;

@@ -1,7 +1,9 @@
 //! The top of a job's page: where it failed, what it waits for, and what has followed from that.
 
 use maud::{Markup, html};
-use postrider::admin::{JobDetail, JobView, MissReason, NearMiss, WaitReason, Waiting};
+use postrider::admin::{
+    DifferenceState, JobDetail, JobSteps, JobView, MissReason, NearMiss, WaitReason, Waiting,
+};
 use postrider_http::ShownJob;
 
 use super::ERROR_SHOWN;
@@ -46,13 +48,14 @@ pub(super) fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup 
         }
         WaitReason::QueuePaused => post(crate::queues::action(&of.queue, "resume"), "Resume queue"),
         WaitReason::HeldKey => html! { a .button href="/keys" { "View held keys" } },
+        WaitReason::Difference => post(format!("/jobs/{}/allow", of.id), "Allow that"),
         _ => html! {},
     };
 
     let lead = if waiting.step.is_some() { "Waiting: " } else { "Not running: " };
     let needs_help = waiting.reason.needs_operator() || !remedy.0.is_empty();
     html! { ul .alerts { li .mild[needs_help] .neutral[!needs_help] {
-        span { strong { (lead) } (waiting.sentence) "." }
+        span { strong { (lead) } (prose(&waiting.sentence)) "." }
         div .acts {
             @if let Some(id) = waiting.behind_job_id {
                 a .button href=(format!("/jobs/{id}")) { "View job " (id) }
@@ -60,6 +63,20 @@ pub(super) fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup 
             (remedy)
         }
     } } }
+}
+
+/// Lists the differences in spite of which the job has gone on.
+pub(super) fn differences(frame: &Frame, steps: &JobSteps) -> Markup {
+    let past =
+        Vec::from_iter(steps.differences.iter().filter(|it| it.state != DifferenceState::Held));
+    html! { @if !past.is_empty() { ul .alerts { @for difference in past {
+        @let is_allowed = difference.state == DifferenceState::Allowed;
+        li .mild[!is_allowed] .neutral[is_allowed] { span {
+            strong { @if is_allowed { "Allowed: " } @else { "Warning: " } }
+            (prose(&difference.sentence)) ". "
+            span .soft { "Found " (time(difference.found_at, frame.now)) }
+        } }
+    } } } }
 }
 
 pub(super) fn near_misses(frame: &Frame, misses: &[NearMiss]) -> Markup {
@@ -75,10 +92,18 @@ pub(super) fn near_misses(frame: &Frame, misses: &[NearMiss]) -> Markup {
     } } } }
 }
 
-pub(super) fn discard_event(ShownJob { detail, steps, .. }: &ShownJob) -> Markup {
-    let event = steps.discard_event_id.filter(|_| detail.summary.state != JobView::Completed);
-    html! { @if let Some(id) = event { ul .alerts { li .mild { span {
-        strong { "Its " a href=(format!("/events/{id}")) { "discard event" } " has gone out. " }
-        "Subscribers may have compensated for the failure, and a retry does not undo that."
-    } } } } }
+pub(super) fn end_events(ShownJob { detail, steps, .. }: &ShownJob) -> Markup {
+    let events = [
+        (steps.discard_event_id, "discard event", "the failure"),
+        (steps.cancel_event_id, "cancel event", "its steps"),
+    ];
+
+    html! { @for (id, event, cause) in events {
+        @if let Some(id) = id.filter(|_| detail.summary.state != JobView::Completed) {
+            ul .alerts { li .mild { span {
+                strong { "Its " a href=(format!("/events/{id}")) { (event) } " has gone out. " }
+                "Subscribers may have compensated for " (cause) ", and a retry does not undo that."
+            } } }
+        }
+    } }
 }

@@ -107,6 +107,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/groups/1/cancel", Method::POST, "/v1/groups/1/cancel"),
         ("/jobs/all", Method::POST, "/v1/jobs/bulk"),
         ("/jobs/selected", Method::POST, "/v1/jobs/bulk/ids"),
+        ("/jobs/1/allow", Method::POST, "/v1/jobs/1/allow"),
         ("/jobs/1/cancel", Method::POST, "/v1/jobs/1/cancel"),
         ("/jobs/1/retry", Method::POST, "/v1/jobs/1/retry"),
         ("/jobs/1/retry", Method::POST, "/v1/jobs/1/retry-from-step"),

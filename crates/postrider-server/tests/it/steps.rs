@@ -258,3 +258,47 @@ async fn a_worker_without_probes_hears_of_a_cancellation_in_a_reply_that_it_know
     worker.end(program, json!({ "type": "done", "id": 1 })).await;
     program.ok(&["jobs", "show", "1"]).await.says("cancelled");
 }
+
+#[tokio::test]
+async fn a_held_job_shows_its_difference_everywhere_until_it_is_allowed() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    worker.step("charge", json!(1)).await;
+    program.run(&["jobs", "allow", "1"]).await.code(1).complains("job 1 is not held");
+    assert_eq!(served.post("/v1/jobs/1/allow", "", &json!({})).await.status(), 409);
+
+    // As after a rollback.
+    let newer = "with raised as (update postrider.job_step set highest_version = 2 where name = ''
+        returning 1) select count(*) from raised";
+    assert_eq!(program.count(newer).await, 1);
+    worker.send(json!({ "type": "snoozed", "id": 1 })).await;
+    let held = "select count(*) from postrider.job j, postrider.job_step s
+        where j.state = 'pending' and s.hold is not null";
+    program.wait_for_count("the job is held", held, 1).await;
+
+    let why = "held, because version 1 would go on after version 2";
+    program.ok(&["jobs", "show", "1"]).await.says(why).says("began with 1, needs 2");
+    program.run(&["doctor"]).await.says("no worker has version 2 any more");
+    program
+        .run(&["jobs", "versions", "fulfil", "--ended", "1"])
+        .await
+        .code(1)
+        .complains("1 unfinished job");
+    let page = text(&served, "/jobs/1", "").await;
+    assert!(page.contains(why) && page.contains("/jobs/1/allow"), "{page}");
+
+    assert_eq!(served.post("/v1/jobs/1/allow", "", &json!({})).await.status(), 200);
+    worker.line("job", 2).await;
+    worker.send(json!({ "type": "done", "id": 1 })).await;
+    let warning = worker.line("warning", 1).await["message"].to_string();
+    assert!(warning.contains("job 1 of `fulfil` differs from its record"), "{warning}");
+
+    program.wait_for_count("it ends", "select count(*) from postrider.job", 0).await;
+    program.ok(&["jobs", "show", "1"]).await.says("version 1 skipped `charge` and completed");
+    assert!(text(&served, "/jobs/1", "").await.contains("Allowed: "));
+    program.ok(&["jobs", "versions", "fulfil", "--ended", "1"]).await;
+    assert_eq!(
+        program.count("select count(*) from postrider.audit where action = 'job.allow'").await,
+        1
+    );
+}

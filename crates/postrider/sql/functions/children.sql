@@ -32,7 +32,7 @@ $$;
 -- has started them.
 create or replace function {schema}.start_children(
   job_id bigint, token bigint, name text, jobs jsonb, first_place integer, is_detached boolean,
-  shift interval)
+  shift interval, digests bytea)
   returns boolean language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
@@ -55,6 +55,7 @@ begin
     w.tenant := job_tenant;
     w.due_at := now() + shift + interval '365 days';
     w.kind := 'children';
+    w.digests := digests;
     w.type := 'postrider.children';
     w.subject := 'children:' || gen_random_uuid();
     perform {schema}.store_wait(w, now() + shift);
@@ -81,6 +82,14 @@ begin
     from unnest((select ids)) with ordinality i(id, number);
   return true;
 end
+$$;
+
+-- For the engines of 0.2.0.
+create or replace function {schema}.start_children(
+  job_id bigint, token bigint, name text, jobs jsonb, first_place integer, is_detached boolean,
+  shift interval)
+  returns boolean language sql security definer set search_path = pg_catalog, pg_temp as $$
+  select {schema}.start_children(job_id, token, name, jobs, first_place, is_detached, shift, null)
 $$;
 
 -- Rejects children in an ordered lane of their parent or its ancestors, which would wait for each
@@ -182,9 +191,9 @@ end
 $$;
 
 -- Returns up to 1,000 results of a finished step from an index on, and no more once they pass
--- 1 MiB.
+-- 1 MiB. A run that has its children in another order gives the `places` that they had at first.
 create or replace function {schema}.children_results(
-  job_id bigint, name text, first_place integer)
+  job_id bigint, name text, first_place integer, places integer[])
   returns setof text language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
@@ -204,7 +213,8 @@ begin
   collected := ({schema}.children_of(w)).id;
   for child in
     select m.* from generate_series(
-      (select first_place), least(first_place + 1000, (w.output -> 'total')::integer) - 1) p(place)
+      (select first_place), least(first_place + 1000, (w.output -> 'total')::integer) - 1) n(place)
+    cross join lateral (select coalesce(places[n.place - first_place + 1], n.place)) p(place)
     left join lateral (
       select * from {schema}.group_member m
       -- As a range, so that no plan reads the whole group by its primary key.
@@ -221,6 +231,13 @@ begin
     exit when bytes > 1048576;
   end loop;
 end
+$$;
+
+-- For the engines of 0.2.0.
+create or replace function {schema}.children_results(
+  job_id bigint, name text, first_place integer)
+  returns setof text language sql stable security definer set search_path = pg_catalog, pg_temp as $$
+  select {schema}.children_results(job_id, name, first_place, null)
 $$;
 
 -- Returns whether some children of a step failed, and all of those can still succeed.

@@ -72,13 +72,13 @@ create or replace function {schema}.mentions_sql(
       or deletes and (y.typcategory = 'S' or y.typname in ('jsonb', 'jsonpath', '_text'))
         -- Skips the columns that contain Postrider's own words, which a tenant may happen to be
         -- called.
-        and a.attname not in ('action', 'backoff', 'catch_up', 'cause', 'counts', 'discard_event',
-          'end_reason', 'file', 'format',
+        and a.attname not in ('action', 'backoff', 'cancel_event', 'catch_up', 'cause', 'counts',
+          'discard_event', 'end_reason', 'file', 'format',
           'glob', 'globs', 'declared_globs', 'include', 'lane_by', 'lane_on_failure', 'outcome',
           'phase', 'queue', 'login_secrets', 'oauth_client_auth',
           'result', 'role', 'schema_check', 'schema_name', 'scope', 'section', 'sink', 'source',
           'type', 'via')
-        and (name, a.attname) <> ('job_step', 'kind')
+        and not (name = 'job_step' and a.attname in ('kind', 'outline', 'differences', 'hold'))
         and name not in ('awaited_type', 'migration', 'queue', 'source_outcome'))
   having count(*) > 0
 $$;

@@ -30,12 +30,12 @@ create or replace function {schema}.is_selected(
       or headers ->> 'postrider-erased' = {schema}.erasure_mark(w)))
 $$;
 
--- Returns whether an event is too new for an erasure. A discard event never is, because it copies
--- an older payload. Once cleared, it has only the second header.
+-- Returns whether an event is too new for an erasure. A discard or cancel event never is, because it
+-- copies an older payload. Once cleared, it has only the last header.
 create or replace function {schema}.is_too_new(w jsonb, seq bigint, headers jsonb) returns boolean
   language sql immutable as $$
   select seq > (w -> 'last_seq')::bigint
-    and (headers ?| '{postrider-discarded-job,postrider-erased}') is not true
+    and (headers ?| '{postrider-discarded-job,postrider-cancelled-job,postrider-erased}') is not true
 $$;
 
 -- Returns the selected jobs of `job` or `job_history` among the next 2,000. Deleting a tenant also
@@ -219,6 +219,19 @@ begin
   held := array(
     select j.id from {schema}.job j where j.id = any(ids) and j.cancel_requested_at is null
     order by j.id for update skip locked);
+
+  -- No cancel event may spread the payloads. The setting is for the jobs that end here, and the id
+  -- of no event for those that end later.
+  perform set_config('postrider.erasing', 'on', true);
+  insert into {schema}.job_step as s
+      (job_id, name, tenant, started_at, finished_at, check_at, cancel_event_id)
+    select j.id, '', j.tenant, now(), now(), {schema}.next_step_check(now()), repeat('0', 32)::uuid
+    from {schema}.job j
+    where j.id = any(ids) and j.state = 'running'
+      and (select u.cancel_event is not null from {schema}.subscription u where u.id = j.subscription_id)
+    on conflict on constraint a_step_is_stored_once do update
+      set cancel_event_id = excluded.cancel_event_id where s.cancel_event_id is null;
+
   update {schema}.job j set cancel_requested_at = now()
     where j.id = any(held) and j.state = 'running';
 
@@ -354,7 +367,7 @@ begin
   -- interrupted erasure can be continued. A job whose event has expired may be a stranger's.
   with links as (
     update {schema}.job_step s
-    set selection = jsonb_build_object('erasure', {schema}.link_mark(w)),
+    set selection = jsonb_build_object('erasure', {schema}.link_mark(w)), digests = null,
       check_at = now() + interval '30 days'
     where s.job_id = any(ids) and s.kind = 'children' and (
       select h.event_seq is null or exists (

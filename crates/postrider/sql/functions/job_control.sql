@@ -85,6 +85,22 @@ begin
 end
 $$;
 
+-- Returns a JSON array with the names of a job's finished steps, cut to fit into an event's
+-- headers.
+create or replace function {schema}.finished_step_names(job_id bigint) returns text
+  language plpgsql stable as $$
+begin
+  return to_json(array(
+    select n.name from (
+      select s.name, sum(octet_length(to_json(to_json(s.name)::text)::text))
+        over (order by s.finished_at, s.name) as bytes
+      from {schema}.job_step s
+      where s.job_id = finished_step_names.job_id and s.name <> '' and s.finished_at is not null
+        and (s.kind is null or coalesce(s.failures, 0) = 0)) n
+    where n.bytes <= 5000 order by n.bytes))::text;
+end
+$$;
+
 -- Returns the headers of a discard event. The error and the steps are cut to fit into 8 KiB.
 create or replace function {schema}.discard_headers(job_id bigint, handled_by text, error text)
   returns jsonb language plpgsql stable as $$
@@ -101,44 +117,53 @@ begin
     'postrider-discarded-from', handled_by,
     'postrider-error', btrim(regexp_replace(
       left(split_part(error, E'\n', 1), 500), E'[\\u0001-\\u001f\\u007f-\\u009f]', ' ', 'g')),
-    'postrider-finished-steps', to_json(array(
-      select n.name from (
-        select s.name, sum(octet_length(to_json(to_json(s.name)::text)::text))
-          over (order by s.finished_at, s.name) as bytes
-        from {schema}.job_step s
-        where s.job_id = discard_headers.job_id and s.name <> '' and s.finished_at is not null
-          and (s.kind is null or coalesce(s.failures, 0) = 0)) n
-      where n.bytes <= 5000 order by n.bytes))::text);
+    'postrider-finished-steps', {schema}.finished_step_names(job_id));
 end
 $$;
 
--- Records the discard event of a job, unless an earlier discard has. A job that has succeeded
--- cannot run again, so each job has one at most.
-create or replace function {schema}.record_discard(j {schema}.job_history) returns void
+drop function if exists {schema}.record_discard({schema}.job_history);
+
+-- Records the discard or cancel event of a job that has just ended so, unless an earlier end has. A
+-- job that has succeeded cannot run again, so each job has one of each at most.
+create or replace function {schema}.record_end_event(j {schema}.job_history) returns void
   language plpgsql as $$
 declare
+  is_cancelled boolean := j.state = 'cancelled';
   s record;
   e {schema}.event;
+  recorded uuid;
 begin
-  select u.name, u.discard_event into s from {schema}.subscription u where u.id = j.subscription_id;
-  if s.discard_event is null or exists (select from {schema}.job_step p
-      where p.job_id = j.id and p.name = '' and p.discard_event_id is not null) then
+  select u.name, case when is_cancelled then u.cancel_event else u.discard_event end as type into s
+    from {schema}.subscription u where u.id = j.subscription_id;
+  if s.type is null or exists (select from {schema}.job_step p
+      where p.job_id = j.id and p.name = ''
+        and case when is_cancelled then p.cancel_event_id else p.discard_event_id end is not null) then
     return;
   elsif j.event_seq is not null then
     select * into e from {schema}.event_at(j.event_seq, j.event_occurred_at);
-    if not found or e.headers ?| '{postrider-discarded-job,postrider-erased}' then
+    if not found
+        or e.headers ?| '{postrider-discarded-job,postrider-cancelled-job,postrider-erased}' then
       return;
     end if;
   end if;
 
-  insert into {schema}.job_step
-      (job_id, name, tenant, started_at, finished_at, check_at, discard_event_id)
+  recorded := {schema}.record_own(s.type, coalesce(e.subject, j.key, 'job:' || j.id),
+    coalesce(e.key, j.key, 'job:' || j.id), j.tenant, coalesce(e.data, j.arguments), e.body,
+    e.content_type,
+    case when is_cancelled
+      then jsonb_build_object(
+        'postrider-cancelled-job', j.id::text,
+        'postrider-cancelled-from', s.name,
+        'postrider-finished-steps', {schema}.finished_step_names(j.id))
+      else {schema}.discard_headers(j.id, s.name, j.last_error) end);
+
+  insert into {schema}.job_step as p
+      (job_id, name, tenant, started_at, finished_at, check_at, discard_event_id, cancel_event_id)
     values (j.id, '', j.tenant, now(), now(), {schema}.next_step_check(now()),
-      {schema}.record_own(s.discard_event, coalesce(e.subject, j.key, 'job:' || j.id),
-        coalesce(e.key, j.key, 'job:' || j.id), j.tenant, coalesce(e.data, j.arguments), e.body,
-        e.content_type, {schema}.discard_headers(j.id, s.name, j.last_error)))
+      case when not is_cancelled then recorded end, case when is_cancelled then recorded end)
     on conflict on constraint a_step_is_stored_once do update
-      set discard_event_id = excluded.discard_event_id;
+      set discard_event_id = coalesce(p.discard_event_id, excluded.discard_event_id),
+        cancel_event_id = coalesce(p.cancel_event_id, excluded.cancel_event_id);
 end
 $$;
 
@@ -162,7 +187,7 @@ end
 $$;
 
 -- Follows a job that was discarded, cancelled or retried: in its groups, its steps, its children
--- and its discard event.
+-- and its discard or cancel event.
 create or replace function {schema}.follow_discard() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -191,6 +216,9 @@ begin
       where m.job_id = new.id and m.job_id > 0;
   end if;
 
+  update {schema}.job_step s set hold = null, since = null
+    where s.job_id = new.id and s.name = '' and (s.hold is not null) is true;
+
   -- No event looks at its wait again, until a retry continues that.
   for w in
     update {schema}.job_step s set subject_hash = null
@@ -201,9 +229,11 @@ begin
     end if;
   end loop;
 
-  -- A job whose filter failed has never run.
-  if new.state = 'discarded' and new.started_at is not null then
-    perform {schema}.record_discard(row(new.*)::{schema}.job_history);
+  -- A job whose filter failed has never run. An erasure must not spread the payload.
+  if (case new.state
+      when 'discarded' then new.started_at is not null
+      else current_setting('postrider.erasing', true) is distinct from 'on' end) then
+    perform {schema}.record_end_event(row(new.*)::{schema}.job_history);
   end if;
   return null;
 end

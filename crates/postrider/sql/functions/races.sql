@@ -40,22 +40,18 @@ begin
 end
 $$;
 
--- Stores a race, and ends the `losers`: the steps and waits at which its other branches stand.
-create or replace function {schema}.end_race(
-  job_id bigint, token bigint, name text, output jsonb, duration interval, losers text[])
-  returns void language plpgsql security definer
-  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+-- Ends the waits among some calls of a locked job, and cancels their children.
+create or replace function {schema}.end_calls(job_id bigint, names text[]) returns void
+  language plpgsql as $$
 declare
   w {schema}.job_step;
   has_freed boolean;
 begin
-  perform {schema}.hold_job(job_id, token);
-
   -- An event that such a wait has got is free again for the job's next wait, so no search may
   -- continue behind it.
   with ended as (
     delete from {schema}.job_step s
-    where s.job_id = end_race.job_id and s.name = any(losers)
+    where s.job_id = end_calls.job_id and s.name = any(names)
       and (s.kind is null or s.kind = 'condition')
       and (s.finished_at is null or s.event_seq is not null) is true
     returning s.event_seq
@@ -63,19 +59,29 @@ begin
   select count(e.event_seq) > 0 into has_freed from ended e;
   if has_freed then
     update {schema}.job_step s set listed_up_to = null
-      where s.job_id = end_race.job_id and (s.kind is null and s.listed_up_to is not null) is true;
+      where s.job_id = end_calls.job_id and (s.kind is null and s.listed_up_to is not null) is true;
   end if;
 
   -- A step with children stays, because it links them to their parent. No retry repeats it.
   for w in
     update {schema}.job_step s set is_handled = true
-    where s.job_id = end_race.job_id and s.name = any(losers) and (s.kind = 'children') is true
+    where s.job_id = end_calls.job_id and s.name = any(names) and (s.kind = 'children') is true
     returning s.*
   loop
     perform {schema}.cancel_children(w);
     perform {schema}.finish_wait(w, null) where w.finished_at is null;
   end loop;
+end
+$$;
 
+-- Stores a race, and ends the `losers`: the steps and waits at which its other branches stand.
+create or replace function {schema}.end_race(
+  job_id bigint, token bigint, name text, output jsonb, duration interval, losers text[])
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  perform {schema}.hold_job(job_id, token);
+  perform {schema}.end_calls(job_id, losers);
   perform {schema}.store_step(job_id, token, name, output, duration, null);
 end
 $$;

@@ -30,7 +30,8 @@ begin
   is_declared := exists (select from {schema}.event_type t where t.type = copied.type);
   is_left_to_relay := copied.type ~ '^incoming([.][A-Za-z0-9_-]+){2,}$'
     and length(copied.type) <= 255
-    or exists (select from {schema}.subscription s where s.discard_event = copied.type);
+    or exists (select from {schema}.subscription s
+      where copied.type in (s.discard_event, s.cancel_event));
 
   if not is_declared and starts_with(copied.type, 'postrider.endpoint.') then
     perform {schema}.refuse('PR001', 'type',

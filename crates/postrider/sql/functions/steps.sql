@@ -57,32 +57,6 @@ create or replace function {schema}.refuse_finished(name text) returns void lang
     'Give each step of a job its own name.')
 $$;
 
--- Returns a job's steps. First takes the job out of its batch, so that no handler's transaction has
--- to split the batch.
-create or replace function {schema}.stored_steps(job_id bigint, token bigint)
-  returns setof {schema}.job_step language plpgsql security definer
-  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-  set plan_cache_mode = force_generic_plan as $$
-begin
-  -- The count is one only for a job that is leased under the token and has a row of its own.
-  if (select c.jobs <> 1 from ({count_jobs(which => j.id = job_id and j.lease_token = token)}) c)
-  then
-    perform {schema}.hold_job(job_id, token);
-  end if;
-  return query select * from {schema}.job_step s
-    where s.job_id = stored_steps.job_id and s.name <> '';
-end
-$$;
-
--- For the engines of 0.2.0.
-create or replace function {schema}.finished_steps(job_id bigint, token bigint)
-  returns setof {schema}.job_step language plpgsql security definer
-  set search_path = pg_catalog, pg_temp as $$
-begin
-  return query select * from {schema}.stored_steps(job_id, token) s where s.finished_at is not null;
-end
-$$;
-
 -- Stores a finished step. `output_text` is null if the text of `output` is what later runs should
 -- get.
 create or replace function {schema}.store_step(

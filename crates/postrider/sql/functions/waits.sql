@@ -132,10 +132,10 @@ begin
   if stored.name is null then
     insert into {schema}.job_step as s
         (job_id, name, tenant, started_at, due_at, check_at, kind, type, selection, subject, since,
-          subject_hash, listed_up_to, lease_token, ordinal, bytes_before)
+          subject_hash, listed_up_to, lease_token, ordinal, bytes_before, digests)
       values (w.job_id, w.name, w.tenant, w.started_at, w.due_at, {schema}.next_step_check(at),
         w.kind, w.type, w.selection, w.subject, w.since, w.subject_hash, w.listed_up_to,
-        w.lease_token, totals.ordinal, totals.bytes_before)
+        w.lease_token, totals.ordinal, totals.bytes_before, w.digests)
       on conflict on constraint a_step_is_stored_once do nothing
       returning s.* into stored;
     if found then
@@ -146,7 +146,7 @@ begin
   update {schema}.job_step s
     set kind = w.kind, type = w.type, selection = w.selection, subject = w.subject,
       since = w.since, subject_hash = w.subject_hash, listed_up_to = w.listed_up_to,
-      search_seq = null, output = null, failures = null,
+      search_seq = null, output = null, failures = null, digests = w.digests,
       due_at = case when s.kind = 'failure' then w.due_at else s.due_at end
     where s.job_id = w.job_id and s.name = w.name and s.finished_at is null
     returning s.* into stored;

@@ -3,9 +3,10 @@
 -- it is null here, and `lease_payloads` reads it.
 --
 -- Takes:
---   {job}           the alias of a row of `job`
---   {event}         the alias of its event, whose columns may be null
---   {subscription}  the alias of its subscription, whose columns may be null
+--   {job}                 the alias of a row of `job`
+--   {event}               the alias of its event, whose columns may be null
+--   {subscription}        the alias of its subscription, whose columns may be null
+--   {with_large} = false  whether to read a payload of any size
 --
 -- Gives a select list.
 {job}.id, {job}.subscription_id, {job}.attempt, {job}.extra_attempts, {job}.attempts_before,
@@ -18,18 +19,22 @@ coalesce({event}.key, {job}.key) as key,
 {event}.occurred_at, {event}.content_type,
 coalesce({event}.headers, {job}.headers) as headers,
 {job}.tick_at,
+{job_versions(job => {job})} as versions,
 {schema}.job_idempotency_key({job}.idempotency_key, {job}.origin, {job}.id, {job}.created_at)
   as idempotency_key,
 case
-  when pg_column_size({event}.data) <= 2000 and pg_column_compression({event}.data) is null
+  when {with_large}
+    or pg_column_size({event}.data) <= 2000 and pg_column_compression({event}.data) is null
     then {event}.data
 end as data,
 case
-  when pg_column_size({event}.body) <= 2000 and pg_column_compression({event}.body) is null
+  when {with_large}
+    or pg_column_size({event}.body) <= 2000 and pg_column_compression({event}.body) is null
     then {event}.body
 end as body,
 case
-  when pg_column_size({job}.arguments) <= 2000 and pg_column_compression({job}.arguments) is null
+  when {with_large}
+    or pg_column_size({job}.arguments) <= 2000 and pg_column_compression({job}.arguments) is null
     then {job}.arguments
 end as arguments,
 {subscription}.max_attempts, {subscription}.backoff, {subscription}.timeout_ms

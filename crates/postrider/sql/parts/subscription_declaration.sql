@@ -22,6 +22,7 @@
 --   :batch_max         integer   the most events in a batch, or null
 --   :is_pipelined      boolean   whether a claim takes several jobs of a key
 --   :discard_event     text      the type of event to record when a job is discarded, or null
+--   :cancel_event      text      the same for a cancelled job
 --
 -- Gives a query of one row, with a column for each parameter.
 select :globs as globs, :tenant as tenant, :filter::jsonpath as filter, :sink as sink,
@@ -30,4 +31,4 @@ select :globs as globs, :tenant as tenant, :filter::jsonpath as filter, :sink as
   :lane_running_max as lane_running_max, :lane_on_failure as lane_on_failure,
   :lane_rate_jobs as lane_rate_jobs, :lane_rate_per_ms as lane_rate_per_ms, :settings as settings,
   :custom_sink as custom_sink, :batch_max as batch_max, :discard_event as discard_event,
-  nullif(:is_pipelined, false) as is_pipelined
+  :cancel_event as cancel_event, nullif(:is_pipelined, false) as is_pipelined

@@ -132,6 +132,9 @@ async fn of_features(store: &Store, survey: &AlertSurvey) -> Result<Vec<Concern>
     if survey.waits {
         concerns.extend(of_stalls(&store.stalls(false).await?));
     }
+    if survey.holds {
+        concerns.extend(store.held_jobs().await?);
+    }
     if survey.cycles {
         concerns.extend(store.wait_cycles().await?);
     }

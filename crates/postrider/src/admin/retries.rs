@@ -3,7 +3,9 @@
 use super::Admin;
 use crate::model::bulk::JobSelection;
 use crate::model::job::{JobView, Retried};
-use crate::model::retry_preview::{RetryPreview, StepEffect, warning_about, warning_about_parents};
+use crate::model::retry_preview::{
+    RetryPreview, StepEffect, warning_about, warning_about_cancelled, warning_about_parents,
+};
 use crate::model::step::{JobStep, JobSteps};
 use crate::{Error, ErrorKind};
 
@@ -70,9 +72,16 @@ impl Admin {
         let parent = Vec::from_iter(steps.parent.as_ref().map(|parent| parent.job_id));
         let children = retried_children(steps, preview);
         for (ids, words) in [(parent, "the parent"), (children, "a failed child")] {
-            if !ids.is_empty() && self.store.retry_risks_of(&ids).await?.discard_events.at_least > 0
-            {
-                return Ok(Some(warning_about(&format!("{words} of this job"))));
+            if ids.is_empty() {
+                continue;
+            }
+
+            let risks = self.store.retry_risks_of(&ids).await?;
+            let relative = format!("{words} of this job");
+            if risks.discard_events.at_least > 0 {
+                return Ok(Some(warning_about(&relative)));
+            } else if risks.cancel_events.at_least > 0 {
+                return Ok(Some(warning_about_cancelled(&relative)));
             }
         }
 

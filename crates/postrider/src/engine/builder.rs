@@ -4,6 +4,7 @@ mod backfill;
 mod fleet;
 mod keys;
 mod pool;
+mod rehearse;
 mod run_due;
 mod start;
 

@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 use self::start::WorkerDeclarations;
 use super::builder::EngineBuilder;
 use super::consume::pipe::{CloseReason, Link, ToWorker, read_line};
-use crate::{Error, ErrorKind};
+use crate::{Error, ErrorKind, Rehearsal};
 
 /// How long a worker may take to read the engine's last lines.
 const FLUSH_WITHIN: Duration = Duration::from_secs(1);
@@ -119,6 +119,24 @@ impl Pipe {
         let ended = tokio::select! {
             () = self.link.until_closed() => Ok(()),
             ended = Box::pin(self.configure(builder).run_due()) => ended.map(drop),
+        };
+        self.finish(ended).await
+    }
+
+    /// Rehearses the worker's handlers as [`EngineBuilder::rehearse`] does, and sends it the
+    /// report.
+    ///
+    /// # Errors
+    /// Those of [`EngineBuilder::rehearse`] and [`Pipe::run`].
+    pub async fn rehearse(mut self, builder: EngineBuilder) -> Result<(), Error> {
+        self.check_fleet(&builder)?;
+
+        let send = |report: Rehearsal| {
+            self.link.send(&ToWorker::Rehearsal { report: &report, text: report.to_string() });
+        };
+        let ended = tokio::select! {
+            () = self.link.until_closed() => Ok(()),
+            report = Box::pin(self.configure(builder).rehearse()) => report.map(send),
         };
         self.finish(ended).await
     }

@@ -30,7 +30,7 @@ use super::worker::Worker;
 use crate::Error;
 use crate::admin::reserved;
 use crate::model::session::NewSession;
-use crate::store::{Reservation, Store};
+use crate::store::{HeldJobs, Reservation, Store};
 
 /// The wait between attempts to open a new session.
 const SESSION_AGAIN: Duration = Duration::from_secs(1);
@@ -100,10 +100,14 @@ impl Config {
         let own = Vec::from_iter(self.declared.iter().map(|own| own.subscription.clone()));
         match &self.ids {
             _ if own.is_empty() => Ok(Vec::new()),
-            None => Ok(store.declare(&[], &own, Some(session)).await?.subscription_ids),
+            None => {
+                let ids = store.declare(&[], &own, Some(session)).await?.subscription_ids;
+                // This process may have the code that they are waiting for.
+                store.release_held_jobs(HeldJobs::OfSubscriptions(&ids), false).await?;
+                Ok(ids)
+            }
             Some(ids) => {
-                let globs = Vec::from_iter(own.iter().map(|own| own.globs.to_texts()));
-                let registrations = Vec::from_iter(ids.iter().copied().zip(globs));
+                let registrations = Vec::from_iter(ids.iter().copied().zip(own));
                 store.register(session, &registrations).await.map(|()| ids.clone())
             }
         }

@@ -276,6 +276,10 @@ const POLICY: &[Field] = &[
         .help("The type of an event to record when a job is discarded, with the job's payload.")
         .flag("--discard-event TYPE")
         .example("order.failed"),
+    Field::new("cancel_event", "Cancel event", Text(255))
+        .help("The type of an event to record when a job is cancelled, with the job's payload.")
+        .flag("--cancel-event TYPE")
+        .example("order.cancelled"),
 ];
 
 const OF_PERIODIC: &[Field] = &[

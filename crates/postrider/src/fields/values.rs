@@ -170,6 +170,7 @@ impl Values {
         policy.check()?;
 
         let kind = self.get("discard_event").as_str().into_iter().fold(kind, Kind::discard_event);
+        let kind = self.get("cancel_event").as_str().into_iter().fold(kind, Kind::cancel_event);
         kind.clone().into_subscription().check()?;
         Ok(kind.policy(policy).version(self.with_defaults().typed("version")?))
     }

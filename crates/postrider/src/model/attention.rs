@@ -71,6 +71,8 @@ pub enum ConcernKind {
     UnfinishedMove,
     /// Parents wait for children that are in order behind each other.
     WaitCycle,
+    /// Jobs are held, because their code differs from their records or has a lower version.
+    HeldJobs,
 }
 
 impl ConcernKind {
@@ -86,7 +88,7 @@ impl ConcernKind {
         let is_recoverable = self != Self::BrokenWatch;
         let ranks_as = match self {
             Self::StalledWaits | Self::UnservedDatabase | Self::UnfinishedMove => Self::OldBacklog,
-            Self::WaitCycle => Self::HeldKeys,
+            Self::WaitCycle | Self::HeldJobs => Self::HeldKeys,
             kind => kind,
         };
         (is_recoverable, ranks_as)
@@ -97,6 +99,7 @@ impl ConcernKind {
         let waits_for = details.get("waits_for").and_then(Value::as_str);
         match cause {
             AlertCause::OldBacklog if details.contains_key("cycle") => Self::WaitCycle,
+            AlertCause::OldBacklog if waits_for == Some("code") => Self::HeldJobs,
             AlertCause::OldBacklog if waits_for == Some("key") => Self::HeldKeys,
             AlertCause::OldBacklog if waits_for == Some("engine") => Self::StalledWaits,
             AlertCause::OldBacklog if waits_for == Some("fleet") => Self::UnservedDatabase,
@@ -126,6 +129,7 @@ impl ConcernKind {
             | Self::UnhandledJobs
             | Self::HeldKeys
             | Self::WaitCycle
+            | Self::HeldJobs
             | Self::StalledWaits
             | Self::UnservedDatabase
             | Self::UnfinishedMove
@@ -153,6 +157,14 @@ impl ConcernKind {
             Self::DiscardedJobs if details.contains_key("parent_moved_on") => {
                 "check the jobs' errors and fix the cause; leave the children whose parent has \
                  moved on, because it may have compensated for them"
+            }
+            Self::HeldJobs if details.get("needed_version").is_some_and(Value::is_i64) => {
+                "deploy that version again, or the older code under a higher version; or check \
+                 that the older code fits these jobs, and allow them"
+            }
+            Self::HeldJobs => {
+                "deploy code that has their steps, or says that it renames or drops them; or \
+                 check the difference, and allow the jobs"
             }
             Self::WaitCycle => "cancel one of these jobs, and give its children other keys",
             Self::RefusedEvents => "deliver or cancel the waiting jobs, or raise the limit",
@@ -230,6 +242,14 @@ impl ConcernKind {
             }
             Self::HeldKeys => format!("{about}: a failed job has been holding its key for {age}"),
             Self::WaitCycle => wait_cycle(details),
+            Self::HeldJobs => {
+                let jobs = count("jobs", "job is", "jobs are");
+                format!(
+                    "{}: {jobs} held, {}",
+                    text("subscription"),
+                    held_because(number("needed_version"))
+                )
+            }
             Self::DiscardedJobs => {
                 format!("{about}: {} discarded", count("jobs", "job was", "jobs were"))
             }
@@ -254,6 +274,13 @@ impl ConcernKind {
             }
             Self::PinnedEvents => format!("{} kept past the retention period", events("events")),
         }
+    }
+}
+
+fn held_because(needed_version: i64) -> String {
+    match needed_version {
+        0 => "because the code differs from the stored steps".to_owned(),
+        version => format!("because no worker has version {version} any more"),
     }
 }
 

@@ -82,8 +82,8 @@ pub struct RetryPreview {
     pub steps: Vec<RetriedStep>,
     /// The id of the event that was recorded when the job was discarded.
     pub discard_event_id: Option<Uuid>,
-    /// A warning, if that event or one of a child that would be retried has gone out, or if the
-    /// job's parent has moved on.
+    /// A warning, if that event, a cancel event or one of a child that would be retried has gone
+    /// out, or if the job's parent has moved on.
     pub warning: Option<String>,
 }
 
@@ -111,10 +111,11 @@ impl RetryPreview {
 
         let retried =
             |step: &JobStep| RetriedStep { name: step.name.clone(), effect: effect(step) };
+        let discarded = job.discard_event_id.map(|_| warning_about("this job"));
         Self {
             steps: job.steps.iter().map(retried).collect(),
             discard_event_id: job.discard_event_id,
-            warning: job.discard_event_id.map(|_| warning_about("this job")),
+            warning: discarded.or(job.cancel_event_id.map(|_| warning_about_cancelled("this job"))),
         }
     }
 
@@ -132,6 +133,14 @@ pub(crate) fn warning_about(jobs: &str) -> String {
     )
 }
 
+/// Warns that the cancel event of `jobs` has been recorded.
+pub(crate) fn warning_about_cancelled(jobs: &str) -> String {
+    format!(
+        "a cancel event has gone out for {jobs}, so its subscribers may have undone the finished \
+         steps; a retry does not run those again"
+    )
+}
+
 /// Warns that `parents` of failed jobs have moved on.
 pub(crate) fn warning_about_parents(parents: &str) -> String {
     format!(
@@ -144,6 +153,7 @@ pub(crate) fn warning_about_parents(parents: &str) -> String {
 pub(crate) struct RetryRisks {
     /// The jobs whose discard event has been recorded.
     pub(crate) discard_events: Count,
+    pub(crate) cancel_events: Count,
     /// The children whose parent has moved on.
     pub(crate) left_children: Count,
 }
@@ -157,6 +167,7 @@ impl RetryRisks {
         let of_parents = |jobs| warning_about_parents(&format!("the parent of {jobs}"));
         let warnings = [
             jobs(self.discard_events).map(|jobs| warning_about(&jobs)),
+            jobs(self.cancel_events).map(|jobs| warning_about_cancelled(&jobs)),
             jobs(self.left_children).map(of_parents),
         ];
 

@@ -6,6 +6,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::count::Count;
+use super::difference::Difference;
 use super::group::{GroupName, JobParent};
 use super::job::{JobAttempt, JobDetail};
 use crate::Event;
@@ -30,9 +31,27 @@ pub struct JobSteps {
     pub parent: Option<JobParent>,
     /// The id of the event that was recorded when the job was discarded.
     pub discard_event_id: Option<Uuid>,
+    /// The id of the event that was recorded when the job was cancelled.
+    pub cancel_event_id: Option<Uuid>,
+    /// The version of the code that began the job's steps.
+    pub first_version: Option<i32>,
+    /// The highest version that has gone on with them. No lower one takes the job.
+    pub highest_version: Option<i32>,
+    /// How runs have differed from earlier ones. A difference that holds the job comes last.
+    pub differences: Vec<Difference>,
 }
 
 impl JobSteps {
+    /// Names the versions of the code that have run the job, unless that is only the first.
+    #[must_use]
+    pub fn versions_in_words(&self) -> Option<String> {
+        match self.first_version.zip(self.highest_version)? {
+            (1, 1) => None,
+            (first, highest) if first == highest => Some(first.to_string()),
+            (first, highest) => Some(format!("began with {first}, needs {highest}")),
+        }
+    }
+
     /// Returns the step in which one of the job's attempts failed.
     #[must_use]
     pub fn failed_in(&self, attempt: &JobAttempt) -> Option<&JobStep> {

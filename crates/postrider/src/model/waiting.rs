@@ -9,6 +9,7 @@ use std::fmt;
 use serde::Serialize;
 use time::OffsetDateTime;
 
+use super::difference::Difference;
 use super::duration::duration;
 
 /// Why a pending job has not started.
@@ -57,13 +58,18 @@ pub enum WaitReason {
     Condition,
     /// One of its steps waits for its children.
     Children,
+    /// The code differs from what earlier runs have stored, or has a lower version.
+    Difference,
 }
 
 impl WaitReason {
     /// Returns whether the job is likely to keep waiting until an operator acts.
     #[must_use]
     pub fn needs_operator(self) -> bool {
-        matches!(self, Self::Paused | Self::QueuePaused | Self::HeldKey | Self::NoHandler)
+        matches!(
+            self,
+            Self::Paused | Self::QueuePaused | Self::HeldKey | Self::NoHandler | Self::Difference
+        )
     }
 }
 
@@ -135,12 +141,14 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) step_kind: Option<&'a str>,
     pub(crate) awaited_type: Option<&'a str>,
     pub(crate) deadline: Option<OffsetDateTime>,
+    /// What holds the job.
+    pub(crate) difference: Option<&'a Difference>,
 }
 
 impl PendingJob<'_> {
     /// Picks the reason that matters most.
     pub(crate) fn waiting(&self) -> Waiting {
-        let suspension = self.suspension();
+        let suspension = self.suspension().filter(|_| self.difference.is_none());
         let step = suspension.as_ref().and(self.step).map(str::to_owned);
 
         let found = self.hold().or(suspension).or_else(|| self.delay());
@@ -180,6 +188,8 @@ impl PendingJob<'_> {
             (WaitReason::QueuePaused, format!("paused until the queue {queue} is resumed"))
         } else if self.held == Some("paused") {
             (WaitReason::HeldKey, format!("paused until {} is released", self.lane()))
+        } else if let Some(difference) = self.difference {
+            (WaitReason::Difference, format!("held, because {}", difference.describe()))
         } else {
             let job = self.held_by?;
             let sentence = match self.held? {

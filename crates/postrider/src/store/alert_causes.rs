@@ -46,6 +46,7 @@ pub(crate) struct AlertSurvey {
     pub(crate) sources: bool,
     pub(crate) waits: bool,
     pub(crate) cycles: bool,
+    pub(crate) holds: bool,
     pub(crate) watches: bool,
     pub(crate) snapshots: bool,
     pub(crate) pinned: bool,
@@ -69,6 +70,7 @@ impl Store {
             sources: row.try_get("sources")?,
             waits: row.try_get("waits")?,
             cycles: row.try_get("cycles")?,
+            holds: row.try_get("holds")?,
             watches: row.try_get("watches")?,
             snapshots: row.try_get("snapshots")?,
             pinned: row.try_get("pinned")?,
@@ -136,6 +138,27 @@ impl Store {
             concerns.push(with_job(concern, row)?);
         }
         Ok(concerns)
+    }
+
+    /// The subscriptions and kinds with jobs that differ from their records.
+    pub(crate) async fn held_jobs(&self) -> Result<Vec<Concern>, Error> {
+        let query = sql::AlertHeldJobs { count_max: &COUNT_MAX, limit: &CONCERNS_MAX };
+        let read = |row: &Row| {
+            let name: &str = row.try_get("subscription")?;
+            let details = json!({
+                "waits_for": "code",
+                "subscription": name,
+                "jobs": row.try_get::<_, i64>("jobs")?,
+                "more": row.try_get::<_, bool>("is_cut")?,
+                "needed_version": row.try_get::<_, Option<i32>>("needed_version")?,
+                "owed_age_ms": row.try_get::<_, i64>("lasts_ms")?,
+            });
+
+            // Another alert of the same cause may be about the name alone.
+            let concern = Concern::new(ConcernKind::HeldJobs, &format!("code of {name}"), details);
+            Ok(Concern { job_id: row.try_get("job_id")?, ..concern })
+        };
+        self.query(query).await?.iter().map(read).collect()
     }
 
     /// The parents that wait for each other's keys.

@@ -13,6 +13,7 @@ use uuid::Uuid;
 use super::lane::LaneClaim;
 use super::lease::ClaimedLease;
 use super::{InLane, RecentEvents, Store};
+use crate::model::difference::Versions;
 use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::{Scope, Since};
 use crate::sql::{self, Query};
@@ -48,6 +49,8 @@ pub(crate) struct ClaimedJob {
     pub(crate) crashes: i16,
     /// The idempotency key of the job itself. One that a fan-out created has none.
     pub(crate) own_key: Option<Uuid>,
+    /// `None` unless an earlier run has asked for a step.
+    pub(crate) versions: Option<Versions>,
 }
 
 /// A row of a batched subscription as it was claimed, which may have a single job.

@@ -2,13 +2,16 @@
 //!
 //! A call with a lease fails with [`ErrorKind::Stale`] once that lease is lost.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use serde_json::value::RawValue;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
+use super::job_step_record::differences;
 use super::{Store, check_time, micros};
+use crate::model::difference::{Difference, Outline};
 use crate::model::duration::bounded;
 use crate::model::step_failure::{StepFailed, StepResult};
 use crate::model::wait::Wait;
@@ -55,7 +58,19 @@ pub(crate) struct StoredSteps {
     pub(crate) finished: Vec<FinishedStep>,
     /// In the order of their deadlines.
     pub(crate) open: Vec<OpenWait>,
+    pub(crate) record: StoredRecord,
     pub(crate) is_job_cancelled: bool,
+}
+
+/// What a run is checked against, besides the names of the steps.
+#[derive(Default)]
+pub(crate) struct StoredRecord {
+    pub(crate) highest_version: Option<i32>,
+    pub(crate) outline: Outline,
+    pub(crate) differences: Vec<Difference>,
+    pub(crate) is_held: bool,
+    /// Those of each step's children, unless version 0.2.0 has started them.
+    pub(crate) digests: HashMap<String, Vec<u8>>,
 }
 
 impl FinishedStep {
@@ -96,13 +111,29 @@ pub(crate) struct Woken {
 }
 
 impl Store {
-    pub(crate) async fn load_steps(&self, job: JobLease) -> Result<StoredSteps, Error> {
+    /// Reads a job's steps. With a `version`, a job without a record gets one.
+    pub(crate) async fn load_steps(
+        &self,
+        job: JobLease,
+        version: Option<i32>,
+    ) -> Result<StoredSteps, Error> {
+        let query = sql::StepLoad { job_id: &job.job_id, token: &job.token, version: &version };
         let mut steps = StoredSteps::default();
-        for row in self.query(sql::StepLoad { job_id: &job.job_id, token: &job.token }).await? {
-            steps.is_job_cancelled = row.try_get("is_cancelled")?;
-            let Some(name) = row.try_get("name")? else { break };
 
-            if row.try_get("is_open")? {
+        for row in self.query(query).await? {
+            let name: String = row.try_get("name")?;
+            if let Some(digests) = row.try_get("digests")? {
+                steps.record.digests.insert(name.clone(), digests);
+            }
+
+            if name.is_empty() {
+                let outline: Option<Json<Outline>> = row.try_get("outline")?;
+                steps.record.outline = outline.map(|json| json.0).unwrap_or_default();
+                steps.record.highest_version = row.try_get("highest_version")?;
+                steps.record.differences = differences(&row);
+                steps.record.is_held = row.try_get("is_held")?;
+                steps.is_job_cancelled = row.try_get("is_cancelled")?;
+            } else if row.try_get("is_open")? {
                 steps.open.push(OpenWait { name, is_sleep: row.try_get("is_sleep")? });
             } else {
                 steps.finished.push(FinishedStep::of(name, &row)?);

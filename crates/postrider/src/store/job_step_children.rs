@@ -13,6 +13,8 @@ use crate::{Error, JobLease};
 
 /// The deadline that `start_children` gives a step. The parent then only waits again.
 const WAIT_FOR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+/// The most results that `children_results` returns.
+const PAGE: usize = 1_000;
 
 impl Store {
     /// Starts the children of a step, or goes on waiting for those that an earlier run started.
@@ -55,6 +57,7 @@ impl Store {
             jobs: &Json(parts[0]),
             first_place: &0_i32,
             is_detached: &children.is_detached,
+            digests: &children.digests,
         };
         if children.has_one_part() {
             return Ok(self.only_row(first).await?.try_get("are_new")?);
@@ -97,15 +100,22 @@ impl Store {
         self.notify("due").await
     }
 
-    /// Returns a JSON array with the results of some children, from an index on.
+    /// Returns a JSON array with the results of some children, from an index on. `places` has
+    /// the index under which each child was started, if that is another.
     pub(crate) async fn children_results(
         &self,
         job: JobLease,
         name: &str,
         from: usize,
+        places: Option<&[i32]>,
     ) -> Result<Box<RawValue>, Error> {
-        let query =
-            sql::ChildrenResults { job_id: &job.job_id, name: &name, first_place: &place(from) };
+        let page = places.and_then(|all| all.get(from..)?.chunks(PAGE).next());
+        let query = sql::ChildrenResults {
+            job_id: &job.job_id,
+            name: &name,
+            first_place: &place(from),
+            places: &page,
+        };
         stored_json(self.only_row(query).await?.try_get("results")?)
     }
 }

@@ -6,7 +6,9 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
 use super::Store;
+use super::job_step_record::{difference, differences};
 use crate::model::count::Count;
+use crate::model::difference::Difference;
 use crate::model::near_miss::{MissReason, NearMiss};
 use crate::model::retry_preview::RetryRisks;
 use crate::model::step::{JobStep, JobSteps, StepAttempt, StepChildren, StepKind, StepState};
@@ -33,11 +35,17 @@ impl Store {
 
         for row in &self.query(sql::StepList { job_id: &id, bytes_max: &RESULT_BYTES_MAX }).await? {
             let step = step(row)?;
-            // The row with an empty name stores the job's progress and its discard event.
+            // The row with an empty name stores the job's progress, record and last events.
             if step.name.is_empty() {
                 found.progress_at = step.result.as_ref().and(step.finished_at);
                 found.progress = step.result;
                 found.discard_event_id = row.try_get("discard_event_id")?;
+                found.cancel_event_id = row.try_get("cancel_event_id")?;
+                found.first_version = row.try_get("first_version")?;
+                found.highest_version = row.try_get("highest_version")?;
+
+                let all = differences(row).into_iter().chain(difference(row, "hold"));
+                found.differences = all.map(Difference::with_sentence).collect();
             } else {
                 found.steps.push(step);
             }
@@ -89,6 +97,7 @@ pub(super) fn retry_risks(row: &Row) -> Result<RetryRisks, Error> {
     let is_cut = row.try_get("is_cut")?;
     Ok(RetryRisks {
         discard_events: Count::scanned(row.try_get("discard_events")?, is_cut),
+        cancel_events: Count::scanned(row.try_get("cancel_events")?, is_cut),
         left_children: Count::scanned(row.try_get("left_children")?, is_cut),
     })
 }

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use tokio_postgres::Row;
 
 use super::Store;
+use super::job_step_record::difference;
 use crate::Error;
 use crate::model::waiting::{PendingJob, Waiting};
 use crate::sql;
@@ -13,7 +14,12 @@ impl Store {
     /// What each of these jobs is waiting for. Omits jobs that are not pending.
     pub(crate) async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
         let rows = self.query(sql::JobWaiting { ids: &jobs }).await?;
-        rows.iter().map(|row| Ok((row.try_get("id")?, pending(row)?.waiting()))).collect()
+        let read = |row: &Row| {
+            let difference = difference(row, "difference");
+            let job = PendingJob { difference: difference.as_ref(), ..pending(row)? };
+            Ok((row.try_get("id")?, job.waiting()))
+        };
+        rows.iter().map(read).collect()
     }
 }
 
@@ -43,5 +49,6 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         step_kind: row.try_get("step_kind")?,
         awaited_type: row.try_get("awaited_type")?,
         deadline: row.try_get("deadline")?,
+        difference: None,
     })
 }

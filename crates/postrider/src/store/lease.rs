@@ -23,6 +23,7 @@ use tokio_postgres::types::{FromSql, Json, Type};
 use super::event::event_with;
 use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
 use super::job_settle::Whereabouts;
+use super::job_step_record::versions;
 use super::{
     ClaimPolicy, ClaimRequest, ClaimedJob, InLane, JobPayload, JobToReschedule, Store, micros,
 };
@@ -329,8 +330,11 @@ pub(super) fn claimed_with(
     policy: &Arc<ClaimPolicy>,
     payload: Result<JobPayload, Error>,
 ) -> Result<ClaimedJob, Error> {
+    // Only a rehearsal reads a job without a lease.
+    let token: Option<i64> = row.try_get("lease_token")?;
+
     Ok(ClaimedJob {
-        lease: JobLease { job_id: row.try_get("id")?, token: row.try_get("lease_token")? },
+        lease: JobLease { job_id: row.try_get("id")?, token: token.unwrap_or_default() },
         subscription_id: row.try_get("subscription_id")?,
         attempt: row.try_get("attempt")?,
         budget: AttemptBudget::of(row, policy)?,
@@ -347,11 +351,12 @@ pub(super) fn claimed_with(
         runs_alone: true,
         crashes: row.try_get::<_, Option<i16>>("crashes")?.unwrap_or(0),
         own_key: row.try_get("idempotency_key")?,
+        versions: versions(row)?,
     })
 }
 
 /// Reads a job's payload, which may come from a separate row.
-fn found(row: &Row, payload: &Row) -> Result<JobPayload, Error> {
+pub(super) fn found(row: &Row, payload: &Row) -> Result<JobPayload, Error> {
     let arguments: Option<Json<Box<RawValue>>> = payload.try_get("arguments")?;
     let Some(Json(arguments)) = arguments else {
         return event_with(row, payload).map(JobPayload::Event);

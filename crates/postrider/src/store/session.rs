@@ -5,11 +5,12 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use postrider_core::Subscription;
 use tokio_postgres::{Client, Row};
 use uuid::Uuid;
 
 use super::pool::silent;
-use super::{Store, micros};
+use super::{PooledTransaction, Store, micros};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::session::{
     ConnectedPeriod, NewSession, Renewal, RunningJob, SessionWork, Workload,
@@ -62,17 +63,32 @@ impl Store {
     pub(crate) async fn register(
         &self,
         session: Uuid,
-        subscriptions: &[(i32, Vec<String>)],
+        subscriptions: &[(i32, Subscription)],
     ) -> Result<(), Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
 
-        for (id, globs) in subscriptions {
-            let query = sql::RegistrationPut { session: &session, subscription_id: id, globs };
-            self.query_on(&transaction, query).await?;
+        for (id, subscription) in subscriptions {
+            self.register_on(&transaction, session, *id, subscription).await?;
         }
 
         transaction.commit().await
+    }
+
+    pub(super) async fn register_on(
+        &self,
+        transaction: &PooledTransaction<'_>,
+        session: Uuid,
+        id: i32,
+        own: &Subscription,
+    ) -> Result<(), Error> {
+        let query = sql::RegistrationPut {
+            session: &session,
+            subscription_id: &id,
+            globs: &own.globs.to_texts(),
+            version: &own.version,
+        };
+        self.query_on(transaction, query).await.map(drop)
     }
 
     /// Renews a session. Returns `None` if the session has ended.

@@ -125,10 +125,7 @@ impl Store {
                 self.start_backfill(&transaction, id, new).await?;
             }
             if let Some(session) = session {
-                let globs = subscription.globs.to_texts();
-                let query =
-                    sql::RegistrationPut { session: &session, subscription_id: &id, globs: &globs };
-                self.query_on(&transaction, query).await?;
+                self.register_on(&transaction, session, id, subscription).await?;
             }
         }
 
@@ -309,6 +306,7 @@ impl Store {
             batch_max: &new.batch_max(),
             is_pipelined: &new.is_pipelined(),
             discard_event: &new.discard_event_type(),
+            cancel_event: &new.cancel_event_type(),
         };
 
         let query: Query<'_> = match known {

@@ -80,6 +80,12 @@ const CALLED_INSIDE: [&str; 22] = [
     "split_batch",
 ];
 
+/// The signatures that only engines of 0.2.0 call, of functions that have a newer one.
+const OLDER_SIGNATURES: [&str; 2] = [
+    ".children_results(job_id bigint, name text, first_place integer)",
+    "first_place integer, is_detached boolean, shift interval)",
+];
+
 /// Whether the current role may not run one of the prepared statements. They come as one text, and
 /// the server stops at the first that it refuses: a hundred privileges are taken away in turn.
 async fn is_denied(client: &Client, explains: &str) -> bool {
@@ -179,8 +185,9 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
         needed.extend(all.iter().filter(|one| one.contains(&format!(".{name}("))).cloned());
     }
     for privilege in &asked {
-        // Behind a pooler, statements run through these.
-        if privilege.contains(".frequent_") {
+        // Behind a pooler, statements run through the frequent functions.
+        let is_older = OLDER_SIGNATURES.iter().any(|end| privilege.ends_with(end));
+        if privilege.contains(".frequent_") || is_older {
             needed.insert(privilege.clone());
             continue;
         }

@@ -16,6 +16,18 @@ pub(crate) const OF_STEPS: &[(&str, &str, &str)] = &[
          select 1, now(), null, now(), 'a', ''",
     ),
     (
+        "job_step",
+        "versions_are_positive",
+        "insert into postrider.job_step (job_id, started_at, finished_at, check_at, name, tenant,
+           first_version)
+         select 1, now(), now(), now(), '', '', 1",
+    ),
+    (
+        "subscription",
+        "cancel_event_is_a_type",
+        "update postrider.subscription set cancel_event = 'postrider.own'",
+    ),
+    (
         "awaited_type",
         "awaited_type_pkey",
         "insert into postrider.awaited_type values ('a', now()), ('a', now())",

@@ -3,6 +3,7 @@
 mod attempts;
 mod beside;
 mod cancellation;
+mod changes;
 mod children;
 mod conditions;
 mod control;
@@ -12,6 +13,7 @@ mod races;
 mod removal;
 mod selections;
 mod stored;
+mod versions;
 mod waits;
 
 use std::future::Future;

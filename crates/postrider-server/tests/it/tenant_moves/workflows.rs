@@ -99,7 +99,7 @@ async fn a_job_that_returns_to_an_event_without_a_tenant_does_not_get_it_again()
 
     pair.move_with("--run true --allow-differences").await.code(0);
     run(&pair.new, "select record('a.b', 's', '2', tenant => 'acme')", false).await;
-    assert_eq!(pair.new.count("select count(finished_at) from job_step").await, 2);
+    assert_eq!(pair.new.count("select count(finished_at) from job_step where name <> ''").await, 2);
 
     pair.ok("tenants move acme --to main --run true --allow-differences").await;
     run(&pair.main, "select record('a.b', 's', '3')", false).await;

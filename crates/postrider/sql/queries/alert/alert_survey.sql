@@ -67,6 +67,7 @@ select t.alert_owed_max, t.alert_owed_age_max_s, t.alert_discarded_max, t.alert_
     or exists (select from {schema}.next_group_calls(1, 0)) as waits,
   exists (select from {schema}.subscription s where s.lane_on_failure is not null
     and s.source = 'enqueue' and s.deleted_at is null) as cycles,
+  (select min(s.job_id) from {schema}.job_step s where s.hold is not null) is not null as holds,
 
   exists ({horizon_holders}) as snapshots,
   pg_relation_size(to_regclass('{schema_in_literal}.event_default')) is distinct from 0

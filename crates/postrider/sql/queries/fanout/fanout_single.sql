@@ -110,6 +110,7 @@ select r.jobs, r.seq as last_seq, (select token from leased) as lease_token,
   null::integer as attempts_before, 'fanout' as origin, d.priority, r.fanned_out_at as due_at,
   e.id as event_id, e.seq, e.tenant, e.type, e.subject, e.key, e.occurred_at, e.data, e.body,
   e.content_type, e.headers, null::jsonb as arguments, null::timestamptz as tick_at,
+  null::integer[] as versions,
   null::smallint as crashes, null::uuid as idempotency_key, d.max_attempts, d.backoff, d.timeout_ms
 from recorded r
 left join (event e join deliveries d on d.is_started

@@ -23,13 +23,13 @@ subscriptions as (
     globs, declared_globs, created_routing_version, name, tenant, filter, sink, coalesces, queue,
     max_attempts, backoff, timeout_ms, priority, version, source, lane_by, lane_running_max,
     lane_on_failure, lane_rate_jobs, lane_rate_per_ms, settings, custom_sink, batch_max,
-    discard_event, is_pipelined
+    discard_event, cancel_event, is_pipelined
   )
   select declared_globs, declared_globs,
     (select r.version + 1 from {schema}.routing r),
     name, tenant, filter, sink, coalesces, queue, max_attempts, backoff, timeout_ms, priority,
     version, source, lane_by, lane_running_max, lane_on_failure, lane_rate_jobs, lane_rate_per_ms,
-    settings, custom_sink, batch_max, discard_event, is_pipelined
+    settings, custom_sink, batch_max, discard_event, cancel_event, is_pipelined
   from jsonb_populate_recordset(null::{schema}.subscription, :declarations -> 'subscriptions')
   on conflict do nothing
   returning id, name

@@ -7,8 +7,9 @@
 --   :jobs         jsonb    as for `enqueue_many`
 --   :first_place  integer  the index of the first among all children
 --   :is_detached  boolean  whether they go on when the parent is cancelled
+--   :digests      bytea    of all children, with the first part
 --
 -- Always one row, which is false if an earlier run has started them.
 select {schema}.start_children(
   :job_id, :token, :name, :jobs, :first_place, :is_detached,
-  :clock_shift * interval '1 microsecond') as are_new
+  :clock_shift * interval '1 microsecond', :digests) as are_new

@@ -1,4 +1,4 @@
--- A job's steps in the order in which they finished, and the row with its progress.
+-- A job's steps in the order in which they finished, and the row with its progress and record.
 --
 -- Parameters:
 --   :job_id     bigint
@@ -6,7 +6,8 @@
 --
 -- Indexes: a_step_is_stored_once, job_pkey, and the unique name of a group.
 select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
-  s.discard_event_id,
+  s.discard_event_id, nullif(s.cancel_event_id, repeat('0', 32)::uuid) as cancel_event_id,
+  s.first_version, s.highest_version, s.differences, s.hold,
   coalesce(s.failures, 0) as failures,
   s.is_handled is true as is_handled,
   -- Only a race ends a step before its children.

@@ -98,6 +98,7 @@ judged as materialized (
     and e.seq is distinct from w.own_seq
     and e.headers -> 'postrider-erased' is null
     and e.headers ->> 'postrider-discarded-job' is distinct from :job_id::text
+    and e.headers ->> 'postrider-cancelled-job' is distinct from :job_id::text
     and not exists (
       select from {schema}.job_step s where s.job_id = :job_id and s.event_seq = e.seq)
 )

@@ -10,6 +10,7 @@
 select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, j.lease_token,
   j.origin::text as origin, j.priority, j.due_at, j.started_at, j.lane_id, j.crashes,
   j.last_error is not null as has_failed,
+  {job_versions(job => j)} as versions,
   {schema}.job_idempotency_key(j.idempotency_key, j.origin, j.id, j.created_at) as idempotency_key,
   coalesce((j.batch).ids, array[j.id]) as ids,
   coalesce((j.batch).seqs, array[j.event_seq]) as seqs,

@@ -4,7 +4,8 @@
 --   :session          uuid
 --   :subscription_id  integer
 --   :globs            text[]
-insert into {schema}.registration (session_id, subscription_id, globs)
-values (:session, :subscription_id, :globs)
+--   :version          integer  of the process's declaration
+insert into {schema}.registration (session_id, subscription_id, globs, version)
+values (:session, :subscription_id, :globs, :version)
 on conflict (session_id, subscription_id) do update
-set globs = excluded.globs
+set globs = excluded.globs, version = excluded.version

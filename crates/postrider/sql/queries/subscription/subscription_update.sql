@@ -25,6 +25,7 @@ set declared_globs = d.globs,
   custom_sink = d.custom_sink,
   batch_max = d.batch_max,
   discard_event = d.discard_event,
+  cancel_event = d.cancel_event,
   is_pipelined = d.is_pipelined,
   -- If the lanes are defined differently, existing jobs must move to their new lanes before any of
   -- them starts.
@@ -45,10 +46,10 @@ where s.id = :id
     s.declared_globs, s.tenant, s.filter::text, s.sink, s.coalesces, s.queue, s.max_attempts,
     s.backoff, s.timeout_ms, s.priority, s.version, s.lane_by, s.lane_running_max,
     s.lane_on_failure, s.lane_rate_jobs, s.lane_rate_per_ms, s.settings, s.custom_sink, s.batch_max,
-    s.discard_event, s.is_pipelined)
+    s.discard_event, s.cancel_event, s.is_pipelined)
   is distinct from (
     d.globs, d.tenant, d.filter::text, d.sink, d.coalesces, d.queue, d.max_attempts,
     d.backoff, d.timeout_ms, d.priority, d.version, d.lane_by, d.lane_running_max,
     d.lane_on_failure, d.lane_rate_jobs, d.lane_rate_per_ms, d.settings, d.custom_sink, d.batch_max,
-    d.discard_event, d.is_pipelined)
+    d.discard_event, d.cancel_event, d.is_pipelined)
 returning s.id

@@ -10,7 +10,7 @@ use crate::model::attention::{Concern, ConcernKind};
 const ERROR_SHOWN: usize = 200;
 
 /// Each check's name, the concerns that it reports, and its text when there are none, if any.
-const CHECKS: [(&str, &[ConcernKind], &str); 10] = [
+const CHECKS: [(&str, &[ConcernKind], &str); 11] = [
     ("erasures", &[ConcernKind::UnfinishedErasure], "no erasure was left unfinished"),
     ("snapshots", &[ConcernKind::UnfinishedSnapshot], "no snapshot of a table was left unfinished"),
     (
@@ -25,6 +25,7 @@ const CHECKS: [(&str, &[ConcernKind], &str); 10] = [
         "no discarded or repeatedly failing jobs to report",
     ),
     ("held keys", &[ConcernKind::HeldKeys], "no key is held by a failed job"),
+    ("held jobs", &[ConcernKind::HeldJobs], ""),
     ("wait cycles", &[ConcernKind::WaitCycle], ""),
     (
         "endpoints",
@@ -72,7 +73,9 @@ fn finding(check: &'static str, concern: &Concern) -> Finding {
             format!("watch '{about}' {} --snapshot", concern.detail("watch"))
         }
         ConcernKind::UnservedDatabase | ConcernKind::DatabaseAlerts => "fleet status".into(),
-        ConcernKind::WaitCycle => format!("jobs show {}", concern.job_id.unwrap_or_default()),
+        ConcernKind::WaitCycle | ConcernKind::HeldJobs => {
+            format!("jobs show {}", concern.job_id.unwrap_or_default())
+        }
         ConcernKind::HeldKeys => format!("keys list {about}"),
         ConcernKind::DisabledEndpoint => format!("endpoints enable {about}"),
         ConcernKind::FailingEndpoint => format!("endpoints test {about}"),

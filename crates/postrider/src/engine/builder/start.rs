@@ -11,7 +11,7 @@ use postrider_core::{SinkKind, Subscription};
 use super::EngineBuilder;
 use crate::connect::Pooling;
 use crate::engine::claim::ProcessLimits;
-use crate::engine::consume::Handler;
+use crate::engine::consume::{Handler, HandlerMode};
 use crate::engine::lifecycle::{self, EngineParts, Handle};
 use crate::engine::session::{Config, Declared};
 use crate::store::Store;
@@ -72,10 +72,14 @@ impl EngineBuilder {
 
         let master_key_ids = self.check_master_keys(&store).await?;
         let recorder = Arc::new(Recorder::new(&self.schema));
-        let declare = |(subscription, handler): (Subscription, Handler)| Declared {
-            subscription,
-            occupies_connection: handler.occupies_connection(),
-            consumer: handler.consumer(&store, &recorder, is_strict),
+        let declare = |(subscription, handler): (Subscription, Handler)| {
+            let mode =
+                HandlerMode { version: subscription.version, is_strict, is_rehearsal: false };
+            Declared {
+                subscription,
+                occupies_connection: handler.occupies_connection(),
+                consumer: handler.consumer(&store, &recorder, mode),
+            }
         };
 
         let deliveries = self.add_webhooks(&store).await?;
@@ -173,7 +177,7 @@ impl EngineBuilder {
         Ok(None)
     }
 
-    fn check_subscriptions(&self) -> Result<(), Error> {
+    pub(super) fn check_subscriptions(&self) -> Result<(), Error> {
         let mut names = std::collections::HashSet::new();
         for (subscription, handler) in &self.subscriptions {
             subscription.check()?;

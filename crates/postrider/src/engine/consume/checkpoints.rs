@@ -2,7 +2,8 @@
 //!
 //! A handler makes [requests](Request), in Rust and in a piped worker alike, and one [`judge`]
 //! answers them. It keeps the handler's [`calls`], refuses what the [`rules`] forbid, and lets the
-//! others go on in their [`turns`]. A job without steps costs no judge and no statement.
+//! others go on in their [`turns`], as far as they fit the job's [`record`]. A job without steps
+//! costs no judge and no statement.
 
 mod calls;
 mod cancellation;
@@ -12,6 +13,7 @@ mod judge;
 mod open_steps;
 mod races;
 mod rank;
+mod record;
 mod request;
 mod rules;
 mod runners;
@@ -29,15 +31,17 @@ pub(super) use self::halt::StepHalt;
 pub(super) use self::judge::{Caller, serve};
 pub(super) use self::open_steps::OpenSteps;
 pub(super) use self::races::RaceResult;
-pub(super) use self::request::{Branch, Place, Reply, Request, Ticket, Work};
+pub(super) use self::request::{Branch, Place, Reply, Request, StepChange, Ticket, Work};
 pub(super) use self::rules::warning_of_timeout;
 use super::stop::StopReason;
 use crate::JobLease;
 use crate::engine::settle::AttemptEnd;
+use crate::model::difference::{Difference, DifferenceKind, Versions};
 use crate::store::{ClaimPolicy, Store};
 
 /// The limit that `admit_step` enforces when a step is stored.
 const STEPS_MAX: usize = 1_000;
+const UNSTORED_HOLD: Duration = Duration::from_secs(10);
 
 /// Where a handler runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -59,6 +63,10 @@ pub(super) enum Suspension {
     Retry { error: String, delay: Duration },
     /// The end of a step with attempts of its own could not be stored, for this reason.
     Unstored(String),
+    /// The run differs from the job's record, and the next check is after this delay.
+    Held(Box<Difference>, Duration),
+    /// A rehearsal cannot catch up without running this step.
+    Unrehearsable(String),
 }
 
 /// What the judge, the handler and the supervisor share of a run's steps.
@@ -71,6 +79,12 @@ pub(super) struct Checkpoints {
     policy: Arc<ClaimPolicy>,
     host: Host,
     is_strict: bool,
+    is_rehearsal: bool,
+    /// The version of the handler's code.
+    version: i32,
+    /// Those of the earlier runs, if any has asked for a step.
+    earlier: Option<Versions>,
+    began: Instant,
     pub(super) open: Arc<OpenSteps>,
     pub(super) suspension: OnceLock<Suspension>,
     /// The words of a refusal that fails the attempt, even if the handler catches it.
@@ -89,12 +103,16 @@ pub(super) struct StepTerms {
     pub(super) host: Host,
     pub(super) is_strict: bool,
     pub(super) takes_batches: bool,
+    pub(super) version: i32,
+    /// Whether runs end where real work would begin, and store nothing.
+    pub(super) is_rehearsal: bool,
 }
 
 impl Checkpoints {
     pub(super) fn new(
         terms: &StepTerms,
         lease: JobLease,
+        earlier: Option<Versions>,
         handler: &Arc<str>,
         policy: &Arc<ClaimPolicy>,
         open: &Arc<OpenSteps>,
@@ -107,6 +125,10 @@ impl Checkpoints {
             policy: Arc::clone(policy),
             host: terms.host,
             is_strict: terms.is_strict,
+            is_rehearsal: terms.is_rehearsal,
+            version: terms.version,
+            earlier: earlier.filter(|_| !terms.takes_batches),
+            began: Instant::now(),
             open: Arc::clone(open),
             suspension: OnceLock::new(),
             mistake: OnceLock::new(),
@@ -120,6 +142,45 @@ impl Checkpoints {
     pub(super) fn lease(&self) -> Result<JobLease, StepHalt> {
         let error = "a batch handler has no steps; use a handler for single events";
         self.lease.ok_or_else(|| StepHalt::Failed { error: error.to_owned(), is_permanent: false })
+    }
+
+    /// Returns the version of the code that began the job's steps, or is about to.
+    pub(super) fn first_version(&self) -> i32 {
+        self.earlier.map_or(self.version, |versions| versions.first)
+    }
+
+    /// Whether an earlier run has asked for a step, so that even a run without any is checked.
+    pub(super) fn has_record(&self) -> bool {
+        self.earlier.is_some()
+    }
+
+    /// Returns the end of a job that a higher version has run, whose handler must not be called.
+    pub(super) async fn refuse_lower_version(&self) -> Option<AttemptEnd> {
+        let highest = self.earlier?.highest;
+        if highest <= self.version {
+            return None;
+        }
+
+        let found = Difference::new(DifferenceKind::LowerVersion, Vec::new(), self.version);
+        Box::pin(self.hold(Difference { needed_version: Some(highest), ..found })).await;
+        self.suspended_end()
+    }
+
+    /// Ends the run without using an attempt, and tells operators why.
+    async fn hold(&self, difference: Difference) {
+        let stored = match self.lease.filter(|_| !self.is_rehearsal) {
+            Some(lease) => self.store.hold_job(lease, &difference).await.ok(),
+            None => None,
+        };
+
+        // If the hold could not be stored, the next run finds the difference again.
+        let delay = stored.unwrap_or(UNSTORED_HOLD);
+        self.suspension.get_or_init(|| Suspension::Held(Box::new(difference), delay));
+    }
+
+    fn about_job(&self, words: &str) -> String {
+        let id = self.lease.map(|lease| lease.job_id).unwrap_or_default();
+        format!("job {id} of `{}` {words}", self.handler)
     }
 
     /// Whether the handler has asked for a step.
@@ -175,6 +236,8 @@ impl Checkpoints {
                 let delay = until.saturating_duration_since(Instant::now());
                 AttemptEnd::Outcome(Outcome::Snooze(delay))
             }
+            Suspension::Held(_, delay) => AttemptEnd::Outcome(Outcome::Snooze(*delay)),
+            Suspension::Unrehearsable(_) => AttemptEnd::Outcome(Outcome::Snooze(Duration::ZERO)),
             Suspension::Unstored(error) => AttemptEnd::Outcome(Outcome::Retry(error.clone())),
             Suspension::Retry { error, delay } => {
                 AttemptEnd::Failed { error: error.clone(), delay: *delay, is_permanent: false }

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use postrider_core::{BoxFuture, Event, Outgoing, REPLAY_ID_HEADER};
+use postrider_core::{BoxFuture, Event, OnFailure, Outgoing, REPLAY_ID_HEADER};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::call::{CallContext, CallExit, CallResult};
 use super::checkpoints::{Checkpoints, StepTerms};
-use crate::JobLease;
-use crate::store::{ClaimPolicy, JobPayload};
+use crate::model::difference::Versions;
+use crate::store::{ClaimPolicy, ClaimedJob, JobPayload};
+use crate::{Error, JobLease};
 
 /// Does the work of a subscription's jobs.
 pub(crate) trait Consumer: Send + Sync {
@@ -87,9 +88,38 @@ pub(crate) struct JobInput {
     pub(crate) run: Option<i32>,
     /// Lets a consumer complete the job in its own transaction.
     pub(crate) lease: JobLease,
+    /// `None` unless an earlier run has asked for a step.
+    pub(crate) versions: Option<Versions>,
 }
 
 impl JobInput {
+    /// Returns a job as the consumer of `subscription` sees it, or the error from reading its
+    /// payload.
+    pub(super) fn of(job: ClaimedJob, subscription: &Arc<str>) -> Result<Self, Error> {
+        let blocks_lane = job.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
+        let is_replay = job.is_replay();
+
+        Ok(Self {
+            payload: job.payload?,
+            subscription: Arc::clone(subscription),
+            subscription_id: job.subscription_id,
+            attempt: job.attempt,
+            // A job that blocks its lane is retried without end.
+            is_last_attempt: job.budget.left <= 0 && !blocks_lane,
+            is_isolated: false,
+            step: job.budget.step,
+            policy: job.policy,
+            is_replay,
+            replay_id: job.replay_id,
+            key: job.key,
+            own_key: job.own_key,
+            run: job.lane.and_then(|lane| lane.run),
+            lease: job.lease,
+            versions: job.versions,
+            made_at: (job.origin == "fanout").then_some(job.due_at),
+        })
+    }
+
     /// Prepares the steps of a call that begins with this job.
     pub(super) fn checkpoints<'a>(
         &self,
@@ -100,6 +130,7 @@ impl JobInput {
             Checkpoints::new(
                 terms,
                 self.lease,
+                self.versions,
                 &self.subscription,
                 &self.policy,
                 &context.open_steps,

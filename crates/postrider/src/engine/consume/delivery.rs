@@ -119,7 +119,7 @@ impl Delivery {
         transaction: &mut T,
         output: Option<&RawValue>,
     ) -> Result<(), Error> {
-        self.steps.check_awake()?;
+        self.steps.check_completion().await?;
         self.context.save(|saved| saved.set_completing(self.index));
         self.steps.recorder.complete(transaction, self.lease, output).await?;
         self.context.save(|saved| saved.set_completed(self.index));

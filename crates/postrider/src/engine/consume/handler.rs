@@ -54,6 +54,10 @@ impl Consumer for FunctionConsumer {
             let timeout = first.policy.timeout;
             let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
             let checkpoints = first.checkpoints(&self.terms, &context);
+            if let Some(held) = checkpoints.refuse_lower_version().await {
+                return context.finish(held);
+            }
+
             let calls = StepCalls::new(checkpoints);
             let Some(input) = self.input_of_call(jobs, &context, &calls) else {
                 return CallResult::default();
@@ -62,7 +66,12 @@ impl Consumer for FunctionConsumer {
             let outcome = match &self.function {
                 Function::Plain(function) => function(input).await,
                 Function::InTransaction(function) => {
-                    let call = self.in_transaction(&**function, input, &leases, timeout, &context);
+                    let work = async |transaction: &PgTransaction<'_>| {
+                        let output = function(input, transaction).await?;
+                        calls.check_completion(true).await?;
+                        Ok(output)
+                    };
+                    let call = self.in_transaction(work, &leases, timeout, &context);
                     // Boxed, so that other handlers do not allocate room for a transaction.
                     Box::pin(call).await.into_outcome()
                 }
@@ -70,6 +79,10 @@ impl Consumer for FunctionConsumer {
 
             if calls.are_used() {
                 Box::pin(calls.end()).await;
+            }
+            if matches!(outcome, Outcome::Done(_)) {
+                // A refusal overrules the outcome.
+                drop(calls.check_completion(false).await);
             }
             context.finish(checkpoints.overrule(AttemptEnd::Outcome(outcome)))
         })
@@ -88,14 +101,13 @@ impl FunctionConsumer {
     /// Calls `function` in a transaction of the engine, which then completes the jobs and commits.
     async fn in_transaction(
         &self,
-        function: &TransactionHandler,
-        input: HandlerInput,
+        function: impl AsyncFnOnce(&PgTransaction<'_>) -> InTransactionEnd,
         leases: &[JobLease],
         timeout: Duration,
         context: &CallContext,
     ) -> Result<(), HandlerError> {
         let work = async |transaction: &PgTransaction<'_>| {
-            let output = function(input, transaction).await?;
+            let output = function(transaction).await?;
             if self.takes_batches {
                 complete_rest(&self.recorder, &mut &*transaction, leases, context).await?;
             }
@@ -189,6 +201,15 @@ pub(crate) struct Handler {
     pub(crate) takes_batches: bool,
     /// Whether it completes its jobs in the transaction of their work: its own, or the engine's.
     pub(crate) completes_in_transaction: bool,
+}
+
+/// How a handler's steps are judged.
+#[derive(Clone, Copy)]
+pub(crate) struct HandlerMode {
+    /// The version of its declaration.
+    pub(crate) version: i32,
+    pub(crate) is_strict: bool,
+    pub(crate) is_rehearsal: bool,
 }
 
 #[derive(Clone)]
@@ -346,8 +367,9 @@ impl Handler {
         self,
         store: &Store,
         recorder: &Arc<Recorder>,
-        is_strict: bool,
+        mode: HandlerMode,
     ) -> Arc<dyn Consumer> {
+        let HandlerMode { version, is_strict, is_rehearsal } = mode;
         let Self { code, takes_batches, completes_in_transaction } = self;
         let host = match &code {
             HandlerCode::Function(Function::Plain(_)) => Host::Engine,
@@ -355,7 +377,8 @@ impl Handler {
             HandlerCode::Piped(handler) if handler.answers_probes => Host::Worker,
             HandlerCode::Piped(_) => Host::WorkerWithoutProbes,
         };
-        let terms = StepTerms { store: Arc::new(store.clone()), host, is_strict, takes_batches };
+        let store = Arc::new(store.clone());
+        let terms = StepTerms { store, host, is_strict, takes_batches, version, is_rehearsal };
 
         match code {
             HandlerCode::Function(function) => Arc::new(FunctionConsumer {

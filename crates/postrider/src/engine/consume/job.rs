@@ -120,7 +120,7 @@ impl<A> Job<A> {
     where
         A: Sync,
     {
-        self.steps.check_awake()?;
+        self.steps.check_completion().await?;
         self.context.save(|saved| saved.set_completing(0));
         self.steps.recorder.complete(transaction, self.lease, output).await?;
         self.context.save(|saved| saved.set_completed(0));

@@ -17,7 +17,7 @@ use postrider_core::{BoxFuture, DATA_BYTES_MAX, Outcome};
 pub(crate) use self::link::{CloseReason, Link, read_line};
 use self::link::{SendRefusal, WorkerLines};
 pub(crate) use self::message::ToWorker;
-use self::message::{FromWorker, MessageType};
+use self::message::{FromWorker, MessageType, StepFields};
 use self::origin::{Origin, PipeJobId};
 use super::call::{CallContext, CallExit, CallResult, StopReason};
 use super::checkpoints::{Checkpoints, StepTerms};
@@ -57,6 +57,13 @@ impl Consumer for PipeConsumer {
         context: Arc<CallContext>,
     ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
+            let Some(first) = jobs.first() else { return CallResult::default() };
+            if let Some(held) =
+                first.checkpoints(&self.terms, &context).refuse_lower_version().await
+            {
+                return CallResult::of(held);
+            }
+
             match self.send(&jobs, &context).await {
                 Some(lines) => self.await_answer(&jobs, lines, &context).await,
                 None => CallResult::of(AttemptEnd::Stopped(None)),
@@ -101,7 +108,7 @@ impl PipeConsumer {
         let line = if self.takes_batches() {
             ToWorker::batch(first, jobs, origin)
         } else {
-            ToWorker::single(first, origin)
+            ToWorker::single(first, origin, StepFields::of(first.checkpoints(&self.terms, context)))
         };
 
         loop {

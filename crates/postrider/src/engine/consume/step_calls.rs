@@ -9,7 +9,7 @@ use std::convert::Infallible;
 use std::future::{Future, pending, poll_fn};
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use postrider_core::HandlerError;
 use serde_json::value::RawValue;
@@ -19,7 +19,7 @@ use tracing::Instrument as _;
 
 use self::polls::Polls;
 use super::checkpoints::{self, Branch, Caller, Checkpoints, Place, Reply, Request};
-use super::checkpoints::{StepError, StepHalt, Ticket, Work};
+use super::checkpoints::{StepChange, StepError, StepHalt, Ticket, Work};
 use crate::model::step_failure::StepResult;
 
 tokio::task_local! {
@@ -36,6 +36,8 @@ pub(super) struct StepCalls {
     /// Is made by the first request.
     line: OnceLock<Line>,
     has_ended: AtomicBool,
+    /// The name that each renamed step had at first.
+    first_names: Mutex<HashMap<String, String>>,
 }
 
 /// The handler's end of the line to the judge.
@@ -86,8 +88,12 @@ impl Caller for Handler {
 
 impl StepCalls {
     pub(super) fn new(checkpoints: &Arc<Checkpoints>) -> Arc<Self> {
-        let checkpoints = Arc::clone(checkpoints);
-        Arc::new(Self { checkpoints, line: OnceLock::new(), has_ended: AtomicBool::new(false) })
+        Arc::new(Self {
+            checkpoints: Arc::clone(checkpoints),
+            line: OnceLock::new(),
+            has_ended: AtomicBool::new(false),
+            first_names: Mutex::default(),
+        })
     }
 
     pub(super) fn are_used(&self) -> bool {
@@ -106,6 +112,30 @@ impl StepCalls {
             Reply::Halted(halt) => Err(halt),
             _ => Ok(Box::default()),
         }
+    }
+
+    pub(super) fn change(&self, change: StepChange) {
+        if let StepChange::Rename { former, name } = &change {
+            let first = self.first_name(former);
+            self.first_names().insert(name.clone(), first);
+        }
+        self.line().tell(Request::Change(change));
+    }
+
+    pub(super) fn first_name(&self, name: &str) -> String {
+        self.first_names().get(name).map_or(name, String::as_str).to_owned()
+    }
+
+    fn first_names(&self) -> MutexGuard<'_, HashMap<String, String>> {
+        self.first_names.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Fails if the run must not complete its job.
+    pub(super) async fn check_completion(&self, in_transaction: bool) -> Result<(), StepHalt> {
+        if self.are_used() || self.checkpoints.has_record() {
+            Box::pin(self.ask(Request::Complete { in_transaction })).await?;
+        }
+        Ok(())
     }
 
     /// Waits for what outlasts the handler, and refuses all later calls.

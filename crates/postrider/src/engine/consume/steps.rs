@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::checkpoints::{Checkpoints, Request, StepHalt, Work};
+use super::checkpoints::{Checkpoints, Request, StepChange, StepHalt, Work};
 use super::step_calls::StepCalls;
 use crate::model::job_context::step_key;
 use crate::model::step_failure::{StepFailed, StepOptions, StepResult};
@@ -52,7 +52,35 @@ impl Steps {
     /// repetition. It lasts as [`crate::Job::idempotency_key`] does.
     #[must_use]
     pub fn idempotency_key(&self, name: &str) -> Uuid {
-        step_key(self.job_key, name)
+        step_key(self.job_key, &self.calls.first_name(name))
+    }
+
+    /// The version of the kind or subscription whose code began this job's steps. New code can ask
+    /// it to leave older jobs on their old way.
+    #[must_use]
+    pub fn first_version(&self) -> i32 {
+        self.checkpoints().first_version()
+    }
+
+    /// Says that the step, wait or race `name` was called `former`. It keeps its result and its
+    /// idempotency key. Call this before the step and before reading its key, and raise the
+    /// version.
+    ///
+    /// ```no_run
+    /// # async fn example(job: postrider::Job<i64>) {
+    /// if job.steps().first_version() < 2 {
+    ///     job.steps().rename_step("charge", "charge card");
+    /// }
+    /// # }
+    /// ```
+    pub fn rename_step(&self, former: &str, name: &str) {
+        self.calls.change(StepChange::Rename { former: former.to_owned(), name: name.to_owned() });
+    }
+
+    /// Says that the job goes on without a step: the code no longer has it, or has rolled back its
+    /// transaction on purpose. An open wait ends, and its children are cancelled.
+    pub fn drop_step(&self, name: &str) {
+        self.calls.change(StepChange::Drop { name: name.to_owned() });
     }
 
     /// Awaits `work` and stores its result, unless the step has finished before. A crash between
@@ -283,10 +311,11 @@ impl Steps {
         &self.calls.checkpoints
     }
 
-    /// Fails if the run has been ended, so that its transaction does not complete the job.
-    pub(super) fn check_awake(&self) -> Result<(), Error> {
+    /// Fails if the run has been ended or differs from its record, so that its transaction does not
+    /// complete the job.
+    pub(super) async fn check_completion(&self) -> Result<(), Error> {
         let refusal = |words| Error::new(ErrorKind::Conflict, words);
-        match self.checkpoints().halt() {
+        match self.calls.check_completion(true).await.err() {
             None => Ok(()),
             Some(StepHalt::Mistake(words)) => Err(refusal(words)),
             Some(_) => Err(refusal("the job cannot be completed".into()).with_source(Suspended)),

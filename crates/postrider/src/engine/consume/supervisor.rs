@@ -34,7 +34,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
 
-use postrider_core::{OnFailure, Outcome};
+use postrider_core::Outcome;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use tracing::{Instrument as _, Span};
 
@@ -48,7 +48,6 @@ use super::task::CallTask;
 use super::timeout::Timeout;
 use super::trace;
 use super::undeclared::UndeclaredTransactions;
-use crate::Error;
 use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, ReservedSlots};
 use crate::engine::lease::{Phase, SessionStatus, Status};
 use crate::engine::settle::{
@@ -186,8 +185,9 @@ impl Supervisor {
         };
 
         let attempt = job.attempt;
-        let input = match self.input_of(job) {
-            Ok(input) => Some(input),
+        let is_isolated = job.crashes >= CRASHES_TO_ISOLATE && self.session.isolation.is_some();
+        let input = match JobInput::of(job, &self.name) {
+            Ok(input) => Some(JobInput { is_isolated, ..input }),
             Err(unreadable) => {
                 result.end = AttemptEnd::Outcome(Outcome::Discard(unreadable.chain()));
                 None
@@ -202,31 +202,6 @@ impl Supervisor {
             renewals_before: self.session.status.read(|status| status.renewals),
             _running: self.session.running.subscribe(),
         }
-    }
-
-    /// Returns a job as its consumer sees it, or the error from reading its payload.
-    fn input_of(&self, job: ClaimedJob) -> Result<JobInput, Error> {
-        let blocks_lane = job.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
-        let is_replay = job.is_replay();
-
-        Ok(JobInput {
-            payload: job.payload?,
-            subscription: Arc::clone(&self.name),
-            subscription_id: job.subscription_id,
-            attempt: job.attempt,
-            // A job that blocks its lane is retried without end.
-            is_last_attempt: job.budget.left <= 0 && !blocks_lane,
-            is_isolated: job.crashes >= CRASHES_TO_ISOLATE && self.session.isolation.is_some(),
-            step: job.budget.step,
-            policy: job.policy,
-            is_replay,
-            replay_id: job.replay_id,
-            key: job.key,
-            own_key: job.own_key,
-            run: job.lane.and_then(|lane| lane.run),
-            lease: job.lease,
-            made_at: (job.origin == "fanout").then_some(job.due_at),
-        })
     }
 
     /// Makes one call with those of `jobs` that may start, and sets the end of each. Returns how

@@ -71,6 +71,8 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
 
     let discard_event: Option<&str> = row.try_get("discard_event")?;
     let declared = discard_event.into_iter().fold(declared, Subscription::discard_event);
+    let cancel_event: Option<&str> = row.try_get("cancel_event")?;
+    let declared = cancel_event.into_iter().fold(declared, Subscription::cancel_event);
     let batch_max: Option<i32> = row.try_get("batch_max")?;
     let declared = batch_max.into_iter().fold(declared, Subscription::batch);
     let is_pipelined: bool = row.try_get("is_pipelined")?;

@@ -29,7 +29,10 @@ async fn ten_times_the_steps_or_waits_read_about_ten_times_as_much() {
             let calls = format!("select {call} from generate_series(1, {steps}) n");
             costs.push(reads::of(&fixture, &calls).await.values().sum::<i64>());
 
-            assert_eq!(fixture.count("select count(finished_at) from job_step").await, steps);
+            assert_eq!(
+                fixture.count("select count(finished_at) from job_step where name <> ''").await,
+                steps
+            );
             fixture.sql("rollback").await;
         }
         assert!(costs[1] < 18 * costs[0], "{call}: {costs:?}");

@@ -55,7 +55,7 @@ async fn a_rescue_renews_the_attempts_of_a_job_whose_lost_run_stored_a_step_and_
         .sql("select enqueue('k', max_attempts => 3), enqueue('k'); update job set attempt = 1")
         .await;
     let _lost = fixture.worker(kind(), handler).start().await.unwrap();
-    fixture.wait_count("select count(*) from job_step", 2).await;
+    fixture.wait_count("select count(*) from job_step where name <> ''", 2).await;
 
     let heir = fixture.worker(kind(), handler).start().await.unwrap();
     fixture.pass_a_lease(&heir).await;

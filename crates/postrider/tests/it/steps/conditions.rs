@@ -37,7 +37,10 @@ async fn a_condition_is_checked_after_each_of_its_events_and_is_one_step() {
 
     let enough = "update stock set amount = 9; select record('b', 'x')";
     assert_eq!(after(&fixture, enough).await, ("completed 1 9".into(), 3));
-    assert_eq!(fixture.texts("select name || output::text from job_step").await, ["stock9"]);
+    assert_eq!(
+        fixture.texts("select name || output::text from job_step where name <> ''").await,
+        ["stock9"]
+    );
 }
 
 #[tokio::test]

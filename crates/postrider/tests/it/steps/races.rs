@@ -86,7 +86,8 @@ async fn a_sleep_ends_while_a_step_runs() {
 
     let fixture = declared().await;
     assert_eq!(fixture.after("select enqueue('k')", handler).await, [r#"completed 1 "late""#]);
-    let stored = "select concat_ws(' ', name, output) from job_step order by finished_at";
+    let stored = "select concat_ws(' ', name, output) from job_step where name <> ''
+        order by finished_at";
     assert_eq!(fixture.texts(stored).await, ["patience", r#"quote {"winner": "late"}"#]);
 }
 

@@ -106,5 +106,5 @@ async fn a_wait_that_no_event_could_end_is_refused() {
     for (end, (_, problem)) in fixture.after("", waits).await.iter().zip(cases) {
         assert!(end.starts_with("pending 1 step `w0`") && end.contains(problem), "{end}");
     }
-    assert_eq!(fixture.count("select count(*) from job_step").await, 0);
+    assert_eq!(fixture.count("select count(*) from job_step where name <> ''").await, 0);
 }

@@ -1,6 +1,7 @@
--- Counts the selected ended jobs whose discard event has been recorded, and those whose parent has
+-- Counts the selected ended jobs whose last event has been recorded, and those whose parent has
 -- moved on. It reads the newest discarded jobs of the subscriptions with such an event. If there
--- are children, it reads those of all kinds too, and the newest cancelled jobs.
+-- are children, it reads those of all kinds too. With children or cancel events, it also reads the
+-- newest cancelled jobs.
 --
 -- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary key
 -- of job_discarded, a_step_is_stored_once, and those of `step_of_child`.
@@ -33,7 +34,9 @@ discarded as materialized (
 ended as materialized (
   select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
   from {schema}.job_discarded h
-  where (select exist from children) and (:states is null or 'cancelled' = any(:states))
+  where (:states is null or 'cancelled' = any(:states))
+    and ((select exist from children)
+      or exists (select from {schema}.subscription u where u.cancel_event is not null))
   order by h.id desc
   limit :jobs_max
 )
@@ -41,6 +44,8 @@ ended as materialized (
 select
   count((select x.discard_event_id from {schema}.job_step x where x.job_id = l.id and x.name = ''))
     as discard_events,
+  count((select x.cancel_event_id from {schema}.job_step x where x.job_id = l.id and x.name = ''))
+    as cancel_events,
   count(*) filter (where {has_parent_moved_on(job => l.id)}) as left_children,
   :jobs_max in ((select count(*) from discarded), (select count(*) from ended)) as is_cut
 from (select * from discarded union all select * from ended where shown = 'cancelled') l

@@ -1,9 +1,10 @@
 //! What the judge knows of a run: the results that are stored, and the calls that are open.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{Duration, Instant};
 
 use super::rank::Rank;
+use super::record::Record;
 use super::runners::Race;
 use super::{Branch, Ticket, Work};
 use crate::model::step_failure::StepResult;
@@ -123,7 +124,6 @@ pub(super) struct Ending {
     pub(super) has_followers: bool,
 }
 
-#[derive(Default)]
 pub(super) struct Calls {
     /// In the order in which they began.
     pub(super) open: Vec<Call>,
@@ -132,7 +132,13 @@ pub(super) struct Calls {
     pub(super) races: HashMap<String, Race>,
     /// The steps that still ran when their race was lost.
     pub(super) losers: Vec<String>,
+    /// All calls that have begun in a branch.
+    pub(super) in_branches: Vec<(String, Kind, Branch)>,
+    /// The names that this run has renamed, and those that it has dropped.
+    pub(super) former_names: HashSet<String>,
+    pub(super) dropped_names: HashSet<String>,
     pub(super) ending: Option<Ending>,
+    pub(super) record: Record,
     /// The orders of the stored results that the handler may ask for next.
     pub(super) expected: BTreeSet<usize>,
     /// The orders of those that may belong to a race which is not decided.
@@ -144,7 +150,30 @@ pub(super) struct Calls {
 }
 
 impl Calls {
+    pub(super) fn new(record: Record) -> Self {
+        Self {
+            open: Vec::new(),
+            results: HashMap::new(),
+            resumed: HashMap::new(),
+            races: HashMap::new(),
+            losers: Vec::new(),
+            in_branches: Vec::new(),
+            former_names: HashSet::new(),
+            dropped_names: HashSet::new(),
+            ending: None,
+            record,
+            expected: BTreeSet::new(),
+            unasked: BTreeSet::new(),
+            never_asked: BTreeSet::new(),
+            clock: 0,
+        }
+    }
+
     pub(super) fn load(&mut self, steps: StoredSteps) {
+        let finished = steps.finished.iter().map(|step| step.name.clone());
+        let names = finished.chain(steps.open.iter().map(|wait| wait.name.clone())).collect();
+        self.record.load(steps.record, names);
+
         self.expected = (0..steps.finished.len()).collect();
         self.unasked.clone_from(&self.expected);
         self.never_asked.clone_from(&self.expected);
@@ -163,18 +192,67 @@ impl Calls {
     }
 
     pub(super) fn add(&mut self, call: Call) {
-        if let Stage::Finished(Rank::Stored(order)) = &call.stage {
-            self.expected.remove(order);
-            self.unasked.remove(order);
-            self.never_asked.remove(order);
-        } else if let Some(wait) = self.resumed.get_mut(&call.name) {
-            wait.is_asked = true;
-        }
+        self.expect_no_more(&call.name);
+        self.record.visit(&call.name);
 
         if let Some(branch) = &call.branch {
             self.note_call_in(branch);
+            self.in_branches.push((call.name.clone(), call.kind, branch.clone()));
         }
         self.open.push(call);
+    }
+
+    fn expect_no_more(&mut self, name: &str) {
+        if let Some(Stored { rank: Rank::Stored(order), .. }) = self.results.get(name) {
+            self.expected.remove(order);
+            self.unasked.remove(order);
+            self.never_asked.remove(order);
+        } else if let Some(wait) = self.resumed.get_mut(name) {
+            wait.is_asked = true;
+        }
+    }
+
+    /// Returns the first stage of a call that has all that it needs.
+    pub(super) fn stage_of(&self, name: &str, work: Box<Work>) -> Stage {
+        match self.results.get(name) {
+            Some(stored) => Stage::Finished(stored.rank),
+            None => Stage::Asked(work),
+        }
+    }
+
+    /// Lets the run go on without a step of an earlier run, or one that it has rolled back.
+    pub(super) fn drop_step(&mut self, name: &str) {
+        if self.get(name).is_none() {
+            self.dropped_names.insert(name.to_owned());
+            let is_open_wait =
+                !self.results.contains_key(name) && self.resumed.remove(name).is_some();
+            self.expect_no_more(name);
+            self.record.drop_step(name, is_open_wait);
+        }
+    }
+
+    /// Gives a step of an earlier run its new name, unless this run has asked for it.
+    pub(super) fn rename(&mut self, former: &str, name: &str) {
+        self.former_names.insert(former.to_owned());
+
+        let is_asked = self.results.get(former).is_some_and(|stored| stored.is_returned);
+        if is_asked || self.get(former).or_else(|| self.get(name)).is_some() {
+            return;
+        } else if self.results.contains_key(name) || self.resumed.contains_key(name) {
+            return self.drop_step(former);
+        }
+
+        let is_stored = self.results.contains_key(former) || self.resumed.contains_key(former);
+        self.record.rename(former, name, is_stored);
+        if let Some(mut stored) = self.results.remove(former) {
+            if let Err(failure) = &mut stored.result {
+                name.clone_into(&mut failure.step);
+            }
+            self.results.insert(name.to_owned(), stored);
+        }
+        if let Some(wait) = self.resumed.remove(former) {
+            self.resumed.insert(name.to_owned(), wait);
+        }
     }
 
     /// Whether an earlier run has got further than this one, in any branch.

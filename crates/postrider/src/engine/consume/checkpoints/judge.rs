@@ -1,6 +1,7 @@
 //! Answers the requests of one run. It sends one statement at a time, so that a job takes one
 //! connection however many calls it has open.
 
+mod compare;
 mod work;
 
 use std::sync::atomic::Ordering;
@@ -12,10 +13,14 @@ use super::calls::{Call, Calls, Ending, Kind, Stage};
 use super::cancellation::Cancellation;
 use super::races::RaceResult;
 use super::rank::Rank;
+use super::record::Record;
 use super::rules::{Rules, Verdict};
 use super::runners::LastCall;
 use super::turns::{Turn, Turns};
-use super::{Branch, Checkpoints, Place, Reply, Request, StepHalt, Suspension, Ticket, Work};
+use super::{
+    Branch, Checkpoints, Place, Reply, Request, StepChange, StepHalt, Suspension, Ticket, Work,
+};
+use crate::Error;
 
 /// The judge's line to a handler.
 pub(in super::super) trait Caller {
@@ -43,12 +48,17 @@ struct Judge<'a, C> {
     unhandled: Vec<String>,
     /// No fewer than the steps that the job has, once they are loaded.
     steps_at_most: Option<usize>,
+    /// The renames and drops that have come before the steps were loaded.
+    early_changes: Vec<StepChange>,
+    /// Whether the handler may have completed the job in its transaction.
+    is_completing: bool,
 }
 
 /// Answers a handler's requests until its run is over.
 pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller) {
     let turns = Turns::new(run.host);
-    let calls = Calls::default();
+    let blocks = run.is_strict || run.is_rehearsal;
+    let calls = Calls::new(Record::new(run.version, blocks, run.began, run.policy.timeout));
     let mut judge = Judge {
         run,
         caller,
@@ -57,6 +67,8 @@ pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller)
         cancellation: Cancellation::default(),
         unhandled: Vec::new(),
         steps_at_most: None,
+        early_changes: Vec::new(),
+        is_completing: false,
     };
 
     loop {
@@ -67,15 +79,14 @@ pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller)
             continue;
         }
 
-        let review = judge.calls.next_review().filter(|_| !judge.turns.is_probing());
-        let request = match review {
-            Some((_, at)) => tokio::time::timeout_at(at.into(), judge.caller.request()).await,
+        let request = match judge.turns.next_at(&judge.calls) {
+            Some(at) => tokio::time::timeout_at(at.into(), judge.caller.request()).await,
             None => Ok(judge.caller.request().await),
         };
         match request {
             Ok(Some((request, ticket))) => judge.take_request(request, ticket).await,
             Ok(None) => return,
-            Err(_review_is_due) => {}
+            Err(_turn_is_due) => {}
         }
     }
 }
@@ -105,7 +116,9 @@ impl<C: Caller> Judge<'_, C> {
                 self.go_on(&name, awaited);
             }
             Request::AllChildren { name, children } if self.resume(&name, ticket) => {
-                self.go_on(&name, Ok(Stage::Asked(Box::new(Work::Children(children)))));
+                let compared = self.compare_children(&name, &children).await;
+                let stage = self.calls.stage_of(&name, Box::new(Work::Children(children)));
+                self.go_on(&name, compared.map(|()| stage));
             }
             Request::Write { name, transaction } if self.resume(&name, ticket) => {
                 let admitted = self.admit_writer(&name, transaction);
@@ -155,6 +168,15 @@ impl<C: Caller> Judge<'_, C> {
                 let admitted = self.obey(self.rules().admit_unawaited(&name));
                 self.reply(ticket, Reply::of(admitted.map(|()| Box::default())));
             }
+
+            Request::Change(change) => {
+                self.change_step(change);
+                self.reply(ticket, Reply::done());
+            }
+            Request::Complete { in_transaction } => {
+                let checked = self.check_completion(in_transaction).await;
+                self.reply(ticket, Reply::of(checked.map(|()| Box::default())));
+            }
         }
         self.turns.note_activity();
     }
@@ -192,7 +214,12 @@ impl<C: Caller> Judge<'_, C> {
                 let decided = self.decide(&decision).await;
                 self.go_on(&decision.winner.race, decided);
             }
-            Turn::Suspend => self.suspend(None),
+            Turn::Suspend => {
+                // After an error, the next run finds the same news again.
+                drop(self.keep_record().await);
+                self.suspend(None);
+            }
+            Turn::Differ => self.give_up_catching_up().await,
             Turn::End => {
                 let ticket = self.calls.ending.take().and_then(|ending| ending.ticket);
                 self.reply(ticket, Reply::done());
@@ -211,6 +238,7 @@ impl<C: Caller> Judge<'_, C> {
         place: Place,
         ticket: Option<Ticket>,
     ) {
+        let arrived_at = Instant::now();
         self.turns.note_call(place.is_alone);
         if self.turns.needs_no_probes() {
             // An earlier call with this name has failed without a word.
@@ -229,31 +257,53 @@ impl<C: Caller> Judge<'_, C> {
             name,
         };
 
-        let loaded = self.load(&call.name).await;
-        if let Err(halt) = loaded.and_then(|()| self.obey(self.rules().admit(&call, &work))) {
+        if let Err(halt) = self.admit(&call, &work).await {
             return self.refuse(&call, halt);
         }
+        self.calls.record.note_lag(arrived_at, place.is_alone);
+        self.calls.record.note_activity();
 
         if let Some(ending) = &mut self.calls.ending {
             ending.unawaited.push(call.name.clone());
         }
-        call.stage = match self.calls.results.get(&call.name) {
-            Some(stored) => Stage::Finished(stored.rank),
-            None => Stage::Asked(work),
-        };
+
+        // Children that were started are compared with all that the handler has now.
+        let name = call.name.clone();
+        let needs_parts =
+            matches!(*work, Work::ChildrenInParts) && self.calls.record.knows_children_of(&name);
+        call.stage = self.calls.stage_of(&name, work);
         self.calls.add(call);
+        if needs_parts {
+            self.go_on(&name, Ok(Stage::Running { has_attempts: false, transaction: None }));
+        }
+    }
+
+    async fn admit(&mut self, call: &Call, work: &Work) -> Result<(), StepHalt> {
+        self.run.lease()?;
+        self.load().await.map_err(|error| StepHalt::of(&call.name, &error))?;
+        self.obey(self.rules().admit(call, work))?;
+
+        match work {
+            Work::Children(children) => self.compare_children(&call.name, children).await,
+            _ => Ok(()),
+        }
     }
 
     /// Reads the job's steps when its first begins.
-    async fn load(&mut self, name: &str) -> Result<(), StepHalt> {
-        if self.steps_at_most.is_none() {
-            let loaded = self.run.store.load_steps(self.run.lease()?).await;
-            let steps = loaded.map_err(|error| StepHalt::of(name, &error))?;
+    async fn load(&mut self) -> Result<(), Error> {
+        let Some(lease) = self.run.lease.filter(|_| self.steps_at_most.is_none()) else {
+            return Ok(());
+        };
+        let version = Some(self.run.version).filter(|_| !self.run.is_rehearsal);
+        let steps = self.run.store.load_steps(lease, version).await?;
 
-            self.steps_at_most = Some(steps.finished.len());
-            self.cancellation.note(steps.is_job_cancelled);
-            self.calls.load(steps);
-            self.run.are_used.store(true, Ordering::Release);
+        self.steps_at_most = Some(steps.finished.len());
+        self.cancellation.note(steps.is_job_cancelled);
+        self.calls.load(steps);
+        self.run.are_used.store(true, Ordering::Release);
+
+        for change in std::mem::take(&mut self.early_changes) {
+            self.change_step(change);
         }
         Ok(())
     }
@@ -304,6 +354,7 @@ impl<C: Caller> Judge<'_, C> {
         self.cancellation.outdate();
         if self.resume(name, ticket) {
             self.run.open.note_stored();
+            self.calls.record.saved.push(name.to_owned());
             let rank = Rank::New(self.calls.tick());
             self.go_on(name, Ok(Stage::Finished(rank)));
             if ticket.is_none() {
@@ -326,6 +377,7 @@ impl<C: Caller> Judge<'_, C> {
         let ticket = self.calls.remove(&branch.race).and_then(|race| race.ticket);
         self.reply(ticket, Reply::of(Ok(RaceResult::write(&branch.name))));
         self.turns.note_result();
+        self.calls.excuse_race(&branch.race, None);
         self.end_race(&branch.race, Some(branch.name));
     }
 
@@ -362,6 +414,7 @@ impl<C: Caller> Judge<'_, C> {
     fn return_result(&mut self, name: &str) {
         let Some(call) = self.calls.remove(name) else { return };
         let Stage::Finished(rank) = call.stage else { return };
+        self.calls.record.pass(name);
 
         let mut order = None;
         if let Rank::Stored(stored) = rank {
@@ -413,6 +466,18 @@ impl<C: Caller> Judge<'_, C> {
     /// Ends an open call without a result.
     fn halt(&mut self, name: &str, halt: StepHalt) {
         let Some(call) = self.calls.remove(name) else { return };
+
+        // The handler may go on after this end, and the next run has to get past it again.
+        let is_tried = matches!(call.stage, Stage::Running { .. } | Stage::Racing);
+        if is_tried && !matches!(halt, StepHalt::Suspended) {
+            self.calls.record.pass(name);
+            match call.kind {
+                Kind::Race => self.calls.excuse_race(name, None),
+                _ if self.calls.is_lost(call.branch.as_ref()) => {}
+                _ => self.calls.record.allow_repetition(name),
+            }
+        }
+
         self.refuse(&call, halt);
         if call.kind == Kind::Race {
             self.end_race(name, None);
@@ -443,6 +508,7 @@ impl<C: Caller> Judge<'_, C> {
     }
 
     fn reply(&mut self, ticket: Option<Ticket>, reply: Reply) {
+        self.calls.record.note_activity();
         if let Some(ticket) = ticket {
             self.caller.reply(ticket, reply);
             self.turns.note_activity();

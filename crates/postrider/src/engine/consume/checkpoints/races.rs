@@ -103,6 +103,14 @@ impl Calls {
     /// about to end its race.
     pub(super) fn has_replaying_branch(&self) -> bool {
         self.busy_runners().any(|runner| self.is_ahead(runner, Rank::New(0)))
+            || self.open.iter().any(|call| self.is_replaying_parts(call) && self.is_racing(call))
+    }
+
+    /// Whether the handler is still sending the children of a step that has its result.
+    fn is_replaying_parts(&self, call: &Call) -> bool {
+        call.kind == Kind::Children
+            && self.is_working(call)
+            && self.results.contains_key(&call.name)
     }
 
     /// Returns the decision of the innermost race that can have one.
@@ -131,6 +139,26 @@ impl Calls {
         open.map(|call| call.name.clone()).chain(last.map(|call| call.name.clone())).collect()
     }
 
+    /// Notes that no later run has to ask for the calls of a race, except those of a stored winner.
+    pub(super) fn excuse_race(&mut self, race: &str, winner: Option<&str>) {
+        let is_left = |(branch, _): (&Branch, &Race)| {
+            branch.race == race && Some(branch.name.as_str()) != winner
+        };
+        // The decision deletes the open waits of the losers.
+        let leaves_row = |name: &String, kind: Kind| {
+            winner.is_none()
+                || self.results.contains_key(name)
+                || matches!(kind, Kind::Step | Kind::Children)
+        };
+
+        let left = self.in_branches.iter().filter(|(name, kind, branch)| {
+            leaves_row(name, *kind) && self.branches_around(Some(branch)).any(is_left)
+        });
+        for name in Vec::from_iter(left.map(|(name, ..)| name.clone())) {
+            self.record.excuse(&name);
+        }
+    }
+
     /// Whether a branch may still turn out to have ended before `winner`, which has this rank.
     fn may_be_ahead(&self, winner: &Branch, rank: Rank) -> bool {
         let has_busy_rival = self.busy_runners().any(|runner| {
@@ -139,6 +167,7 @@ impl Calls {
 
         let may_have_ended = |call: &Call| match call.kind {
             Kind::Condition => self.is_working(call) && matches!(rank, Rank::Overdue(_)),
+            Kind::Children => self.is_replaying_parts(call),
             Kind::Race => matches!(call.stage, Stage::Asked(_)) && self.is_catching_up(),
             _ => false,
         };

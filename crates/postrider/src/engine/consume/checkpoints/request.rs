@@ -86,6 +86,24 @@ pub(in super::super) enum Request {
     Unawaited {
         name: String,
     },
+    Change(StepChange),
+    /// Checks the run before its job is completed, by the engine or in a transaction of the
+    /// handler.
+    Complete {
+        in_transaction: bool,
+    },
+}
+
+/// What the code says about a step that earlier code may have stored.
+pub(in super::super) enum StepChange {
+    Rename {
+        former: String,
+        name: String,
+    },
+    /// The step is gone, or the handler has rolled it back on purpose.
+    Drop {
+        name: String,
+    },
 }
 
 /// What a call does unless its result is stored.

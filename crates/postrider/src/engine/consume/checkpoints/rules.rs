@@ -32,6 +32,7 @@ impl Rules<'_> {
         let late = self.check_handler_runs(call)?;
 
         self.check_name(name)?;
+        self.check_name_is_current(call)?;
         if self.calls.open.len() >= OPEN_CALLS_MAX {
             let problem = format!("{OPEN_CALLS_MAX} steps are open; use `map` for so many");
             return Err(StepHalt::retry(name, problem));
@@ -142,6 +143,19 @@ impl Rules<'_> {
         }
     }
 
+    /// Every run renames and drops again, which would also hit a new call of such a name. A dropped
+    /// step may be repeated, as after a rollback.
+    fn check_name_is_current(&self, call: &Call) -> Result<(), StepHalt> {
+        let name = &call.name;
+        let is_dropped_wait = call.kind != Kind::Step && self.calls.dropped_names.contains(name);
+
+        if is_dropped_wait || self.calls.former_names.contains(name) {
+            let problem = "was renamed or dropped in this run; give the new step another name";
+            return Err(StepHalt::Mistake(about(name, problem)));
+        }
+        Ok(())
+    }
+
     fn check_branches(&self, name: &str, branches: &[String]) -> Result<(), StepHalt> {
         let distinct = HashSet::<_>::from_iter(branches.iter().filter(|branch| is_name(branch)));
         if !(1..=BRANCHES_MAX).contains(&branches.len()) || distinct.len() < branches.len() {
@@ -231,6 +245,6 @@ fn first_warning(run: &Checkpoints, place: &str, problem: &str) -> Option<String
     is_first.then(|| format!("in `{}`, {problem}", run.handler))
 }
 
-fn is_name(name: &str) -> bool {
+pub(super) fn is_name(name: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control)
 }

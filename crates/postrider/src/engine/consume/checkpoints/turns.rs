@@ -5,6 +5,8 @@
 //! 2. Races are decided, and new work begins, only after that. So no loser starts again.
 //! 3. A wait outside a race begins once no step runs, and the job is suspended once all its waits
 //!    are open. A suspension therefore cuts no step, and any of the waits can end it.
+//! 4. In a strict run, all that waits until the handler has caught up with its
+//!    [record](super::record).
 //!
 //! In between, the handler must have had the chance to act on what it got. To learn that, the judge
 //! sends it a *probe*, which it answers when it has nothing left to do.
@@ -24,6 +26,8 @@ pub(super) enum Turn {
     Review(String),
     Decide(Decision),
     Suspend,
+    /// The handler has had its time to ask for the stored steps.
+    Differ,
     /// Tells a handler that has ended that none of its calls is open.
     End,
     /// With `lingers`, a wait would follow, so threads get a moment to make their calls.
@@ -79,21 +83,27 @@ impl Turns {
         }
 
         let is_unsettled = calls.has_replaying_branch();
-        let may_begin = |call: &&Call| calls.may_begin_at_once(call, is_unsettled);
+        let may_begin =
+            |call: &&Call| !calls.is_blocked(call) && calls.may_begin_at_once(call, is_unsettled);
         if let Some(call) = calls.open.iter().find(may_begin) {
             let is_early = !calls.expected.is_empty();
             return self.after_results(is_early, Turn::Begin(call.name.clone()));
         }
 
         if self.needs_no_probes() || !calls.is_busy() {
-            if let Some(call) = calls.open.iter().find(|call| matches!(call.stage, Stage::Asked(_)))
-            {
+            let is_ready =
+                |call: &&Call| matches!(call.stage, Stage::Asked(_)) && !calls.is_blocked(call);
+            if let Some(call) = calls.open.iter().find(is_ready) {
                 return self.after(Calm::AfterAll, Turn::Begin(call.name.clone()));
             }
-            if calls.open.iter().any(Call::is_waiting) {
+
+            if let Some(deadline) = self.catching_up_until(calls) {
+                if deadline <= Instant::now() {
+                    return self.after(Calm::AfterAll, Turn::Differ);
+                }
+            } else if calls.open.iter().any(Call::is_waiting) {
                 return self.after(Calm::AfterAll, Turn::Suspend);
-            }
-            if calls.ending.as_ref().is_some_and(|ending| ending.ticket.is_some()) {
+            } else if calls.ending.as_ref().is_some_and(|ending| ending.ticket.is_some()) {
                 return self.after_results(false, Turn::End);
             }
         }
@@ -102,9 +112,24 @@ impl Turns {
         (at <= Instant::now()).then(|| Turn::Review(call.name.clone()))
     }
 
-    /// Whether only the answer to a probe can bring the next turn.
-    pub(super) fn is_probing(&self) -> bool {
-        self.probe.is_some()
+    /// Returns when the next turn comes without a request, unless a probe must be answered first.
+    pub(super) fn next_at(&self, calls: &Calls) -> Option<Instant> {
+        let review = calls.next_review().map(|(_, at)| at);
+        review
+            .into_iter()
+            .chain(self.catching_up_until(calls))
+            .min()
+            .filter(|_| self.probe.is_none())
+    }
+
+    /// Returns how long an idle handler may take to ask for the stored steps, if the run waits for
+    /// that.
+    fn catching_up_until(&self, calls: &Calls) -> Option<Instant> {
+        let is_held_up = |call: &Call| {
+            calls.is_blocked(call) || call.is_waiting() && calls.record.delays_suspension()
+        };
+        let is_idle = || self.needs_no_probes() || !calls.is_busy();
+        (calls.open.iter().any(is_held_up) && is_idle()).then(|| calls.record.deadline())
     }
 
     /// `is_early` says that the handler may be about to ask for something that comes first.
@@ -159,8 +184,20 @@ impl Calls {
         matches!(call.stage, Stage::Running { .. }) && !call.is_parked
     }
 
+    /// Whether a call must not begin before the run has caught up with its record. A race has no
+    /// effect, and must look at its waits to know which branch goes on.
+    pub(super) fn is_blocked(&self, call: &Call) -> bool {
+        let Stage::Asked(work) = &call.stage else { return false };
+        let is_free = || {
+            matches!(**work, Work::Race(_) | Work::ChildrenInParts)
+                || self.record.is_repeatable(&call.name)
+                || self.resumed.contains_key(&call.name) && self.is_racing(call)
+        };
+        self.record.blocks && !self.record.has_caught_up() && !is_free()
+    }
+
     /// Returns the wait that is reviewed next, and when.
-    pub(super) fn next_review(&self) -> Option<(&Call, Instant)> {
+    fn next_review(&self) -> Option<(&Call, Instant)> {
         let reviews = self.open.iter().filter_map(|call| match call.stage {
             Stage::Lasting { review: Review::At(at), .. } => Some((call, at)),
             _ => None,
@@ -205,7 +242,9 @@ impl Calls {
     /// Whether the handler works on more than waits. A step around a wait stands still.
     fn is_busy(&self) -> bool {
         let is_held = |call: &&Call| {
-            call.is_waiting() || call.kind != Kind::Step && matches!(call.stage, Stage::Asked(_))
+            call.is_waiting()
+                || self.is_blocked(call)
+                || call.kind != Kind::Step && matches!(call.stage, Stage::Asked(_))
         };
         let is_starting = |call: &Call| {
             matches!(call.stage, Stage::Racing) && call.ticket.is_none() && !call.is_parked

@@ -8,8 +8,10 @@ use uuid::Uuid;
 
 use super::origin::{Origin, PipeJobId};
 use crate::engine::consume::call::StopReason;
+use crate::engine::consume::checkpoints::Checkpoints;
 use crate::engine::consume::consumer::JobInput;
 use crate::engine::signals::RunReport;
+use crate::model::rehearsal::Rehearsal;
 use crate::store::JobPayload;
 
 /// A line from the engine. `type` and `id` come first, so that a worker whose parser rejects a
@@ -30,6 +32,8 @@ pub(crate) enum ToWorker<'a> {
         is_last_attempt: bool,
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         can_renew: bool,
+        #[serde(flatten)]
+        steps: Option<StepFields>,
         idempotency_key: Uuid,
         kind: &'a str,
         tenant: &'a str,
@@ -48,6 +52,8 @@ pub(crate) enum ToWorker<'a> {
         is_last_attempt: bool,
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         can_renew: bool,
+        #[serde(flatten)]
+        steps: Option<StepFields>,
         idempotency_key: Uuid,
         subscription: &'a str,
         is_replay: bool,
@@ -87,6 +93,12 @@ pub(crate) enum ToWorker<'a> {
         user: &'a str,
     },
     Report(RunReport),
+    Rehearsal {
+        #[serde(flatten)]
+        report: &'a Rehearsal,
+        /// The report for people.
+        text: String,
+    },
 }
 
 /// The fields that a job has only in a fleet.
@@ -94,6 +106,20 @@ pub(crate) enum ToWorker<'a> {
 pub(crate) struct InFleet<'a> {
     job_id: i64,
     database: &'a Origin,
+}
+
+/// The fields that a job has only after a run with steps, or in a later version than the first.
+#[derive(Serialize)]
+pub(crate) struct StepFields {
+    first_version: i32,
+    has_steps: bool,
+}
+
+impl StepFields {
+    pub(super) fn of(steps: &Checkpoints) -> Option<Self> {
+        let fields = Self { first_version: steps.first_version(), has_steps: steps.has_record() };
+        (fields.first_version > 1 || fields.has_steps).then_some(fields)
+    }
 }
 
 /// The reply to a request for a step.
@@ -137,11 +163,15 @@ impl<'a> ToWorker<'a> {
         let id = PipeJobId::of(first, origin);
         let token = first.lease.token.to_string();
         let fleet = origin.map(|database| InFleet { job_id: id.number, database });
-        let deliveries = all.iter().map(|job| Self::single(job, origin)).collect();
+        let deliveries = all.iter().map(|job| Self::single(job, origin, None)).collect();
         Self::Batch { id, fleet, token, subscription: &first.subscription, deliveries }
     }
 
-    pub(super) fn single(job: &'a JobInput, origin: Option<&'a Origin>) -> Self {
+    pub(super) fn single(
+        job: &'a JobInput,
+        origin: Option<&'a Origin>,
+        steps: Option<StepFields>,
+    ) -> Self {
         let id = PipeJobId::of(job, origin);
         let token = job.lease.token.to_string();
         let attempt = job.attempt;
@@ -156,6 +186,7 @@ impl<'a> ToWorker<'a> {
                 attempt,
                 is_last_attempt: job.is_last_attempt,
                 can_renew,
+                steps,
                 idempotency_key: job.idempotency_key(),
                 kind: &job.subscription,
                 tenant: &enqueued.tenant,
@@ -171,6 +202,7 @@ impl<'a> ToWorker<'a> {
                 attempt,
                 is_last_attempt: job.is_last_attempt,
                 can_renew,
+                steps,
                 idempotency_key: job.idempotency_key(),
                 subscription: &job.subscription,
                 is_replay: job.is_replay,
@@ -249,6 +281,8 @@ pub(crate) struct FromWorker {
     pub(super) unawaited: Vec<String>,
     #[serde(default)]
     pub(super) followers: bool,
+    #[serde(default)]
+    pub(super) former: String,
 }
 
 /// The `type` of a line from the worker.
@@ -283,6 +317,9 @@ pub(super) enum MessageType {
     Idle,
     End,
     Unawaited,
+    Rename,
+    Drop,
+    Complete,
 }
 
 impl MessageType {
@@ -295,7 +332,14 @@ impl MessageType {
     pub(super) fn may_be_notice(self) -> bool {
         matches!(
             self,
-            Self::Write | Self::Saved | Self::Leave | Self::Arrive | Self::Idle | Self::End
+            Self::Write
+                | Self::Saved
+                | Self::Leave
+                | Self::Arrive
+                | Self::Idle
+                | Self::End
+                | Self::Rename
+                | Self::Drop
         )
     }
 }

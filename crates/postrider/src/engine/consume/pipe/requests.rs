@@ -7,7 +7,7 @@ use super::link::{Link, WorkerLines};
 use super::message::{FromWorker, MessageType, StepReply, ToWorker};
 use super::origin::PipeJobId;
 use crate::engine::consume::checkpoints::{self, Branch, Caller, Checkpoints, Place, Reply};
-use crate::engine::consume::checkpoints::{Request, StepError, StepHalt, Ticket, Work};
+use crate::engine::consume::checkpoints::{Request, StepChange, StepError, StepHalt, Ticket, Work};
 use crate::model::children::NewChildren;
 use crate::model::step_failure::{StepFailed, StepOptions};
 use crate::model::wait::Wait;
@@ -20,17 +20,22 @@ pub(super) async fn serve(
     steps: &Checkpoints,
 ) -> Option<FromWorker> {
     let first = lines.recv().await?;
-    let Some(id) = first.id.clone().filter(|_| !first.r#type.is_answer()) else {
-        return Some(*first);
-    };
+    let needs_judge = !first.r#type.is_answer() || steps.has_record() && completes(&first);
+    let Some(id) = first.id.clone().filter(|_| needs_judge) else { return Some(*first) };
 
     // Boxed, so that a job without steps does not allocate room for a judge.
     Box::pin(async move {
-        let mut worker = Worker { id, link, lines, unread: Some(first), parts: HashMap::new() };
+        let unread = Some(first);
+        let mut worker = Worker { id, link, lines, unread, answer: None, parts: HashMap::new() };
         checkpoints::serve(steps, &mut worker).await;
-        worker.unread.map(|answer| *answer)
+        worker.answer.map(|answer| *answer)
     })
     .await
+}
+
+/// Whether a line asks the engine to complete its job.
+fn completes(line: &FromWorker) -> bool {
+    line.r#type == MessageType::Done && !line.in_transaction
 }
 
 /// The worker, as far as one job is concerned.
@@ -38,22 +43,24 @@ struct Worker<'a> {
     id: PipeJobId,
     link: &'a Link,
     lines: WorkerLines,
-    /// The first request, and in the end the job's answer.
+    /// The first line.
     unread: Option<Box<FromWorker>>,
+    answer: Option<Box<FromWorker>>,
     /// The children that the worker has sent so far, by the name of their step.
     parts: HashMap<String, NewChildren>,
 }
 
 impl Caller for Worker<'_> {
     async fn request(&mut self) -> Option<(Request, Option<Ticket>)> {
-        loop {
+        while self.answer.is_none() {
             let line = match self.unread.take() {
                 Some(line) => line,
                 None => self.lines.recv().await?,
             };
             if line.r#type.is_answer() {
-                self.unread = Some(line);
-                return None;
+                let check = completes(&line).then_some(Request::Complete { in_transaction: false });
+                self.answer = Some(line);
+                return Some((check?, None));
             }
 
             let ticket = line.call;
@@ -71,10 +78,11 @@ impl Caller for Worker<'_> {
                 return Some((Request::Leave { name, has_failed: true }, None));
             }
         }
+        None
     }
 
     fn has_request(&self) -> bool {
-        !self.lines.is_empty()
+        self.answer.is_some() || !self.lines.is_empty()
     }
 
     fn reply(&mut self, call: Ticket, reply: Reply) {
@@ -148,6 +156,11 @@ impl Worker<'_> {
                 Request::End { unawaited: line.unawaited, has_followers: line.followers }
             }
             MessageType::Unawaited => Request::Unawaited { name },
+            MessageType::Rename => {
+                Request::Change(StepChange::Rename { former: line.former, name })
+            }
+            MessageType::Drop => Request::Change(StepChange::Drop { name }),
+            MessageType::Complete => Request::Complete { in_transaction: true },
             _ => Request::Idle,
         }
     }

@@ -31,7 +31,15 @@ impl<C: Caller> Judge<'_, C> {
         let Stage::Asked(work) = std::mem::replace(&mut call.stage, Stage::Racing) else {
             return Err(StepHalt::not_running(name));
         };
+        if let Some(end) = self.calls.get(name).and_then(|call| self.rehearse(call, &work)) {
+            return end;
+        }
+
+        self.check_commits(name).await?;
         self.check_cancellation(name).await?;
+        if !matches!(*work, Work::Race(_) | Work::ChildrenInParts) {
+            self.note_work(name).await?;
+        }
         self.prepare(name).await?;
 
         let store = &self.run.store;
@@ -91,7 +99,7 @@ impl<C: Caller> Judge<'_, C> {
         // A step that could not be stored is refused before its work is done. Only the database
         // knows which of the begun steps were stored in a handler's transaction.
         if *steps_at_most > STEPS_MAX
-            && store.load_steps(lease).await.map_err(of_database)?.finished.len() >= STEPS_MAX
+            && store.load_steps(lease, None).await.map_err(of_database)?.finished.len() >= STEPS_MAX
         {
             let error =
                 Error::new(ErrorKind::TooLarge, format!("a job may have {STEPS_MAX} steps"));
@@ -100,7 +108,8 @@ impl<C: Caller> Judge<'_, C> {
 
         // This step may compensate for those that failed, which then must never run again. A wait
         // that only continues is older than those failures.
-        if !self.unhandled.is_empty() && !self.calls.resumed.contains_key(name) {
+        let is_new = !self.calls.resumed.contains_key(name) && !self.run.is_rehearsal;
+        if !self.unhandled.is_empty() && is_new {
             store.handle_failures(lease, &self.unhandled).await.map_err(of_database)?;
             self.unhandled.clear();
         }
@@ -166,9 +175,9 @@ impl<C: Caller> Judge<'_, C> {
         };
         let call = self.calls.get(name).filter(|call| call.kind == Kind::Event).filter(is_open);
 
-        if let (Some(_), Ok(lease)) = (call, self.run.lease()) {
+        if let (Some(_), Ok(lease), false) = (call, self.run.lease(), self.run.is_rehearsal) {
             // After an error, the next run does it: that gives the wait up again.
-            let _ = self.run.store.leave_wait(lease, name).await;
+            let _ = self.run.store.leave_wait(lease, self.calls.record.stored_name(name)).await;
         }
     }
 
@@ -247,8 +256,13 @@ impl<C: Caller> Judge<'_, C> {
 
         let losers = self.calls.calls_of_rivals(winner);
         let took = self.run.open.get(name).map(|race| race.began.elapsed()).unwrap_or_default();
-        let ended = self.run.store.end_race(self.run.lease()?, name, &result, took, &losers).await;
-        ended.map_err(|error| self.run.unstored(name, &error))?;
+
+        self.calls.excuse_race(name, Some(&winner.name));
+        self.keep_record().await.map_err(|error| self.run.unstored(name, &error))?;
+        if !self.run.is_rehearsal {
+            let ended = self.run.store.end_race(self.run.lease()?, name, &result, took, &losers);
+            ended.await.map_err(|error| self.run.unstored(name, &error))?;
+        }
 
         self.end_race(name, Some(winner.name.clone()));
         self.run.open.finish(name);
@@ -304,11 +318,17 @@ impl<C: Caller> Judge<'_, C> {
         name: &str,
         from: usize,
     ) -> Result<Box<RawValue>, StepHalt> {
-        let results = self.run.store.children_results(self.run.lease()?, name, from).await;
-        results.map_err(|error| StepHalt::of(name, &error))
+        let stored_name = self.calls.record.stored_name(name);
+        let places = self.calls.record.places_of(name);
+        let results = self.run.store.children_results(self.run.lease()?, stored_name, from, places);
+        results.await.map_err(|error| StepHalt::of(name, &error))
     }
 
     pub(super) async fn report_progress(&mut self, progress: &RawValue) -> Result<(), StepHalt> {
+        if self.run.is_rehearsal {
+            return Ok(());
+        }
+
         let reported = self.run.store.report_progress(self.run.lease()?, progress).await;
         reported.map_err(|error| StepHalt::Failed { error: error.chain(), is_permanent: false })
     }

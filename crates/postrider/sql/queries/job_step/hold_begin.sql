@@ -1,0 +1,11 @@
+-- Holds a running job, and returns the time until its next check.
+--
+-- Parameters:
+--   :job_id      bigint
+--   :token       bigint  of the job's lease
+--   :difference  jsonb
+--
+-- Always one row.
+select (extract(epoch from {schema}.hold_for_difference(
+  :job_id, :token, :difference, :clock_shift * interval '1 microsecond')) * 1000000)::bigint
+  as delay_us

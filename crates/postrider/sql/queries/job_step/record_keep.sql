@@ -1,0 +1,13 @@
+-- Stores what a run has learned about its job's steps, before it goes on.
+--
+-- Parameters:
+--   :job_id    bigint
+--   :token     bigint   of the job's lease
+--   :version   integer  of the handler
+--   :outline   jsonb
+--   :renamed   jsonb    pairs of a former and a new name, in order
+--   :dropped   text[]   the open waits to end
+--   :warnings  jsonb    an array of new differences, or null
+--
+-- Always one row.
+select {schema}.keep_record(:job_id, :token, :version, :outline, :renamed, :dropped, :warnings)

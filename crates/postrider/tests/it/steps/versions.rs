@@ -1,0 +1,116 @@
+//! A job remembers the versions that have run it, and its cancellation can be compensated.
+
+use postrider::Job;
+use postrider::admin::Erasure;
+use serde_json::{Value, json};
+
+use super::changes::{A_DAY, ENQUEUE, NOTHING, charges, steps};
+use super::{Output, declared, kind};
+use crate::fixture::PATIENCE;
+
+async fn tells_first_version(job: Job<Value>) -> Output {
+    let version = job.steps().first_version();
+    steps(&job, &["charge", "rest", "ship"]).await?;
+    job.steps().sleep("again", super::HOUR).await?;
+    Ok(json!(version))
+}
+
+#[tokio::test]
+async fn no_lower_version_takes_a_job_until_an_operator_allows_it() {
+    let fixture = declared().await;
+    let admin = fixture.admin().await;
+    fixture.strictly(ENQUEUE, 2, tells_first_version).await;
+    fixture.strictly(A_DAY, 3, tells_first_version).await;
+
+    let versions = admin.versions_in_use(Some("k")).await.unwrap();
+    let counts = Vec::from_iter(versions.iter().map(|it| (it.version, it.begun, it.needing)));
+    assert_eq!(counts, [(2, 1, 0), (3, 0, 1)]);
+
+    // Neither `strict` nor a step is needed for that.
+    assert_eq!(fixture.after(A_DAY, async |_| Ok(json!("paid"))).await, ["pending 0"]);
+    let concern = admin.attention().await.unwrap().items.remove(0);
+    assert_eq!(concern.found, "k: 1 job is held, because no worker has version 3 any more");
+    assert!(concern.advice.starts_with("deploy that version again"));
+
+    assert!(admin.allow_job(1).await.unwrap());
+    assert_eq!(fixture.strictly(NOTHING, 1, tells_first_version).await, "completed 1 2");
+    assert!(admin.versions_in_use(Some("k")).await.unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn a_job_that_waits_for_a_running_worker_of_its_version_is_no_concern() {
+    let fixture = declared().await;
+    let admin = fixture.admin().await;
+    fixture.strictly(ENQUEUE, 2, charges).await;
+    fixture.after(A_DAY, charges).await;
+
+    admin.pause_subscription("k").await.unwrap();
+    let worker = fixture.worker(kind().version(2), charges).start().await.unwrap();
+    assert!(admin.attention().await.unwrap().items.is_empty());
+
+    admin.resume_subscription("k").await.unwrap();
+    fixture.wait_count("select count(*) from job_completed", 1).await;
+    worker.shutdown().await;
+}
+
+#[tokio::test]
+async fn the_previous_release_begins_jobs_of_version_one_and_gets_none_of_newer_code() {
+    let fixture = declared().await;
+    let nested = async |job: Job<Value>| {
+        job.steps().run("outer", steps(&job, &["inner"])).await?;
+        tells_first_version(job).await
+    };
+    fixture.strictly(ENQUEUE, 1, nested).await;
+
+    // That release writes no record.
+    let forget = "delete from job_step where name = '';
+        update job_step set started_at = started_at - interval '1 second' where name = 'outer';
+        select advance_time('1 day')";
+    assert_eq!(fixture.strictly(forget, 2, nested).await, "pending 0");
+
+    let claim =
+        "update job set state = 'running', attempt = 1, started_at = now(), lease_token = 7";
+    let refusal = fixture.refusal_of(&format!("{claim}; select finished_steps(1, 7)")).await;
+    assert!(refusal.starts_with("PR002 job 1 is held, or newer code has run it"), "{refusal}");
+    assert_eq!(fixture.strictly(A_DAY, 2, nested).await, "completed 1 1");
+}
+
+#[tokio::test]
+async fn a_cancelled_job_records_one_event_with_its_finished_steps_unless_it_is_erased() {
+    let fixture = declared().await;
+    let admin = fixture.admin().await;
+    fixture
+        .sql("select enqueue('k', to_jsonb(n), key => 'order:' || n) from generate_series(7, 8) n")
+        .await;
+    fixture.worker(kind().cancel_event("a"), charges).run_due().await.unwrap();
+
+    fixture.sql("select cancel_job(1)").await;
+    let warning = admin.preview_retry(1, None).await.unwrap().unwrap().warning.unwrap();
+    assert!(warning.starts_with("a cancel event has gone out for this job"), "{warning}");
+    admin.retry_job(1).await.unwrap();
+    admin.cancel_job(1).await.unwrap();
+    admin.erase(&Erasure::of_subject("order:8"), PATIENCE).await.unwrap();
+
+    let events = "select concat_ws(' ', type, subject, data, headers ->> 'postrider-cancelled-job',
+        headers ->> 'postrider-cancelled-from', headers ->> 'postrider-finished-steps') from event";
+    assert_eq!(fixture.texts(events).await, [r#"a order:7 7 1 k ["charge"]"#]);
+    assert_eq!(fixture.count("select count(*) from job").await, 0);
+}
+
+#[tokio::test]
+async fn a_running_job_that_an_erasure_stops_records_no_cancel_event_however_it_ends() {
+    let fixture = declared().await;
+    let admin = fixture.admin().await;
+    let waits = async |job: Job<Value>| {
+        job.stop_requested().await;
+        Err("interrupted".into())
+    };
+    let worker = fixture.worker(kind().cancel_event("a"), waits).start().await.unwrap();
+    fixture.sql("select enqueue('k', '7', key => 'order:7')").await;
+    fixture.wait_count("select count(*) from job where state = 'running'", 1).await;
+
+    admin.erase(&Erasure::of_subject("order:7"), PATIENCE).await.unwrap();
+    worker.shutdown().await;
+    assert_eq!(fixture.count("select count(*) from job_discarded").await, 1);
+    assert_eq!(fixture.count("select count(*) from event").await, 0);
+}
