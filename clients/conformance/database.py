@@ -111,6 +111,20 @@ class Database:
             where job.name = any(%s) and s.finished_at is not null"""
         return {step["name"] for step in self.connection.execute(query, [names])}
 
+    def held(self) -> set[str]:
+        query = f"""select job.name from ({JOBS}) job join postrider.job_step s on s.job_id = job.id
+            where s.hold is not null"""
+        return {job["name"] for job in self.connection.execute(query)}
+
+    def id_of(self, name: str) -> int:
+        return int(self._jobs[name]["id"])
+
+    def records(self) -> list[Fields]:
+        """Returns all that is stored about unfinished jobs."""
+        query = """select j::text as job, s::text as step from postrider.job j
+            left join postrider.job_step s on s.job_id = j.id order by j.id, s.name"""
+        return self.connection.execute(query).fetchall()
+
     def cancel_unfinished(self, names: list[str]) -> None:
         for name in self._jobs.keys() & names:
             self.cancel(name)

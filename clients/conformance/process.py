@@ -24,7 +24,7 @@ class Worker:
         self._unfinished_line = b""
         self._reports: defaultdict[tuple[str, str], list[Any]] = defaultdict(list)
 
-    def start(self, grace_ms: int, released: Iterable[str] = ()) -> None:
+    def start(self, grace_ms: int, released: Iterable[str] = (), version: int = 1) -> None:
         # Each process has its own gates, so a released job is held again after a restart.
         self._gates = Path(tempfile.mkdtemp(dir=self._folder))
         for name in released:
@@ -34,7 +34,11 @@ class Worker:
             self.read_reports()
         self.grace_ms, self._unfinished_line = grace_ms, b""
 
-        settings = {"CONFORMANCE_GATES": str(self._gates), "CONFORMANCE_GRACE_MS": str(grace_ms)}
+        settings = {
+            "CONFORMANCE_GATES": str(self._gates),
+            "CONFORMANCE_GRACE_MS": str(grace_ms),
+            "CONFORMANCE_VERSION": str(version),
+        }
         self._process = subprocess.Popen(
             self._command,
             env=os.environ | settings,

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import table
 from database import PROGRAM, Database
+from deployments import Deployments
 from play import Awaits, Play, RowError
 from process import Worker
 from trials import Trials
@@ -28,6 +29,9 @@ def parse_arguments() -> argparse.Namespace:
     )
     parser.add_argument(
         "--programs", type=int, metavar="COUNT", help="run generated programs instead of the table"
+    )
+    parser.add_argument(
+        "--changes", type=int, metavar="COUNT", help="change generated programs while they run"
     )
     parser.add_argument("language", help="the name by which the table's exceptions know the worker")
     parser.add_argument("command", nargs=argparse.REMAINDER, help="starts the worker")
@@ -115,11 +119,13 @@ def run_rows(rows: list[table.Row], command: list[str], patience: float) -> int:
     return failures
 
 
-def run_programs(count: int, command: list[str], patience: float) -> int:
+def run_programs(
+    runner: type[Trials | Deployments], count: int, command: list[str], patience: float
+) -> int:
     with temporary_database() as database, tempfile.TemporaryDirectory() as folder:
         worker = Worker(command, Path(folder))
         try:
-            failures = Trials(database, worker, patience).run(count)
+            failures = runner(database, worker, patience).run(count)
         except RowError as error:
             print(f"FAILED {error}")
             failures = 1
@@ -139,8 +145,9 @@ def show_log(worker: Worker) -> None:
 
 def main() -> int:
     arguments = parse_arguments()
-    if arguments.programs:
-        return 1 if run_programs(arguments.programs, arguments.command, arguments.patience) else 0
+    if count := arguments.programs or arguments.changes:
+        runner = Trials if arguments.programs else Deployments
+        return 1 if run_programs(runner, count, arguments.command, arguments.patience) else 0
 
     chosen = [row for row in table.load() if arguments.only in row.rule]
     if not chosen:

@@ -31,7 +31,8 @@ import {
  */
 
 const HOUR = 3_600_000;
-const POLICY = { maxAttempts: 3, backoff: [2 * HOUR], timeoutMs: HOUR };
+const version = Number(process.env.CONFORMANCE_VERSION);
+const POLICY = { maxAttempts: 3, backoff: [2 * HOUR], timeoutMs: HOUR, version };
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });
 
@@ -111,6 +112,10 @@ async function perform(run, action) {
       return await hold(run);
     case "in_attempt":
       return message.attempt === argument ? await performAll(run, action.does) : undefined;
+    case "when":
+      return isReleased(argument) ? await performAll(run, action.does) : undefined;
+    case "begun_by":
+      return message.firstVersion === argument ? await performAll(run, action.does) : undefined;
     case "try":
       return await attempt(run, argument, action.catch);
     case "together":
@@ -124,6 +129,10 @@ async function perform(run, action) {
       return await step(run, argument, action);
     case "step_key":
       return report(name, "effects", message.stepIdempotencyKey(argument));
+    case "rename_step":
+      return message.renameStep(argument, action.to);
+    case "drop_step":
+      return message.dropStep(argument);
     case "sleep":
       return await message.sleep(argument, delayMs);
     case "wait":
@@ -333,5 +342,11 @@ app.job("test.brief", { ...POLICY, arguments: script, timeoutMs: 1000 }, handleJ
 app.subscription("test.deliveries", [single, both], POLICY, handleDelivery);
 app.batchSubscription("test.batches", [batched, both], { ...POLICY, batch: 10 }, handleBatch);
 
-const graceMs = Number(process.env.CONFORMANCE_GRACE_MS);
-await app.run({ concurrency: 50, migrate: false, graceMs });
+if (isReleased("rehearse")) {
+  const { findings } = await app.rehearse({ concurrency: 50 });
+  const affected = findings.flatMap(({ jobIds }) => jobIds);
+  report("", "affected", affected);
+} else {
+  const graceMs = Number(process.env.CONFORMANCE_GRACE_MS);
+  await app.run({ concurrency: 50, migrate: false, graceMs });
+}

@@ -36,7 +36,12 @@ from postrider_client import (
 
 IN_THREADS = sys.argv[1:] == ["threads"]
 GATES = Path(os.environ["CONFORMANCE_GATES"])
-POLICY = Policy(max_attempts=3, backoff=[timedelta(hours=2)], timeout=timedelta(hours=1))
+POLICY = Policy(
+    max_attempts=3,
+    backoff=[timedelta(hours=2)],
+    timeout=timedelta(hours=1),
+    version=int(os.environ["CONFORMANCE_VERSION"]),
+)
 
 Action = dict[str, Any]
 
@@ -137,6 +142,10 @@ class Run:
                 await self.hold()
             case "in_attempt" if message.attempt == argument:
                 return await self.perform_all(action["does"])
+            case "when" if (GATES / argument).exists():
+                return await self.perform_all(action["does"])
+            case "begun_by" if message.first_version == argument:
+                return await self.perform_all(action["does"])
             case "try":
                 await self.attempt(argument, action["catch"])
             case "sequence":
@@ -152,6 +161,10 @@ class Run:
                 await self.step(argument, action)
             case "step_key":
                 self.report("effects", message.step_idempotency_key(argument))
+            case "rename_step":
+                message.rename_step(argument, action["to"])
+            case "drop_step":
+                message.drop_step(argument)
             case "sleep":
                 await call(message, "sleep", argument, delay)
             case "wait":
@@ -344,4 +357,8 @@ app.job("test.brief", **POLICY | Policy(timeout=1))(job_handler)
 app.subscription("test.deliveries", single, both, **POLICY)(in_style(handle_delivery))
 app.batch_subscription("test.batches", batched, both, batch=10, **POLICY)(in_style(handle_batch))
 
-app.run(concurrency=50, migrate=False, grace=int(os.environ["CONFORMANCE_GRACE_MS"]) / 1000)
+if (GATES / "rehearse").exists():
+    affected = [job for each in app.rehearse(concurrency=50).findings for job in each.job_ids]
+    print(json.dumps(["", "affected", affected]))
+else:
+    app.run(concurrency=50, migrate=False, grace=int(os.environ["CONFORMANCE_GRACE_MS"]) / 1000)

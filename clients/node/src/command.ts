@@ -3,7 +3,7 @@
 
 import { HELP, parseOptions, UsageError } from "./command/options.js";
 import { isSupervised, Supervisor } from "./command/supervisor.js";
-import { work } from "./command/work.js";
+import { rehearse, work } from "./command/work.js";
 
 async function main(): Promise<number> {
   const options = parseOptions(process.argv.slice(2));
@@ -17,6 +17,12 @@ async function main(): Promise<number> {
   if (needsSupervisor && options.once) {
     throw new UsageError("--once excludes --processes, --max-jobs, --max-memory and --reload");
   }
+  if (options.rehearse && (needsSupervisor || declareOnly || options.once || options.run.queues)) {
+    throw new UsageError(
+      "--rehearse excludes --once, --queue, --declare-only and the options for processes",
+    );
+  }
+  if (options.rehearse) return rehearse(options);
   if (needsSupervisor && !isSupervised) return new Supervisor(options).run();
 
   await work(options);

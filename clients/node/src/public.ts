@@ -12,6 +12,7 @@ export type {
 } from "./app/declarations.js";
 export type { DatabaseLogin, PasswordCallback } from "./app/passwords.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./app/received.js";
+export type { Rehearsal, RehearsalFinding } from "./app/rehearsal.js";
 export type { RunReport } from "./app/run-report.js";
 export {
   BackpressureError,

@@ -57,7 +57,8 @@ def declared(app: App) -> Testing:
 
 
 def steps_of(server: Server, job: int) -> list[str]:
-    return [name for (name,) in server.rows(f"select name from job_step where job_id = {job}")]
+    query = f"select name from job_step where job_id = {job} and name > ''"
+    return [name for (name,) in server.rows(query)]
 
 
 async def test_a_result_is_the_same_in_every_run(server: Server) -> None:

@@ -56,12 +56,16 @@ enum Action {
     IsLastAttempt {},
     Hold {},
     InAttempt { in_attempt: i32, does: Vec<Self> },
+    When { when: String, does: Vec<Self> },
+    BegunBy { begun_by: i32, does: Vec<Self> },
     Try { r#try: Vec<Self>, catch: Vec<Self> },
     Sequence { sequence: Vec<Self> },
     Together { together: Vec<Self>, style: Option<u8> },
     PauseMs { pause_ms: u64 },
     Step(Step),
     StepKey { step_key: String },
+    RenameStep { rename_step: String, to: String },
+    DropStep { drop_step: String },
     Sleep { sleep: String, hours: u64 },
     Wait(Waiting),
     WaitUntil(Condition),
@@ -250,7 +254,13 @@ impl<'a> Run<'a> {
             Action::InAttempt { in_attempt, does } if *in_attempt == self.attempt => {
                 return self.perform_all(does).await;
             }
-            Action::InAttempt { .. } => {}
+            Action::When { when, does } if is_released(when)? => {
+                return self.perform_all(does).await;
+            }
+            Action::BegunBy { begun_by, does } if *begun_by == steps.first_version() => {
+                return self.perform_all(does).await;
+            }
+            Action::InAttempt { .. } | Action::When { .. } | Action::BegunBy { .. } => {}
             Action::Try { r#try, catch } => match self.perform_all(r#try).await {
                 Err(error) if error.is_suspension() => return Err(error),
                 Err(_) => _ = self.perform_all(catch).await?,
@@ -266,6 +276,8 @@ impl<'a> Run<'a> {
             Action::StepKey { step_key } => {
                 report(name, "effects", steps.idempotency_key(step_key).to_string());
             }
+            Action::RenameStep { rename_step, to } => steps.rename_step(rename_step, to),
+            Action::DropStep { drop_step } => steps.drop_step(drop_step),
             Action::Sleep { sleep, hours } => steps.sleep(sleep, span(*hours)).await?,
             Action::Wait(waiting) => self.wait(waiting).await?,
             Action::WaitUntil(condition) => self.wait_until(condition).await?,
@@ -572,6 +584,7 @@ pub(crate) async fn work() -> Result<(), Box<dyn Error + Send + Sync>> {
         }
     };
 
+    let version = env::var("CONFORMANCE_VERSION")?.parse()?;
     let backoff = Backoff::list([span(2)])?;
     let policy = Policy { max_attempts: 3, backoff, timeout_ms: 3_600_000, ..Policy::default() };
     let brief = Policy { timeout_ms: 1000, ..policy.clone() };
@@ -585,12 +598,17 @@ pub(crate) async fn work() -> Result<(), Box<dyn Error + Send + Sync>> {
         .declare(EventType::new("test.single")?)
         .declare(EventType::new("test.batched")?)
         .declare(EventType::new("test.both")?)
-        .handle(Kind::named("test.job")?.policy(policy.clone()), handle_job)
+        .handle(Kind::named("test.job")?.policy(policy.clone()).version(version), handle_job)
         .handle(Kind::named("test.brief")?.policy(brief), handle_job)
         .subscribe(deliveries.policy(policy.clone()), handle_delivery)
         .subscribe_batch(batches.policy(policy), handle_batch)
         .drain_limit(Duration::from_millis(env::var("CONFORMANCE_GRACE_MS")?.parse()?));
 
+    if is_released("rehearse").is_ok_and(|is_open| is_open) {
+        let findings = builder.rehearse().await?.findings;
+        report("", "affected", Vec::from_iter(findings.into_iter().flat_map(|it| it.job_ids)));
+        return Ok(());
+    }
     Ok(builder.start().await?.run_until(stop).await?)
 }
 

@@ -34,6 +34,7 @@ import {
   type RunningDelivery,
   type RunningJob,
 } from "./received.js";
+import { type Rehearsal, toRehearsal } from "./rehearsal.js";
 import { type Handler, loadSourceReader } from "./run.js";
 import { type RunReport, toRunReport } from "./run-report.js";
 import { Session, type Work } from "./session.js";
@@ -308,6 +309,29 @@ export class App<Strict extends boolean = boolean> {
     const deadline = milliseconds("deadlineMs", deadlineMs, 1, DAY);
     const session = await this.#run(options, ["--once", `--deadline=${deadline}ms`]);
     return toRunReport(session?.reportLine);
+  }
+
+  /**
+   * Reports what the handlers would do with their unfinished jobs that have steps. Each runs from
+   * its first line, and is stopped where new work would begin. No step runs and nothing is stored,
+   * but code outside steps does run. If that has effects, use a copy of the database.
+   */
+  async rehearse({
+    concurrency,
+    ...rest
+  }: Pick<RunOptions, "concurrency"> = {}): Promise<Rehearsal> {
+    rejectUnknown(rest);
+    const session = await this.#session(
+      ["--rehearse"],
+      [...this.#handled.values()],
+      { concurrency },
+      {
+        database: this.#withFleet(),
+      },
+    );
+
+    await session.ended;
+    return toRehearsal(session.rehearsalLine);
   }
 
   /** Works in a process of its own, and returns the session that has ended. */

@@ -20,6 +20,8 @@ export interface Policy {
   rate?: string;
   /** The type of an event to record when a job is discarded. It has the job's payload. */
   discardEvent?: string | { name: string };
+  /** The same for a cancelled job. The event's headers name its finished steps. */
+  cancelEvent?: string | { name: string };
   /** A declaration never overwrites one with a higher version. */
   version?: number;
   /** Says that the handler calls `complete`, so that batched deliveries get a row each. */
@@ -70,7 +72,7 @@ export interface PeriodicOptions<Input> {
 /** Arranges a policy as the engine reads it. */
 export function declaration(name: string, options: Policy) {
   const { queue = "default", maxAttempts, timeoutMs, priority, backoff, ...more } = options;
-  const { inOrder, lanes, runningMax, rate, discardEvent, version, ...rest } = more;
+  const { inOrder, lanes, runningMax, rate, discardEvent, cancelEvent, version, ...rest } = more;
   rejectUnknown(rest);
   const wait = (delay: number) => `${milliseconds("backoff", delay)}ms`;
   const policy = {
@@ -82,5 +84,6 @@ export function declaration(name: string, options: Policy) {
     lanes: { in_order: inOrder, by: lanes, running_max: runningMax, rate },
   };
   const discard_event = typeof discardEvent === "object" ? discardEvent?.name : discardEvent;
-  return { name, policy, discard_event, version };
+  const cancel_event = typeof cancelEvent === "object" ? cancelEvent?.name : cancelEvent;
+  return { name, policy, discard_event, cancel_event, version };
 }

@@ -15,6 +15,8 @@ interface Run {
   readonly database: Database;
   readonly controller: AbortController;
   readonly steps: Checkpoints;
+  readonly checkpoints: Checkpoints | undefined;
+  readonly firstVersion: number;
   readonly isSuspended: boolean;
   mayRenew: boolean;
   complete(tx: Transaction, output: unknown): Promise<void>;
@@ -62,6 +64,9 @@ interface Line {
   is_last_attempt: boolean;
   /** Whether a failure of this last attempt may still be retried, since the job made progress. */
   can_renew?: boolean;
+  first_version?: number;
+  /** Whether an earlier run has asked for a step. */
+  has_steps?: boolean;
   idempotency_key: string;
 }
 
@@ -174,7 +179,19 @@ class MessageOf {
   }
 
   get stepIdempotencyKey(): (name: string) => string {
-    return (name) => stepKey(this.idempotencyKey, name);
+    return (name) => stepKey(this.idempotencyKey, this.#run.checkpoints?.firstName(name) ?? name);
+  }
+
+  get firstVersion(): number {
+    return this.#run.firstVersion;
+  }
+
+  get renameStep(): WorkflowSteps["renameStep"] {
+    return (former, name) => this.#run.steps.renameStep(former, name);
+  }
+
+  get dropStep(): WorkflowSteps["dropStep"] {
+    return (name) => this.#run.steps.dropStep(name);
   }
 
   get sleep(): Steps["sleep"] {

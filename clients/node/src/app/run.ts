@@ -125,6 +125,10 @@ export class Run {
     return this.checkpoints;
   }
 
+  get firstVersion(): number {
+    return ("first_version" in this.#line && this.#line.first_version) || 1;
+  }
+
   get isSuspended(): boolean {
     return this.checkpoints?.calls.halt instanceof Suspended;
   }
@@ -188,6 +192,9 @@ export class Run {
     if (stop) throw stop;
 
     this.#completesItself = true;
+    const hasSteps = this.checkpoints || ("has_steps" in this.#line && this.#line.has_steps);
+    if (hasSteps && !this.hasEnded) await this.steps.calls.ask({ type: "complete" });
+
     const call = `complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
     await this.callHeld(tx, call, { output: completedOutput(output, this.rules) });

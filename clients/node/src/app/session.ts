@@ -19,6 +19,7 @@ import { answerLine } from "./answer-line.js";
 import { type PasswordRequest, Passwords } from "./passwords.js";
 import { type Child, exited, notStarted, startProgram, type Target } from "./program.js";
 import type { WorkLine } from "./received.js";
+import type { RehearsalLine } from "./rehearsal.js";
 import { type Handler, Run, type Shared } from "./run.js";
 import type { ReportLine } from "./run-report.js";
 
@@ -42,6 +43,7 @@ type Line =
   | Probe
   | PasswordRequest
   | ReportLine
+  | RehearsalLine
   | { type: "ready" }
   | { type: "warning"; message: string }
   | { type: "error"; message: string; hint: string | null };
@@ -67,6 +69,7 @@ export class Session {
   /** Whether a handler was interrupted because the worker stops. */
   hasCutJobs = false;
   reportLine: ReportLine | undefined;
+  rehearsalLine: RehearsalLine | undefined;
 
   readonly #work: Work;
   readonly #shared: Shared;
@@ -186,6 +189,7 @@ export class Session {
         else if (line.type === "warning") this.#work.logger.warn(line.message);
         else if (line.type === "password") void this.#takePasswordRequest(line);
         else if (line.type === "report") this.reportLine = line;
+        else if (line.type === "rehearsal") this.rehearsalLine = line;
         // One job gets as far as it can, and is answered, before the next may block the loop.
         else setImmediate(() => this.#take(line, loopBlockedMs));
       }

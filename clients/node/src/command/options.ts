@@ -26,6 +26,7 @@ Options:
   --max-memory SIZE      Replace a process above this, such as 512MiB
   --reload               Restart when a source file changes; for development
   --declare-only         Store the declarations, and exit
+  --rehearse             Say what this code would do with unfinished jobs
   -h, --help             Print this help`;
 
 const FLAGS = {
@@ -44,6 +45,7 @@ const FLAGS = {
   "max-memory": { type: "string" },
   reload: { type: "boolean" },
   "declare-only": { type: "boolean" },
+  rehearse: { type: "boolean" },
   help: { type: "boolean", short: "h" },
 } as const;
 
@@ -71,6 +73,7 @@ export interface Options {
   maxMemory: number | undefined;
   reload: boolean;
   declareOnly: boolean;
+  rehearse: boolean;
 }
 
 /** Returns nothing if help is wanted. */
@@ -111,6 +114,7 @@ export function parseOptions(words: string[]): Options | undefined {
     maxMemory: bytes("max-memory", values["max-memory"]),
     reload: values.reload ?? false,
     declareOnly: values["declare-only"] ?? false,
+    rehearse: values.rehearse ?? false,
   };
 }
 

@@ -26,9 +26,21 @@ export async function work(options: Options): Promise<void> {
 
 async function workOnce(app: App, { run, deadlineMs }: Options): Promise<void> {
   const report = await app.runOnce({ ...run, deadlineMs });
+  await print(reportJson(report));
+}
 
-  // The process exits next, which could cut off a write to a pipe.
-  await new Promise((written) => process.stdout.write(`${reportJson(report)}\n`, written));
+/** Returns the exit code, which is 1 if a job would differ, fail, or need a higher version. */
+export async function rehearse(options: Options): Promise<number> {
+  const app = await load(options);
+  const report = await app.rehearse({ concurrency: options.run.concurrency ?? 10 });
+
+  await print(report.text);
+  return report.isSafe ? 0 : 1;
+}
+
+/** Waits for the write, because the process exits next, which could cut off one to a pipe. */
+async function print(text: string): Promise<void> {
+  await new Promise((written) => process.stdout.write(`${text}\n`, written));
 }
 
 async function load({ file, exportName }: Options): Promise<App> {

@@ -229,7 +229,7 @@ export class Calls implements Line {
       case "step_failed":
         throw new StepFailed(name, reply.error, reply.attempts);
       case "suspended":
-        this.halt ??= new Suspended(`the job is suspended in \`${name}\``);
+        this.halt ??= new Suspended(`the job is suspended${name && ` in \`${name}\``}`);
         throw this.halt;
       case "lost":
       case "closed":

@@ -21,7 +21,14 @@ import type {
   WaitOptions,
 } from "./methods.js";
 import { race } from "./race.js";
-import { checkedCount, checkedJson, type Request, type Requests } from "./requests.js";
+import {
+  checkedCount,
+  checkedJson,
+  checkedText,
+  NAME_BYTES_MAX,
+  type Request,
+  type Requests,
+} from "./requests.js";
 import { resultJson, StepRunner } from "./runner.js";
 
 const ATTEMPTS_MAX = 1_000;
@@ -32,6 +39,7 @@ export class Checkpoints {
   readonly runner: StepRunner;
 
   readonly #owner: Owner;
+  readonly #firstNames = new Map<string, string>();
   #unsentProgress: string | undefined;
   #reported: Promise<unknown> = Promise.resolve();
 
@@ -120,6 +128,24 @@ export class Checkpoints {
 
   race(name: string, branches: Branches): Promise<unknown> {
     return this.calls.tracked(name, () => race(this.#owner, this.calls, name, branches));
+  }
+
+  renameStep(former: string, name: string): void {
+    checkedText("former", former, NAME_BYTES_MAX);
+    checkedText("name", name, NAME_BYTES_MAX);
+
+    this.#firstNames.set(name, this.firstName(former));
+    if (!this.#owner.hasEnded) this.calls.tell({ type: "rename", former, name });
+  }
+
+  dropStep(name: string): void {
+    checkedText("name", name, NAME_BYTES_MAX);
+    if (!this.#owner.hasEnded) this.calls.tell({ type: "drop", name });
+  }
+
+  /** Returns the name that a step had before its renames, which gives it its idempotency key. */
+  firstName(name: string): string {
+    return this.#firstNames.get(name) ?? name;
   }
 
   /** Sends one report at a time, so that a loop which does not await them floods nothing. */

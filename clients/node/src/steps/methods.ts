@@ -153,7 +153,7 @@ export interface Steps {
 
 /**
  * The further steps that `Received` adds to `Steps`, so that a test which builds a job by hand need
- * not supply them. Each is a wait, and ends the run until it is over.
+ * not supply them. Each wait ends the run until it is over.
  */
 export interface WorkflowSteps {
   /** Returns the oldest event of up to 20 types or globs, or null after the timeout. */
@@ -214,6 +214,18 @@ export interface WorkflowSteps {
    * @throws the error of a branch. That wins only if its step or child has failed for good.
    */
   readonly race: <All extends Branches>(name: string, branches: All) => Promise<Winner<All>>;
+  /** The version of the kind or subscription whose code began this job's steps. */
+  readonly firstVersion: number;
+  /**
+   * Says that the step, wait or race `name` was called `former`. It keeps its result and its
+   * idempotency key. Call this before the step and before reading its key, and raise the version.
+   */
+  readonly renameStep: (former: string, name: string) => void;
+  /**
+   * Says that the code no longer has a step, or has rolled back its transaction on purpose. An open
+   * wait ends, and its children are cancelled.
+   */
+  readonly dropStep: (name: string) => void;
 }
 
 /** Returns hidden methods that tell callers without types why a message has no steps. */
@@ -229,6 +241,8 @@ export function refusedSteps(reason: string): PropertyDescriptorMap {
     "call",
     "map",
     "race",
+    "renameStep",
+    "dropStep",
     "reportProgress",
   ];
   const method = { value, writable: true, configurable: true };

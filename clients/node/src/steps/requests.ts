@@ -34,8 +34,12 @@ export interface Request {
     | "arrive"
     | "idle"
     | "end"
-    | "unawaited";
+    | "unawaited"
+    | "rename"
+    | "drop"
+    | "complete";
   name?: string;
+  former?: string;
   delay_ms?: number | undefined;
 
   max_attempts?: number | undefined;

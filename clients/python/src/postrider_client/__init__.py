@@ -4,6 +4,7 @@ from . import _former_modules
 from ._app.app import App, RunOptions
 from ._app.declarations import PeriodicOptions, Policy, SubscriptionOptions
 from ._app.passwords import DatabaseLogin
+from ._app.rehearsal import Rehearsal, RehearsalFinding
 from ._app.run_report import RunReport
 from ._base.errors import (
     BackpressureError,
@@ -78,6 +79,8 @@ __all__ = [
     "Policy",
     "PostriderError",
     "Recorder",
+    "Rehearsal",
+    "RehearsalFinding",
     "RejectedError",
     "Retry",
     "RunOptions",

@@ -19,6 +19,9 @@ def main() -> None:
     parser.add_argument("--declare-only", action="store_true", help="store declarations, and exit")
     add_options(parser)
     parsed = parser.parse_args()
+    if parsed.declare_only and parsed.rehearse:
+        parser.error("--rehearse excludes --declare-only")
+
     module, _, name = parsed.app.partition(":")
     load = partial(load_app, parser, module, name or "app")
 

@@ -33,6 +33,7 @@ from .._values.models import annotated_parser, parser, unchanged
 from .declarations import DeliveryOptions, PeriodicOptions, Policy, SubscriptionOptions, declaration
 from .passwords import PasswordCallback
 from .program import Program
+from .rehearsal import Rehearsal, to_rehearsal
 from .run_report import RunReport, to_run_report
 from .session import Session, Work
 
@@ -298,6 +299,25 @@ class App:
         session = self._session(options, *once_flags(deadline), owns_process=False)
         await self._serve(session, options)
         return to_run_report(session.report_line)
+
+    def rehearse(self, *, concurrency: int = 10) -> Rehearsal:
+        """Reports what the handlers would do with their unfinished jobs that have steps.
+
+        Each runs from its first line, and is stopped where new work would begin. No step runs and
+        nothing is stored, but code outside steps does run. If that has effects, use a copy of the
+        database.
+        """
+        options = RunOptions(concurrency=concurrency, migrate=False)
+        session = self._session(options, "--rehearse", owns_process=False)
+        self._run(session, options)
+        return to_rehearsal(session.report_line)
+
+    async def rehearse_async(self, *, concurrency: int = 10) -> Rehearsal:
+        """Like `rehearse`, with async handlers on the caller's event loop."""
+        options = RunOptions(concurrency=concurrency, migrate=False)
+        session = self._session(options, "--rehearse", owns_process=False)
+        await self._serve(session, options)
+        return to_rehearsal(session.report_line)
 
     def _run(self, session: Session, options: RunOptions) -> None:
         threads = threading.enumerate()

@@ -25,6 +25,8 @@ class Policy(TypedDict, total=False):
     """Jobs per lane and period, such as `100/1s`."""
     discard_event: EventType[Any] | str
     """The type of an event to record when a job is discarded, with the job's payload."""
+    cancel_event: EventType[Any] | str
+    """The same for a cancelled job. The event's headers name its finished steps."""
     version: int
     """A declaration never overwrites one with a higher version."""
     completes_in_transaction: bool
@@ -77,6 +79,6 @@ def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:
     policy["lanes"] = take("in_order", "running_max", "rate")
     if "lanes" in rest:
         policy["lanes"]["by"] = rest.pop("lanes")
-    if "discard_event" in rest:
-        rest["discard_event"] = type_name(rest["discard_event"])
+    for option in rest.keys() & {"discard_event", "cancel_event"}:
+        rest[option] = type_name(rest[option])
     return {"name": name, "policy": policy, **rest}

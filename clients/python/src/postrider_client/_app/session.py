@@ -234,7 +234,7 @@ class Session:
                     self._work.on_ready()
             case "password":
                 self._passwords.take(fields)
-            case "report":
+            case "report" | "rehearsal":
                 self.report_line = fields
             case "error":
                 self.error = self._passwords.engine_error(fields)
@@ -295,6 +295,9 @@ class Session:
             self._outbox.put,
             fields.get("can_renew", False),
         )
+        if "first_version" in fields:
+            message.first_version = fields["first_version"]
+            message._lease.has_steps = fields["has_steps"]
         return message
 
     def _start(self, calls: list[Call]) -> None:

@@ -57,6 +57,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--name", "the worker's name in the panel (host and process id)")
     add("--once", "run what is due, print a report as JSON, and exit", action="store_true")
     add("--deadline", "with --once, start no job after this (300)", type=float, metavar="SECONDS")
+    add("--rehearse", "say what this code would do with unfinished jobs", action="store_true")
 
     add(
         "--processes", "run this many processes, and replace any that ends", type=count, metavar="N"
@@ -86,8 +87,22 @@ def work_once(parsed: dict[str, Any], load: Callable[[], App]) -> None:
     sys.stdout.write(f"{json.dumps(asdict(report), default=datetime.isoformat)}\n")
 
 
+def rehearse(parsed: dict[str, Any], load: Callable[[], App]) -> None:
+    """Exits with code 1 if a job would differ from its record, fail, or need a higher version."""
+    if parsed["once"] or parsed["queues"] or needs_supervisor(parsed):
+        raise invalid("--rehearse", "excludes --once, --queue and the options for processes")
+
+    report = load().rehearse(concurrency=parsed["concurrency"] or 10)
+    sys.stdout.write(f"{report}\n")
+    if not report.is_safe:
+        sys.exit(1)
+
+
 def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path]) -> None:
     """Runs the app here, or supervises processes that do. `folders` may hold its code."""
+    if parsed["rehearse"]:
+        rehearse(parsed, load)
+        return
     if parsed["once"]:
         work_once(parsed, load)
         return

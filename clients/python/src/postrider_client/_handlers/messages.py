@@ -43,9 +43,12 @@ class Message(ChildMethods):
     """The database that holds the job. `complete` and steps need a connection to this one."""
     idempotency_key: str = field(default_factory=lambda: str(uuid4()), compare=False)
     """A UUID for other systems. It is the same on every attempt, and no other job has it."""
+    first_version: int = field(default=1, repr=False, compare=False)
+    """The version of the kind or subscription whose code began this job's steps."""
     # Arguments, so that a copy from `dataclasses.replace` does not run its steps unstored.
     _lease: Lease | None = field(default=None, repr=False, compare=False)
     _is_pulled: bool = field(default=False, repr=False, compare=False)
+    _first_names: dict[str, str] = field(default_factory=dict, repr=False, compare=False)
 
     def __sentry_repr__(self) -> str:
         """Keeps the payload out of the variables that Sentry sends with a stack."""
@@ -56,7 +59,27 @@ class Message(ChildMethods):
         requests.text("name", name)
         if not self.idempotency_key:
             raise EngineError("this job came without an idempotency key", hint="Upgrade postrider.")
-        return str(uuid5(UUID(self.idempotency_key), name))
+        return str(uuid5(UUID(self.idempotency_key), self._first_names.get(name, name)))
+
+    def rename_step(self, former: str, name: str) -> None:
+        """Says that the step, wait or race `name` was called `former`.
+
+        It keeps its result and its idempotency key. Call this before the step and before reading
+        its key, and raise the version.
+        """
+        notice = requests.rename(former, name)
+        self._first_names[name] = self._first_names.get(former, former)
+        if lease := self._lease_for_steps():
+            lease.channel.tell(notice)
+
+    def drop_step(self, name: str) -> None:
+        """Says that the code no longer has a step, or has rolled back its transaction on purpose.
+
+        An open wait ends, and its children are cancelled.
+        """
+        notice = requests.drop(name)
+        if lease := self._lease_for_steps():
+            lease.channel.tell(notice)
 
     def raise_if_interrupted(self) -> None:
         """Ends a handler that runs in a thread, if it must stop."""
@@ -70,12 +93,19 @@ class Message(ChildMethods):
         lease was lost; the transaction then cannot commit.
         """
         lease = self._held_alone()
+        if lease.has_steps or lease.opened:
+            # A coroutine may call this too, with a connection that blocks anyway.
+            lease.channel.checked(lease.channel.exchange(requests.COMPLETE))
+
         run_in_transaction(connection, lease.completion(output))
         lease.is_used = True
 
     async def complete_async(self, connection: AsyncConnection, output: object = None) -> None:
         """Like `complete`, on an asynchronous connection."""
         lease = self._held_alone()
+        if lease.has_steps or lease.opened:
+            await lease.channel.ask_async(requests.COMPLETE)
+
         await run_in_transaction_async(connection, lease.completion(output))
         lease.is_used = True
 

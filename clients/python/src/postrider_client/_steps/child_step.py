@@ -78,7 +78,7 @@ class ChildStep:
         return requests.children(self._name, self._jobs(lease), is_detached=is_detached)
 
     def _jobs(self, lease: Lease) -> Iterator[str]:
-        """Writes on demand, because a later run gets its reply after the first request."""
+        """Writes on demand, so that only one request is in memory at a time."""
         kind = self._kind
         codec = lease.codec if isinstance(kind, str) else kind._codec
 

@@ -41,6 +41,8 @@ class Lease:
     """Sends a line to the engine."""
     can_renew: bool = False
     """Whether this last attempt earns the job more if it stores a step or is suspended."""
+    has_steps: bool = False
+    """Whether an earlier run has asked for a step."""
     is_used: bool = False
     completes_itself: bool = False
     """Whether the handler has tried to complete the job. Then only a commit does."""

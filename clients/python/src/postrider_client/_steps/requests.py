@@ -21,6 +21,7 @@ PART_BYTES_MAX = 4 * 1024 * 1024
 
 IDLE = '{"type":"idle"}'
 END = '{"type":"end"}'
+COMPLETE = '{"type":"complete"}'
 
 
 def text(field: str, value: object) -> str:
@@ -71,6 +72,14 @@ def in_branch(race: str, branch: str) -> str:
 
 def leave(name: str, has_failed: bool) -> str:
     return f'{{"type":"leave","name":{text("name", name)},"failed":{json.dumps(has_failed)}}}'
+
+
+def rename(former: str, name: str) -> str:
+    return f'{{"type":"rename","former":{text("former", former)},"name":{text("name", name)}}}'
+
+
+def drop(name: str) -> str:
+    return f'{{"type":"drop","name":{text("name", name)}}}'
 
 
 def unawaited(name: str) -> str:

@@ -22,9 +22,11 @@ async fn passes_with(language: &str, prepare: &str, for_table: &str, for_program
     let shell = shell.with("TESTS", std::env::current_exe().unwrap().to_str().unwrap());
 
     let count = postrider_testkit::by_tier(12, 300);
+    let changes = postrider_testkit::by_tier(8, 96);
     let script = format!(
         "{prepare}
         {PYTHON} {TABLE}/run.py {language} {for_table} || exit
+        {PYTHON} {TABLE}/run.py --changes {changes} {language} {for_table} || exit
         exec {PYTHON} {TABLE}/run.py --programs {count} {language} {for_programs}"
     );
     let ended = shell.run(&script).await;

@@ -29,6 +29,8 @@ final class Channel {
 
 	private volatile boolean isSuspended;
 
+	private volatile boolean isUsed;
+
 	Channel(long jobId, Consumer<String> engine) {
 		this.jobId = jobId;
 		this.engine = engine;
@@ -83,6 +85,7 @@ final class Channel {
 
 		long call = CALLS.incrementAndGet();
 		open.put(call, waiter);
+		isUsed = true;
 		engine.accept(request.with("id", jobId).with("call", call).toString());
 	}
 
@@ -104,6 +107,10 @@ final class Channel {
 			waiter.complete(new JsonFields(JsonObject.EMPTY.with("result", "closed").with("error", reason).toString()));
 		}
 		open.clear();
+	}
+
+	boolean isUsed() {
+		return isUsed;
 	}
 
 	boolean isSuspended() {

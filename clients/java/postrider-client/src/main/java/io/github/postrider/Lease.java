@@ -31,6 +31,9 @@ final class Lease {
 
 	private final @Nullable Transactions transactions;
 
+	/** Whether an earlier run has asked for a step. */
+	private final boolean hasSteps;
+
 	/** Whether this last attempt earns the job more if it has stored a step. */
 	volatile boolean canRenew;
 
@@ -46,6 +49,7 @@ final class Lease {
 		this.id = line.number("id");
 		this.token = line.text("token");
 		this.canRenew = line.flag("can_renew");
+		this.hasSteps = line.flag("has_steps");
 		this.channel = new Channel(id, engine);
 		this.flow = new Flow(channel);
 
@@ -79,6 +83,10 @@ final class Lease {
 		completesItself = true;
 		Sql.requireTransaction(connection, "the completion");
 		flow.checkMayComplete();
+		if (hasSteps || channel.isUsed()) {
+			channel.ask(JsonObject.line("complete"));
+		}
+
 		sql.query(connection, statement, parameters);
 		flow.noteCompleted();
 	}

@@ -88,6 +88,11 @@ public final class Policy {
 		return withDeclaration("discard_event", type);
 	}
 
+	/** Records an event of this type when a job is cancelled, with its finished steps. */
+	public Policy cancelEvent(String type) {
+		return withDeclaration("cancel_event", type);
+	}
+
 	/** Sets the declaration's version. A lower one never overwrites a higher one. */
 	public Policy version(int version) {
 		return withDeclaration("version", version);

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,9 @@ abstract class RunningMessage extends RunningAttempt implements Message {
 	final JsonFields source;
 
 	private final boolean isInBatch;
+
+	/** The name that each renamed step had at first. */
+	private final Map<String, String> firstNames = new ConcurrentHashMap<>();
 
 	RunningMessage(JsonFields line, JsonFields source, Lease lease, boolean isInBatch) {
 		super(line, lease);
@@ -80,13 +84,29 @@ abstract class RunningMessage extends RunningAttempt implements Message {
 		}
 
 		sha1.update(HexFormat.of().parseHex(line.text("idempotency_key").replace("-", "")));
-		byte[] hash = sha1.digest(name.getBytes(StandardCharsets.UTF_8));
+		byte[] hash = sha1.digest(firstNames.getOrDefault(name, name).getBytes(StandardCharsets.UTF_8));
 
 		// Version 5, and the variant of RFC 9562.
 		hash[6] = (byte) ((hash[6] & 0x0f) | 0x50);
 		hash[8] = (byte) ((hash[8] & 0x3f) | 0x80);
 		ByteBuffer bytes = ByteBuffer.wrap(hash);
 		return new UUID(bytes.getLong(), bytes.getLong());
+	}
+
+	@Override
+	public int firstVersion() {
+		return line.has("first_version") ? (int) line.number("first_version") : 1;
+	}
+
+	@Override
+	public void renameStep(String former, String name) {
+		ownLease().channel.tell(Channel.request("rename", name).with("former", Limits.text("former", former)));
+		firstNames.put(name, firstNames.getOrDefault(former, former));
+	}
+
+	@Override
+	public void dropStep(String name) {
+		ownLease().channel.tell(Channel.request("drop", name));
 	}
 
 	@Override

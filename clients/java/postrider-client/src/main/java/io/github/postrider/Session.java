@@ -42,6 +42,8 @@ final class Session {
 	/** An engine that a signal stops at its very start sends no report. */
 	private volatile RunReport report = new RunReport(false, Instant.now(), 0, 0, 0);
 
+	private volatile @Nullable Rehearsal rehearsal;
+
 	private volatile @Nullable PostriderException failure;
 
 	Session(Dispatcher.Setup setup, List<String> flags, JsonObject start) {
@@ -119,6 +121,7 @@ final class Session {
 			}
 			case "password" -> passwords.take(line);
 			case "report" -> report = RunReport.of(line);
+			case "rehearsal" -> rehearsal = Rehearsal.of(line);
 			case "error" -> {
 				String hint = line.has("hint") ? "\nhint: " + line.text("hint") : "";
 				failure = new PostriderException(Kind.ENGINE, line.text("message") + hint, passwords.lastError);
@@ -213,6 +216,14 @@ final class Session {
 
 	RunReport report() {
 		return report;
+	}
+
+	Rehearsal rehearsal() {
+		Rehearsal result = rehearsal;
+		if (result == null) {
+			throw new PostriderException(Kind.ENGINE, "the rehearsal was stopped before its end");
+		}
+		return result;
 	}
 
 	String version() {

@@ -85,6 +85,8 @@ public final class Worker implements AutoCloseable {
 	/** A worker's handlers and settings. Each start makes a new worker. */
 	public static final class Builder {
 
+		private static final String REHEARSE = "--rehearse";
+
 		private static final int BATCH_DEFAULT = 100;
 
 		final Postrider postrider;
@@ -275,6 +277,19 @@ public final class Worker implements AutoCloseable {
 			}).runToEnd();
 		}
 
+		/**
+		 * Reports what the handlers would do with their unfinished jobs that have steps.
+		 * Each runs from its first line, and is stopped where new work would begin. No
+		 * step runs and nothing is stored, but code outside steps does run. If that has
+		 * effects, use a copy of the database.
+		 */
+		public Rehearsal rehearse() {
+			Session session = session(List.of(REHEARSE), Set.of(), (call) -> {
+			});
+			session.runToEnd();
+			return session.rehearsal();
+		}
+
 		/** Starts a worker on daemon threads, and returns when it takes jobs. */
 		public Worker start() {
 			Worker worker = launch(Objects.requireNonNullElse(killsWhenStuck, false));
@@ -354,7 +369,7 @@ public final class Worker implements AutoCloseable {
 
 		private Session session(List<String> mode, Set<String> chosenQueues, Consumer<Call> onEnd) {
 			List<String> flags = new ArrayList<>(mode);
-			if (migrates) {
+			if (migrates && !mode.contains(REHEARSE)) {
 				flags.add("--migrate");
 			}
 			flags.addAll(arguments);

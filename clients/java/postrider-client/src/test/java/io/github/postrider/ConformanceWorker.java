@@ -31,7 +31,8 @@ public final class ConformanceWorker {
 	private static final Policy POLICY = Policy.defaults()
 		.maxAttempts(3)
 		.backoff(Duration.ofHours(2))
-		.timeout(Duration.ofHours(1));
+		.timeout(Duration.ofHours(1))
+		.version(Integer.parseInt(System.getenv("CONFORMANCE_VERSION")));
 
 	private static final JobKind<Script> KIND = JobKind.of("test.job", Script.class).policy(POLICY);
 
@@ -57,7 +58,7 @@ public final class ConformanceWorker {
 		this.connection = connection;
 	}
 
-	public static void main(String[] arguments) {
+	public static void main(String[] arguments) throws Exception {
 		DATABASE.setUrl(Program.create().jdbcUrl());
 		Worker.Builder builder = POSTRIDER.worker()
 			.concurrency(50)
@@ -82,7 +83,13 @@ public final class ConformanceWorker {
 		CompletableFuture<Integer> code = new CompletableFuture<>();
 		Runtime.getRuntime().addShutdownHook(new Thread(() -> Runtime.getRuntime().halt(code.join())));
 		try {
-			builder.run();
+			if (isReleased("rehearse")) {
+				var affected = builder.rehearse().findings().stream().flatMap((each) -> each.jobIds().stream());
+				new ConformanceWorker("", null, null, null).report("affected", affected.toList());
+			}
+			else {
+				builder.run();
+			}
 			code.complete(0);
 		}
 		finally {
@@ -150,6 +157,12 @@ public final class ConformanceWorker {
 			case "in_attempt" -> {
 				return (message.attempt() == argument.asInt()) ? performAll(action.get("does")) : null;
 			}
+			case "when" -> {
+				return isReleased(text) ? performAll(action.get("does")) : null;
+			}
+			case "begun_by" -> {
+				return (message.firstVersion() == argument.asInt()) ? performAll(action.get("does")) : null;
+			}
 			case "try" -> attempt(argument, action.get("catch"));
 			case "together" -> together(argument);
 			case "sequence" -> {
@@ -159,6 +172,8 @@ public final class ConformanceWorker {
 
 			case "step" -> step(text, action);
 			case "step_key" -> report("effects", message.stepIdempotencyKey(text));
+			case "rename_step" -> message.renameStep(text, action.get("to").asString());
+			case "drop_step" -> message.dropStep(text);
 			case "sleep" -> message.sleep(text, hours(action));
 			case "wait" -> waitForEvent(text, action);
 			case "wait_until" -> waitUntil(text, action);

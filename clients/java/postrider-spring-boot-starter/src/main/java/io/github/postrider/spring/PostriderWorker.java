@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import io.github.postrider.PostriderException;
+import io.github.postrider.Rehearsal;
 import io.github.postrider.RunReport;
 import io.github.postrider.SingleRun;
 import io.github.postrider.Testing;
@@ -72,6 +73,16 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 		finally {
 			this.singleRun = null;
 		}
+	}
+
+	/**
+	 * Reports what the handlers would do with their unfinished jobs, as
+	 * {@link Worker.Builder#rehearse} does. Set
+	 * {@code postrider.worker.auto-startup=false} for that, or this code takes jobs
+	 * meanwhile.
+	 */
+	public Rehearsal rehearse() {
+		return this.builder.get().rehearse();
 	}
 
 	private synchronized SingleRun startOnce(Duration deadline) {
