@@ -96,7 +96,9 @@ async fn a_few_events_on_each_of_many_expired_days_get_no_partitions() {
           gen_random_uuid(), '', 'a.b', n, 'k', '{}' from generate_series(1, 5400) n";
     fixture.sql(old).await;
     while fixture.count("select postrider.make_partitions(now(), 0)::bigint").await > 0 {}
-    let days = "select count(*) from postrider.partitions_of('event') where day < current_date";
+
+    // Yesterday has a partition too if the tests began before midnight.
+    let days = "select count(*) from postrider.partitions_of('event') where day < current_date - 1";
     assert_eq!((fixture.count(days).await, fixture.count(IN_NET).await), (6, 302));
     assert_eq!(fixture.count("select count(distinct seq) from postrider.event").await, 5400);
 }

@@ -93,11 +93,11 @@ async fn an_open_consumer_neither_retains_old_entries_nor_is_blocked() {
     let (mut fixture, engine, id) = fixture().await;
     let inbox = Inbox::new("worker").unwrap();
     let old = Received::from("11111111-2222-4333-8444-abcdefabcdef");
-    let yesterday = "select to_char(now() - interval '1 day', 'YYYY-MM-DD HH24:MI:SSOF')";
-    let yesterday = fixture.texts(yesterday).await.remove(0);
+    let earlier = "select to_char(now() - interval '2 days', 'YYYY-MM-DD HH24:MI:SSOF')";
+    let earlier = fixture.texts(earlier).await.remove(0);
     assert!(inbox.first_time(&mut fixture.client, id).await.unwrap());
-    // It has no partition of its own and falls into the default partition.
-    let in_default = old.clone().occurred_at(yesterday);
+    // That day has no partition, even if the tests began before midnight.
+    let in_default = old.clone().occurred_at(earlier);
     assert!(inbox.first_time(&mut fixture.client, in_default).await.unwrap());
     assert_eq!(fixture.count("select count(*) from postrider.inbox_default").await, 1);
     let mut client = fixture.db.client().await;
