@@ -43,20 +43,26 @@ public interface Message extends Attempt {
 	UUID stepIdempotencyKey(String name);
 
 	/** Returns the version of the kind or subscription that began this job's steps. */
-	int firstVersion();
+	default int firstVersion() {
+		return 1;
+	}
 
 	/**
 	 * Says that the step, wait or race {@code name} was called {@code former}. It keeps
 	 * its result and its idempotency key. Call this before the step and before reading
 	 * its key, and raise the version.
 	 */
-	void renameStep(String former, String name);
+	default void renameStep(String former, String name) {
+		// A test's own implementation has stored no steps.
+	}
 
 	/**
 	 * Says that the code no longer has a step, or has rolled back its transaction on
 	 * purpose. An open wait ends, and its children are cancelled.
 	 */
-	void dropStep(String name);
+	default void dropStep(String name) {
+		// A test's own implementation has stored no steps.
+	}
 
 	/** Completes the job in the connection's open transaction, with an output. */
 	void complete(Connection connection, @Nullable Object output) throws SQLException;
