@@ -227,6 +227,9 @@ impl<'a> Run<'a> {
             let mut outcome = Outcome::Done(None);
             for action in actions {
                 outcome = self.perform(action).await?;
+                if matches!(outcome, Outcome::Snooze(_)) {
+                    break;
+                }
             }
             Ok(outcome)
         })

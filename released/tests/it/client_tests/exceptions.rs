@@ -187,8 +187,23 @@ const WITHDRAWN_REFUSALS: &[Exception] = &[
 const PRIVATE_MODULE: &str = "it demands that a stored error begins with the name of a private \
                               module, while the tests of 0.2.0 demand that it does not";
 
+const RECORD_ROW: &str =
+    "it takes every row of the internal table `job_step` for a step, but one is the job's record";
+
 /// Tests that rely on something that was never promised. Each reason says what.
 const DETAILS: &[Exception] = &[
+    Exception {
+        suite: (56, Python),
+        test: "test_steps::test_no_step_begins_after_an_interruption_or_an_answer",
+        fails_with: "'under way'",
+        reason: RECORD_ROW,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_steps::test_no_step_begins_after_an_interruption_or_an_answer",
+        fails_with: "'under way'",
+        reason: RECORD_ROW,
+    },
     Exception {
         suite: (43, Python),
         test: "test_worker::test_a_lease_is_extended_until_the_job_is_cancelled_or_times_out",

@@ -27,7 +27,7 @@ async fn retention_keeps_only_the_steps_of_stored_jobs_and_unfinished_groups() {
     let engine = fixture.engine().start().await.unwrap();
     let tables = ["job_step", "job_group", "group_member", "listed_event", "event"];
     let counts = tables.map(|table| format!("(select count(*) from {table})")).join(", ");
-    for (hours, expected) in [(1, "(5,2,2,1,2)"), (240, "(3,1,1,0,0)")] {
+    for (hours, expected) in [(1, "(7,2,2,1,2)"), (240, "(4,1,1,0,0)")] {
         engine.advance_clock(hours * HOUR);
         postrider_testkit::wait_until("retention has run", PATIENCE, async || {
             engine.maintain().await.unwrap();
