@@ -79,6 +79,7 @@ pub(super) struct Checkpoints {
     policy: Arc<ClaimPolicy>,
     host: Host,
     is_strict: bool,
+    stops_at_difference: bool,
     is_rehearsal: bool,
     /// The version of the handler's code.
     version: i32,
@@ -98,10 +99,12 @@ pub(super) struct Checkpoints {
 }
 
 /// What a consumer gives the steps of all its jobs.
+#[expect(clippy::struct_excessive_bools, reason = "these are independent settings")]
 pub(super) struct StepTerms {
     pub(super) store: Arc<Store>,
     pub(super) host: Host,
     pub(super) is_strict: bool,
+    pub(super) stops_at_difference: bool,
     pub(super) takes_batches: bool,
     pub(super) version: i32,
     /// Whether runs end where real work would begin, and store nothing.
@@ -125,6 +128,7 @@ impl Checkpoints {
             policy: Arc::clone(policy),
             host: terms.host,
             is_strict: terms.is_strict,
+            stops_at_difference: terms.stops_at_difference,
             is_rehearsal: terms.is_rehearsal,
             version: terms.version,
             earlier: earlier.filter(|_| !terms.takes_batches),

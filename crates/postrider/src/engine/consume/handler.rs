@@ -16,7 +16,7 @@ use super::checkpoints::{Host, StepTerms};
 use super::consumer::{Consumer, JobInput};
 use super::delivery::Delivery;
 use super::job::Job;
-use super::pipe::PipedHandler;
+use super::pipe::{OnDifference, PipedHandler};
 use super::step_calls::StepCalls;
 use super::steps::Steps;
 use super::transaction::{complete, in_transaction};
@@ -377,8 +377,23 @@ impl Handler {
             HandlerCode::Piped(handler) if handler.answers_probes => Host::Worker,
             HandlerCode::Piped(_) => Host::WorkerWithoutProbes,
         };
+        let on_difference = match &code {
+            HandlerCode::Piped(PipedHandler { on_difference: Some(wanted), .. }) => *wanted,
+            _ if is_strict => OnDifference::Stop,
+            _ => OnDifference::Warn,
+        };
+        let stops_at_difference = on_difference == OnDifference::Stop;
+
         let store = Arc::new(store.clone());
-        let terms = StepTerms { store, host, is_strict, takes_batches, version, is_rehearsal };
+        let terms = StepTerms {
+            store,
+            host,
+            is_strict,
+            stops_at_difference,
+            takes_batches,
+            version,
+            is_rehearsal,
+        };
 
         match code {
             HandlerCode::Function(function) => Arc::new(FunctionConsumer {

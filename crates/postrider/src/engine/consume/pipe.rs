@@ -39,6 +39,15 @@ pub(crate) struct PipedHandler {
     pub(crate) takes_batches: bool,
     pub(crate) is_in_fleet: bool,
     pub(crate) answers_probes: bool,
+    pub(crate) on_difference: Option<OnDifference>,
+}
+
+/// What a worker wants after a run has differed from its job's record.
+#[derive(Clone, Copy, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum OnDifference {
+    Stop,
+    Warn,
 }
 
 /// A worker's handler, with the terms of its steps.

@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 use crate::admin::Since;
 use crate::engine::builder::EngineBuilder;
 use crate::engine::consume::Handler;
-use crate::engine::consume::pipe::{Link, PipedHandler};
+use crate::engine::consume::pipe::{Link, OnDifference, PipedHandler};
 use crate::fields::Given;
 use crate::model::duration::bounded;
 use crate::{Error, ErrorKind, PasswordSource, Periodic};
@@ -30,6 +30,8 @@ struct StartLine {
     fleet: bool,
     password_callback: bool,
     probes: bool,
+    /// What follows a difference from a job's record. By default, `strict` decides.
+    on_difference: Option<OnDifference>,
     strict: Option<bool>,
     name: Option<String>,
     concurrency: usize,
@@ -56,6 +58,7 @@ impl Default for StartLine {
             fleet: false,
             password_callback: false,
             probes: false,
+            on_difference: None,
             strict: None,
             name: None,
             concurrency: 10,
@@ -79,6 +82,7 @@ pub(super) struct WorkerDeclarations {
     pub(super) knows_fleets: bool,
     has_password_callback: bool,
     answers_probes: bool,
+    on_difference: Option<OnDifference>,
     strict: Option<bool>,
     name: Option<String>,
     /// The limit of each queue that has a handler.
@@ -116,6 +120,7 @@ impl WorkerDeclarations {
             knows_fleets: line.fleet,
             has_password_callback: line.password_callback,
             answers_probes: line.probes,
+            on_difference: line.on_difference,
             strict: line.strict,
             name: line.name,
             queues,
@@ -147,6 +152,7 @@ impl WorkerDeclarations {
                 takes_batches: declared.takes_batches,
                 is_in_fleet: builder.fleet.is_some(),
                 answers_probes: self.answers_probes,
+                on_difference: self.on_difference,
             });
             builder = builder.consume(declared.subscription.clone(), handler);
 

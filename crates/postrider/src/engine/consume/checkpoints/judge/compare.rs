@@ -153,7 +153,7 @@ impl<C: Caller> Judge<'_, C> {
             return Ok(());
         };
 
-        if self.run.is_strict {
+        if self.run.stops_at_difference {
             let problem = "has returned, but its transaction was not committed; commit right after \
                            it, or drop the step if the rollback is intended";
             return self.obey(Err(StepHalt::Mistake(about(first, problem))));

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -86,6 +87,9 @@ public final class Worker implements AutoCloseable {
 	public static final class Builder {
 
 		private static final String REHEARSE = "--rehearse";
+
+		private boolean isStrict = Set.of("1", "true", "yes", "on")
+			.contains(System.getenv().getOrDefault("POSTRIDER_STRICT", "").toLowerCase(Locale.ROOT));
 
 		private static final int BATCH_DEFAULT = 100;
 
@@ -263,6 +267,16 @@ public final class Worker implements AutoCloseable {
 			return this;
 		}
 
+		/**
+		 * Sets whether a job is held if its code differs from its stored steps, and
+		 * whether a step that was not committed fails the attempt. Otherwise the log
+		 * warns. Set it in every new worker. The default is {@code POSTRIDER_STRICT}.
+		 */
+		public Builder strict(boolean isStrict) {
+			this.isStrict = isStrict;
+			return this;
+		}
+
 		/** Sets what to call when a started worker ends without having been stopped. */
 		public Builder onFailure(Consumer<PostriderException> onFailure) {
 			this.onFailure = onFailure;
@@ -377,6 +391,7 @@ public final class Worker implements AutoCloseable {
 			JsonObject start = declarations.startLine(chosenQueues)
 				.withAll(settings)
 				.with("queues", queues)
+				.with("on_difference", isStrict ? "stop" : "warn")
 				.with("grace_ms", grace.toMillis());
 			return new Session(setup(onEnd), flags, start);
 		}

@@ -61,6 +61,7 @@ public final class ConformanceWorker {
 	public static void main(String[] arguments) throws Exception {
 		DATABASE.setUrl(Program.create().jdbcUrl());
 		Worker.Builder builder = POSTRIDER.worker()
+			.strict(true)
 			.concurrency(50)
 			.migrate(false)
 			.grace(Duration.ofMillis(Long.parseLong(System.getenv("CONFORMANCE_GRACE_MS"))));
