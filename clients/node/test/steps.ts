@@ -183,6 +183,16 @@ test("steps", async (t) => {
     assert.deepEqual((await ends(id)).output, [2, true, null, { day: "2027-01-02" }]);
   });
 
+  await t.test("say how to pass over an event that does not fit", async () => {
+    const id = await start(({ waitForEvent }) =>
+      waitForEvent("packed", packed, "order:odd", { timeoutMs: HOUR }),
+    );
+    await waitsIn(id, "packed");
+    const wrong = await recorder.record(db, packed.name, "order:odd", { weight: 5 });
+    const { error } = await ends(id, "discarded");
+    assert.match(error ?? "", new RegExp(`passes over event ${wrong}`));
+  });
+
   await t.test("suspend their job, and leave nothing held", async () => {
     logged.length = 0;
     const seen: string[] = [];

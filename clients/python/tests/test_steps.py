@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import logging
+import subprocess
 import threading
 from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime
@@ -120,6 +121,29 @@ async def test_sleeps_and_waits_follow_the_testing_helpers(project: Project) -> 
     testing.advance(3600)
     runs = await testing.run_due_async()
     assert [run.output for run in runs if not run.error] == [(PARCEL, None)] * 2
+
+
+async def test_a_retry_from_a_wait_passes_over_an_unreadable_event(project: Project) -> None:
+    app, db = App(schema=project.schema), project.db
+    packed, testing = app.event("packed", Parcel), Testing(app)
+
+    @app.job("unreadable", max_attempts=1)
+    def unreadable(job: Job) -> object:
+        event = job.wait_for_event("parcel", packed, "odd", timeout=3600)
+        return event and event.data
+
+    app.declare()
+    job = unreadable.enqueue(db).id
+    await testing.run_due_async()
+    wrong = Recorder(schema=project.schema).record(db, "packed", "odd", {"weight": 5})
+    (run,) = await testing.run_due_async(raise_errors=False)
+    assert isinstance(run.error, InvalidError) and run.error.field == "data.day"
+    assert f"passes over event {wrong}" in str(run.error)
+
+    packed.record(db, "odd", PARCEL)
+    retry = ["jobs", "retry", str(job), "--from-step", "parcel"]
+    subprocess.run(["postrider", "--schema", project.schema, *retry], check=True)
+    assert (await testing.run_due_async())[-1].output == PARCEL
 
 
 async def test_a_suspension_is_no_failure_whatever_the_handler_does(

@@ -15,6 +15,7 @@ use crate::operation::integer;
 /// The change to preview.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Preview {
+    AllowJob,
     CancelGroup,
     CancelJob,
     ChangeJobs,
@@ -86,6 +87,7 @@ impl Preview {
         let object = call.target.rsplit_once('/').map_or("", |(object, _)| object);
         let object = Call::get(object.to_owned());
         let (effect, count, changes) = match self {
+            Self::AllowJob => allow_job(caller, object).await?,
             Self::CancelGroup => cancel_group(&object.read(caller, GROUP).await?)?,
             Self::CancelJob => cancel_job(&object.read(caller, JOB).await?)?,
             Self::ChangeJobs => change_jobs(caller, arguments, call.clone()).await?,
@@ -119,6 +121,27 @@ fn word(value: &Value) -> &str {
 
 fn target(name: &str) -> String {
     format!("target={}", encode(name))
+}
+
+async fn allow_job(caller: &Delegate, job: Call) -> Result<Found, Failure> {
+    let steps = Call::get(format!("{}/steps", job.target));
+    let job = job.read(caller, JOB).await?;
+    let id = &job["id"];
+
+    let steps = steps.read(caller, &["differences"]).await?;
+    let last = steps["differences"].as_array().and_then(|all| all.last());
+    let Some(held) = last.filter(|difference| difference["state"] == "held") else {
+        return Err(Failure::conflict(&format!("job {id} is not held")));
+    };
+
+    // The names of steps may come from a payload, so only the kind of difference is quoted.
+    let effect = format!(
+        "Let job {id} of `{}` go on, although its code differs from its record ({}). It may repeat \
+         finished work, or leave some out.",
+        word(&job["subscription"]),
+        word(&held["kind"]),
+    );
+    Ok((effect, None, target(&format!("job/{id}"))))
 }
 
 fn cancel_job(job: &Value) -> Result<Found, Failure> {

@@ -37,7 +37,7 @@ const fn tool(name: &'static str, operation: &'static str, effect: Effect) -> To
     Tool { name, operation, effect, is_idempotent: true, is_open_world: false }
 }
 
-pub(crate) static TOOLS: [Tool; 41] = [
+pub(crate) static TOOLS: [Tool; 43] = [
     tool("show_fleet", "fleet_overview", Reads),
     tool("search_fleet", "fleet_search", Reads),
     tool("show_overview", "overview_overview", Reads),
@@ -48,6 +48,7 @@ pub(crate) static TOOLS: [Tool; 41] = [
     tool("list_jobs", "jobs_list", Reads),
     tool("show_job", "jobs_show", Reads),
     tool("show_job_steps", "jobs_steps", Reads),
+    tool("show_job_step", "jobs_step", Reads),
     tool("explain_waiting_job", "jobs_waiting", Reads),
     tool("list_job_near_misses", "jobs_near_misses", Reads),
     tool("preview_job_retry", "jobs_preview_retry", Reads),
@@ -70,6 +71,7 @@ pub(crate) static TOOLS: [Tool; 41] = [
     tool("test_endpoint", "endpoints_test", Adds).repeats().sends(),
     tool("enable_endpoint", "endpoints_enable", Adds).sends(),
     tool("resume_subscription", "subscriptions_resume", Adds).sends(),
+    tool("allow_job", "jobs_allow", Destroys(Preview::AllowJob)).sends(),
     tool("cancel_job", "jobs_cancel", Destroys(Preview::CancelJob)),
     tool("cancel_group", "groups_cancel", Destroys(Preview::CancelGroup)).sends(),
     tool("change_jobs", "jobs_act", Destroys(Preview::ChangeJobs)).repeats().sends(),

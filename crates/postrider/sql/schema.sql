@@ -323,6 +323,9 @@ CREATE TABLE job (
   headers jsonb,
   is_awaited boolean,
   key_hashes integer[],
+  debounced_by text[],
+  debounced_at timestamptz,
+  behind_job_id bigint,
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
@@ -915,6 +918,7 @@ CREATE TABLE job_step (
   hold jsonb,
   cancel_event_id uuid,
   digests bytea,
+  passed_event_ids uuid[],
   CONSTRAINT a_step_is_stored_once PRIMARY KEY (job_id, name),
   CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL),
   CONSTRAINT versions_are_positive CHECK ((first_version IS NULL) = (highest_version IS NULL) AND LEAST(first_version, highest_version) >= 1) NOT VALID
@@ -978,6 +982,7 @@ CREATE TABLE job_group (
   cancelled_at timestamptz,
   cancel_from bigint,
   is_detached boolean,
+  owner_hashes bigint[],
   CONSTRAINT job_group_pkey PRIMARY KEY (id),
   CONSTRAINT a_group_name_is_unique UNIQUE (tenant, name),
   CONSTRAINT a_closed_group_has_a_type CHECK ((closed_at IS NULL) = (type IS NULL))

@@ -224,6 +224,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         }],
         ..migration!(74, "held_jobs", "0074_held_jobs")
     },
+    migration!(75, "long_runs", "0075_long_runs"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -289,6 +290,7 @@ const FUNCTIONS: &[&str] = &[
     function!("step_cancellation"),
     function!("step_record"),
     function!("job_control"),
+    function!("debounce"),
     function!("erase_rows"),
     function!("erase_steps"),
     function!("erase_neighbours"),
@@ -330,11 +332,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 58;
+const FUNCTIONS_REVISION: i32 = 59;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x1b6f_e0b9_cf69_a5f1;
+const FUNCTIONS_HASH: u64 = 0x32ee_d454_ad58_729e;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

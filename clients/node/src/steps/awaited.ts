@@ -1,7 +1,7 @@
 // The events that a wait asks for, and the one that it gets.
 
 import { millisecondsLeft } from "../base/duration.js";
-import { invalid, rejectUnknown } from "../base/errors.js";
+import { InvalidError, invalid, rejectUnknown } from "../base/errors.js";
 import { type Event, type EventFields, toEvent } from "../recording/events.js";
 import { validated } from "../values/payloads.js";
 import type { AwaitedTypes, ConditionOptions, WaitOptions } from "./methods.js";
@@ -61,7 +61,17 @@ export async function awaitedEvent(
   const event = toEvent(fields);
   const all = definitionsOf(types);
   const type = all.length === 1 ? all[0] : all.find((each) => each.name === event.type);
-  if (type?.schema) event.data = await validated(type.schema, event.data, "data");
+  try {
+    if (type?.schema) event.data = await validated(type.schema, event.data, "data");
+  } catch (error) {
+    if (!(error instanceof InvalidError)) throw error;
+
+    // `jobs retry` looks for the words "passes over event" and the id.
+    const hint =
+      `a retry with --from-step \`${name}\` passes over event ${event.id}, and takes the next. ` +
+      "If the event is right, mend the code and retry without a step";
+    throw new InvalidError(error.message, { field: error.field, hint });
+  }
 
   return event;
 }

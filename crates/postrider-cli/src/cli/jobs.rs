@@ -23,7 +23,10 @@ use super::events::print_outcome;
 use super::failure::Failure;
 use super::output::{Output, Table, error_line, error_lines, safe, span, time, time_or_none};
 
-const SHOW_HELP: &str = "Example:\n  postrider jobs show 4711";
+const SHOW_HELP: &str = "\
+Examples:
+  postrider jobs show 4711
+  postrider jobs show 4711 --step charge";
 
 const CANCEL_HELP: &str = "\
 A waiting job is cancelled immediately. A running job is asked to stop, which
@@ -46,7 +49,7 @@ pub(super) enum Command {
     Counts(list::CountArgs),
     /// Show one job with its steps and attempts.
     #[command(after_help = SHOW_HELP)]
-    Show(JobArgs),
+    Show(ShowArgs),
     /// Run a waiting job now, or retry a discarded or cancelled job.
     #[command(after_help = retry::HELP)]
     Retry(retry::Args),
@@ -79,6 +82,16 @@ pub(super) struct JobArgs {
     id: i64,
 }
 
+/// Arguments of `jobs show`.
+#[derive(Debug, clap::Args)]
+pub(super) struct ShowArgs {
+    #[command(flatten)]
+    job: JobArgs,
+    /// Show only this step, with its whole result.
+    #[arg(long, value_name = "NAME")]
+    step: Option<String>,
+}
+
 /// Everything that `jobs show` prints.
 #[derive(Serialize)]
 struct Shown {
@@ -105,7 +118,10 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::List(args) => list::list(args, context).await,
         Command::Errors(args) => list::errors(args, context).await,
         Command::Counts(args) => list::counts(args, context).await,
-        Command::Show(JobArgs { id }) => show(id, context).await,
+        Command::Show(ShowArgs { job, step: None }) => show(job.id, context).await,
+        Command::Show(ShowArgs { job, step: Some(name) }) => {
+            show_step(job.id, &name, context).await
+        }
         Command::Retry(args) => retry::run(args, context).await,
         Command::Cancel(JobArgs { id }) => cancel(id, context).await,
         Command::Allow(args) => versions::allow(args, context).await,
@@ -145,6 +161,15 @@ async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
 
     let shown = Shown { detail, job_context, waiting, near_misses, stored };
     context.output.print(&shown, |shown| render(shown, context.output))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn show_step(id: i64, name: &str, context: &Context) -> Result<ExitCode, Failure> {
+    let admin = context.admin().await?;
+    admin.job(id).await?.ok_or_else(|| not_found(id))?;
+
+    let step = admin.job_step(id, name).await?;
+    context.output.print(&step, |step| steps::render_one(step, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -220,6 +245,9 @@ fn render(shown: &Shown, output: Output) -> String {
     if !stored.steps.is_empty() {
         text.push('\n');
         text.push_str(&steps::render(&stored.steps, output));
+    }
+    if stored.steps.iter().any(|step| step.omitted_bytes.is_some()) {
+        text.push_str("\nfor a result that is not shown: postrider jobs show ID --step NAME\n");
     }
 
     if detail.attempts.is_empty() {

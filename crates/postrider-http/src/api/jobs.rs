@@ -6,8 +6,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
-    Cancelled, ErrorGroups, JobContext, JobDetail, JobFilter, JobSearch, JobSteps, JobSummary,
-    ListedState, NearMiss, Page, Retried, RetryPreview, StateCount, Waiting,
+    Cancelled, ErrorGroups, JobContext, JobDetail, JobFilter, JobSearch, JobStep, JobSteps,
+    JobSummary, ListedState, NearMiss, Page, Retried, RetryPreview, StateCount, Waiting,
 };
 use postrider::fields::Given;
 use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState};
@@ -18,8 +18,8 @@ use super::resource::{Resource, resource};
 use super::trace::RequestTrace;
 use super::wait;
 use crate::{
-    As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, ShownJob, Viewer, Web,
-    in_utc,
+    As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, RedactedAdmin, ShownJob,
+    Viewer, Web, in_utc,
 };
 
 pub(super) fn resource() -> Resource {
@@ -36,6 +36,7 @@ pub(super) fn resource() -> Resource {
         POST "/jobs/{id}/retry" => retry,
         POST "/jobs/{id}/retry-from-step" => retry_from_step,
         GET "/jobs/{id}/steps" => steps,
+        GET "/jobs/{id}/step" => step,
         POST "/jobs/{id}/cancel" => cancel,
         POST "/jobs/{id}/allow" => allow,
     }
@@ -337,6 +338,32 @@ async fn steps(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobSteps>
     Ok(Json(load(&caller, id).await?.steps))
 }
 
+/// Which step to show.
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
+#[serde(deny_unknown_fields)]
+struct StepParams {
+    /// The name of the step.
+    step: String,
+}
+
+/// Show one step of a job with its whole result
+///
+/// Use it for a step that has `omitted_bytes` among the job's steps. Returns 404 if the job has no
+/// such step.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/{id}/step", tag = "jobs",
+    params(("id" = i64, Path), StepParams),
+    responses((status = 200, description = "The step.", body = JobStep)),
+))]
+async fn step(
+    caller: As<Viewer>,
+    Path(id): Path<i64>,
+    Query(StepParams { step }): Query<StepParams>,
+) -> Result<Json<JobStep>, Problem> {
+    caller.redacted().job_step(id, &step).await?.map(Json).ok_or_else(|| missing(id))
+}
+
 async fn load(caller: &As<Viewer>, id: i64) -> Result<ShownJob, Problem> {
     caller.redacted().job_with_parts(id).await?.ok_or_else(|| missing(id))
 }
@@ -348,6 +375,9 @@ async fn load(caller: &As<Viewer>, id: i64) -> Result<ShownJob, Problem> {
 struct PreviewParams {
     /// The first step to run again. Omit it for a plain retry.
     step: Option<String>,
+    /// Whether the retry passes over the event that this step has waited for.
+    #[serde(default)]
+    pass_over_event: bool,
 }
 
 /// Say which steps a retry would run again, and whether a discard event has gone out
@@ -361,11 +391,24 @@ struct PreviewParams {
 async fn preview_retry(
     caller: As<Viewer>,
     Path(id): Path<i64>,
-    Query(PreviewParams { step }): Query<PreviewParams>,
+    Query(PreviewParams { step, pass_over_event }): Query<PreviewParams>,
 ) -> Result<Json<RetryPreview>, Problem> {
-    match caller.redacted().preview_retry(id, step.as_deref()).await? {
+    match preview(caller.redacted(), id, step.as_deref(), pass_over_event).await? {
         Some(preview) => Ok(Json(preview)),
         None => Err(refusal(&caller, id).await),
+    }
+}
+
+async fn preview(
+    admin: &RedactedAdmin,
+    id: i64,
+    step: Option<&str>,
+    passes_over_event: bool,
+) -> Result<Option<RetryPreview>, postrider::Error> {
+    match step {
+        _ if !passes_over_event => admin.preview_retry(id, step).await,
+        Some(wait) => admin.preview_retry_past_event(id, wait).await,
+        None => Err(Invalid::new("pass_over_event", "needs the name of a wait in `step`").into()),
     }
 }
 
@@ -391,7 +434,7 @@ async fn retry(
     caller: As<Operator>,
     Path(id): Path<i64>,
 ) -> Result<Json<Warned<Retried>>, Problem> {
-    retry_job(&caller, id, None).await
+    retry_job(&caller, id, None, false).await
 }
 
 /// Where a job starts again.
@@ -401,12 +444,16 @@ async fn retry(
 struct FromStep {
     /// The name of the first step to run again.
     step: String,
+    /// Whether to pass over the event that this step has waited for, so that it takes the next.
+    #[serde(default)]
+    pass_over_event: bool,
 }
 
 /// Retry a job from one of its steps
 ///
 /// Forgets that step and all later ones, so that their work is done again. Returns 404 and changes
-/// nothing if the job has no such step.
+/// nothing if the job has no such step. A wait gets its event again, unless you pass over that, or
+/// the job's last attempt has failed because the event does not fit its type.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/jobs/{id}/retry-from-step", tag = "jobs",
     request_body = FromStep,
@@ -418,17 +465,19 @@ async fn retry_from_step(
     Path(id): Path<i64>,
     Body(from): Body<FromStep>,
 ) -> Result<Json<Warned<Retried>>, Problem> {
-    retry_job(&caller, id, Some(&from.step)).await
+    retry_job(&caller, id, Some(&from.step), from.pass_over_event).await
 }
 
 async fn retry_job(
     caller: &As<Operator>,
     id: i64,
     step: Option<&str>,
+    passes_over_event: bool,
 ) -> Result<Json<Warned<Retried>>, Problem> {
     let admin = caller.redacted();
-    let warning = admin.preview_retry(id, step).await?.and_then(|preview| preview.warning);
+    let warning = preview(admin, id, step, passes_over_event).await?.and_then(|it| it.warning);
     let result = match step {
+        Some(wait) if passes_over_event => admin.retry_job_past_event(id, wait).await?,
         Some(step) => admin.retry_job_from(id, step).await?,
         None => admin.retry_job(id).await?,
     };

@@ -13,13 +13,13 @@ use postrider::admin::{
     Admin, Alert, AlertLimits, Attention, BacklogLimit, BacklogScope, BulkAction, BulkDone,
     Cancelled, Count, DeclaredType, Erased, Erasure, ErrorGroups, EventDetail, EventRef,
     EventState, EventTrail, FleetOverview, GroupCancelled, GroupDetail, GroupFilter, GroupSummary,
-    HeldKey, Holder, JobDetail, JobSummary, JobTotals, JobView, KeyRef, KeyReleased, KindDeclared,
-    Left, ListedToken, Names, NearMiss, NewPullWorker, NewReplay, NewToken, Overview, Page,
-    PageAfter, PeriodicDeclared, PeriodicInfo, PeriodicRun, QueueInfo, QueueStatus, Rate, Receipt,
-    ReceiptStatus, Refusal, Release, Replay, ReplayAction, ReplayChanged, ReplayFilter,
-    ReplayPreview, RequestKey, Requeued, Retention, RetentionSet, Retried, RetryPreview, Since,
-    Skipped, Sources, StateCount, SubscriptionInfo, SubscriptionRate, Throughput, TokenInfo,
-    TypeInfo, Via, Waiting, WorkerInfo,
+    HeldKey, Holder, JobDetail, JobStep, JobSteps, JobSummary, JobTotals, JobView, KeyRef,
+    KeyReleased, KindDeclared, Left, ListedToken, Names, NearMiss, NewPullWorker, NewReplay,
+    NewToken, Overview, Page, PageAfter, PeriodicDeclared, PeriodicInfo, PeriodicRun, QueueInfo,
+    QueueStatus, Rate, Receipt, ReceiptStatus, Refusal, Release, Replay, ReplayAction,
+    ReplayChanged, ReplayFilter, ReplayPreview, RequestKey, Requeued, Retention, RetentionSet,
+    Retried, RetryPreview, Since, Skipped, Sources, StateCount, SubscriptionInfo, SubscriptionRate,
+    Throughput, TokenInfo, TypeInfo, Via, Waiting, WorkerInfo,
 };
 use postrider::fields::Values;
 use postrider::webhook::Webhooks;
@@ -111,6 +111,17 @@ impl RedactedAdmin {
         redacted(Some(ShownJob { detail, context, steps }), self.judge()).await
     }
 
+    /// Returns one step with its whole result, or `None` if there is no such job.
+    pub async fn job_step(&self, id: i64, name: &str) -> Result<Option<JobStep>, Error> {
+        let Some(detail) = self.unredacted.job(id).await? else { return Ok(None) };
+        let context = self.unredacted.job_context(&detail).await?;
+        let mut steps = JobSteps::default();
+        steps.steps.push(self.unredacted.job_step(id, name).await?);
+
+        let shown = redacted(Some(ShownJob { detail, context, steps }), self.judge()).await?;
+        Ok(shown.and_then(|mut job| job.steps.steps.pop()))
+    }
+
     /// Returns the arguments of listed jobs, as JSON by job id. Large ones are omitted.
     pub async fn job_arguments(&self, jobs: &[JobSummary]) -> Result<HashMap<i64, String>, Error> {
         let enqueued = jobs.iter().filter(|job| job.event_seq.is_none());
@@ -163,6 +174,8 @@ impl RedactedAdmin {
         fn preview_retry(id: i64, from_step: Option<&str>) -> Option<RetryPreview>;
         fn retry_job(id: i64) -> Retried;
         fn retry_job_from(id: i64, step: &str) -> Retried;
+        fn preview_retry_past_event(id: i64, wait: &str) -> Option<RetryPreview>;
+        fn retry_job_past_event(id: i64, wait: &str) -> Retried;
         fn cancel_job(id: i64) -> Cancelled;
         fn allow_job(id: i64) -> bool;
         fn change_jobs_by_id(action: BulkAction, ids: &[i64]) -> BulkDone;

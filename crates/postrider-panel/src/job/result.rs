@@ -30,6 +30,14 @@ fn json_of(step: &JobStep) -> Option<&str> {
 
 /// Renders a step's result. Its `position` keeps it open when the page is updated.
 pub(super) fn view(job: i64, position: usize, step: &JobStep) -> Markup {
+    let whole = || address(&format!("/jobs/{job}/result"), &[("step", &step.name)]);
+    if let Some(bytes) = step.omitted_bytes {
+        return html! {
+            span .soft { (display::number(bytes.into())) " bytes, not shown" } " "
+            a href=(whole()) { "Show all" span .unseen { " of " (step.name) } }
+        };
+    }
+
     let Some(json) = json_of(step) else { return html! {} };
     let line = display::truncate(json, CLOSED_SHOWN);
     if line == json {
@@ -43,7 +51,7 @@ pub(super) fn view(job: i64, position: usize, step: &JobStep) -> Markup {
         summary { code { (line) } }
         pre tabindex="0" { (opened) }
         @if opened != indented || start != json {
-            a href=(address(&format!("/jobs/{job}/result"), &[("step", &step.name)])) { "Show all" }
+            a href=(whole()) { "Show all" }
         }
     } }
 }
@@ -59,11 +67,11 @@ pub(crate) async fn page(
     Path(id): Path<i64>,
     PageQuery(Params { step: name }): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let job = caller.redacted().job_with_parts(id).await?.ok_or_else(|| missing(id))?;
-    let step = job.steps.steps.iter().find(|step| step.name == name);
-    let json = step
-        .and_then(json_of)
-        .ok_or_else(|| Problem::not_found(format!("job {id} has no result of such a step")))?;
+    let step = caller.redacted().job_step(id, &name).await?.ok_or_else(|| missing(id))?;
+    let json = json_of(&step).ok_or_else(|| {
+        Problem::not_found(format!("this step of job {id} has no result in JSON"))
+            .hint("`postrider jobs show ID --step NAME --json` shows all that it has")
+    })?;
 
     let frame = Frame::of(&caller).await?;
     let title = format!("Result of {name}");

@@ -23,6 +23,8 @@ pub(crate) struct Params {
     step: Option<String>,
     #[serde(default)]
     confirmed: bool,
+    #[serde(default)]
+    pass_over_event: bool,
 }
 
 /// Returns the address of the confirmation, or with `is_confirmed` that of the action.
@@ -55,9 +57,18 @@ pub(crate) async fn confirm(
                 p { a href=(format!("/events/{event}")) { "See what became of the discard event" } }
             }
             (effects(&preview))
+            @if let Some(event) = preview.repeated_event_id() { p {
+                "The wait gets " a href=(format!("/events/{event}")) { "its event" }
+                " again. If that is wrong, pass over it, and the wait takes the next."
+            } }
             div {
                 @if frame.may_act {
                     (button(&frame.csrf, &path(id, step, true), "Retry", style, "")) " "
+                    @if preview.repeated_event_id().is_some() {
+                        @let action = path(id, step, true) + "&pass_over_event=true";
+                        @let text = "Retry, and pass over the event";
+                        (button(&frame.csrf, &action, text, ButtonStyle::Danger, "")) " "
+                    }
                 }
                 a .button href=(job) { "Back" }
             }
@@ -89,7 +100,7 @@ fn effects(preview: &RetryPreview) -> Markup {
 pub(crate) async fn submit(
     caller: As<Operator>,
     Path(id): Path<i64>,
-    PageQuery(Params { step, confirmed }): PageQuery<Params>,
+    PageQuery(Params { step, confirmed, pass_over_event }): PageQuery<Params>,
 ) -> Result<Response, Problem> {
     if !confirmed
         && let Some(preview) = caller.redacted().preview_retry(id, step.as_deref()).await?
@@ -99,6 +110,7 @@ pub(crate) async fn submit(
     }
 
     let retried = match &step {
+        Some(wait) if pass_over_event => caller.redacted().retry_job_past_event(id, wait).await?,
         Some(step) => caller.redacted().retry_job_from(id, step).await?,
         None => caller.redacted().retry_job(id).await?,
     };

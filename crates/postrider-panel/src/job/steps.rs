@@ -111,9 +111,6 @@ pub(super) fn timeline(
                 (terms(frame, step))
                 @if let Some(started) = &step.children { (children(started)) }
                 (result::view(job.id, position, step))
-                @if let Some(bytes) = step.omitted_bytes {
-                    span .soft { (display::number(bytes.into())) " bytes, not shown" }
-                }
                 (failures(frame, position, step))
             } },
             html! { @if frame.may_act && can_retry {
@@ -128,6 +125,7 @@ pub(super) fn timeline(
         @if !hidden.is_empty() { p .soft {
             "The last " (STEPS_SHOWN) " of " (steps.len()) ". For all: "
             code { "postrider jobs show " (frame.id(job.id)) }
+            ", and for the result of one, add " code { "--step NAME" }
         } }
         div .paper .rows { (table.render("Steps, oldest first")) }
     }

@@ -205,6 +205,78 @@ async fn the_largest_results_are_omitted_and_masked_arguments_withhold_the_rest(
     assert!(text(&served, "/jobs/1", "").await.len() < 20_000);
     let viewer = served.token("eve", "viewer").await;
     assert!(!text(&served, "/v1/jobs/1/steps", &viewer).await.contains(EMAIL));
+
+    // Each can be fetched alone.
+    let program = &served.program;
+    let whole = "x".repeat(250_000);
+    program.ok(&["jobs", "show", "1"]).await.says("postrider jobs show ID --step NAME");
+    let admin = served.token("al", "admin").await;
+    assert!(text(&served, "/jobs/1", &admin).await.contains("/jobs/1/result?step=part%3A0"));
+    for path in ["/v1/jobs/1/step?step=part:0", "/jobs/1/result?step=part:0"] {
+        assert!(text(&served, path, &admin).await.contains(&whole), "{path}");
+        assert!(!text(&served, path, &viewer).await.contains("xxx"), "{path}");
+    }
+    assert!(program.ok(&["jobs", "show", "1", "--step", "part:0"]).await.out.contains(&whole));
+    let json = program.ok(&["jobs", "show", "1", "--step", "part:0", "--json"]).await.out;
+    assert_eq!(json.parse::<Value>().unwrap()["result"], whole);
+
+    program.run(&["jobs", "show", "1", "--step", ""]).await.code(1).complains("has no step");
+    program.run(&["jobs", "show", "2", "--step", "mail"]).await.code(1).complains("not exist");
+    for path in ["/v1/jobs/1/step?step=other", "/v1/jobs/2/step?step=mail"] {
+        assert_eq!(served.get(path, &admin).await.status(), 404, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn the_command_the_api_and_the_panel_pass_over_the_event_of_a_wait() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    worker.step("charge", json!(1)).await;
+    worker.wait_for_parcel(program).await;
+    for number in 1..=4 {
+        let event = json!({ "type": "parcel.packed", "subject": "order:7", "data": number });
+        served.post("/v1/events", "", &event).await.error_for_status().unwrap();
+    }
+    let listed = "select count(*) from postrider.listed_event";
+    program.wait_for_count("the events are listed", listed, 4).await;
+
+    let mut takes = async |run: usize| {
+        worker.line("job", run).await;
+        worker.ask(json!({ "type": "step", "name": "charge" }), "finished").await;
+        let wait = json!({ "type": "wait", "name": "packed", "event_type": "parcel.packed",
+            "subject": "order:7", "delay_ms": 3_600_000 });
+        worker.ask(wait, "finished").await;
+        let failed = json!({ "type": "failed", "id": 1, "error": "no", "permanent": true });
+        worker.end(program, failed).await;
+        read_json(served.get("/v1/jobs/1/step?step=packed", "").await).await.1["event"]["data"]
+            .take()
+    };
+    assert_eq!(takes(2).await, 1);
+
+    let retry = ["jobs", "retry", "1", "--from-step"];
+    let of_work = [&retry[..], &["charge", "--pass-over-event"]].concat();
+    program.run(&of_work).await.complains("has no event to pass over");
+    program.ok(&[&retry[..], &["packed"]].concat()).await.complains("add --pass-over-event");
+    assert_eq!(takes(3).await, 1);
+
+    let passing = [&retry[..], &["packed", "--pass-over-event"]].concat();
+    program.ok(&passing).await.complains("step packed passes over its event");
+    assert_eq!(takes(4).await, 2);
+
+    let preview = "/v1/jobs/1/retry-preview?step=packed&pass_over_event=true";
+    assert!(text(&served, preview, "").await.contains("event_passed_over"));
+    let passing = json!({ "step": "packed", "pass_over_event": true });
+    served.post("/v1/jobs/1/retry-from-step", "", &passing).await.error_for_status().unwrap();
+    assert_eq!(takes(5).await, 3);
+
+    let action = "/jobs/1/retry?step=packed&confirmed=true&pass_over_event=true";
+    let page = text(&served, "/jobs/1/retry?step=packed", "").await;
+    assert!(page.contains(&action.replace('&', "&amp;")), "{page}");
+    crate::timeline::submit(&served, action, "").await;
+    assert_eq!(takes(6).await, 4);
+
+    let audited = "select count(*) from postrider.audit where action = 'job.retry_past_event'";
+    assert_eq!(program.count(audited).await, 3);
 }
 
 #[tokio::test]

@@ -7,7 +7,39 @@
 -- Every unfinished child is marked `is_awaited`, so a trigger sees its end whoever ends it, and
 -- copies its output to its row of `group_member`. The copy lasts as long as the parent's step. An
 -- `error` there outlasts a retry of the child until the parent collects again, so that all its runs
--- get the same results.
+-- get the same results. An erasure removes the copy, and the parent then gets null for it.
+
+-- Returns whether a child has completed, also if its output was erased since.
+create or replace function {schema}.has_child_completed(m {schema}.group_member) returns boolean
+  language sql stable as $$
+  select m.output is not null
+    or m.job_id is not null and m.ended_as is null and coalesce(m.error, '[erased]') = '[erased]'
+      and (select true from {schema}.job j where j.id = m.job_id) is null
+$$;
+
+-- Returns the hashes of the subjects and keys of an unfinished job and its ancestors.
+create or replace function {schema}.owner_hashes(job_id bigint) returns bigint[]
+  language plpgsql stable as $$
+declare
+  parent record;
+  names text[];
+  inherited bigint[];
+begin
+  select j.key, j.event_seq, j.event_occurred_at into parent from {schema}.job j where j.id = job_id;
+  if parent.event_seq is null then
+    names := array[parent.key];
+    select l.owner_hashes into inherited from ({step_of_child(child => owner_hashes.job_id)}) l;
+  else
+    select array[e.subject::text, e.key::text] into names
+      from {schema}.event_at(parent.event_seq, parent.event_occurred_at) e;
+  end if;
+
+  -- Of a very long line of jobs, the first are kept.
+  return nullif((inherited || array(
+    select distinct hashtextextended(n, 0) from unnest(names) n
+    where n is not null and hashtextextended(n, 0) <> all(coalesce(inherited, '{}'))))[1:100], '{}');
+end
+$$;
 
 -- Returns the group of a step's children, or null if it was erased.
 create or replace function {schema}.children_of(w {schema}.job_step) returns {schema}.job_group
@@ -60,8 +92,9 @@ begin
     w.subject := 'children:' || gen_random_uuid();
     perform {schema}.store_wait(w, now() + shift);
 
-    insert into {schema}.job_group as g (tenant, name, closed_at, type, is_detached)
-      values (w.tenant, w.subject, clock_timestamp(), w.type, start_children.is_detached)
+    insert into {schema}.job_group as g (tenant, name, closed_at, type, is_detached, owner_hashes)
+      values (w.tenant, w.subject, clock_timestamp(), w.type, start_children.is_detached,
+        {schema}.owner_hashes(job_id))
       returning g.id into new_group;
   end if;
 
@@ -171,7 +204,7 @@ begin
 end
 $$;
 
--- Fixes the results that a parent gets, and counts them. Erased children count as one failure.
+-- Fixes the results that a parent gets, and counts them. A deleted group counts as one failure.
 create or replace function {schema}.collect_children(w {schema}.job_step) returns jsonb
   language plpgsql as $$
 declare
@@ -182,10 +215,10 @@ begin
   end if;
 
   update {schema}.group_member m set error = null
-    where m.group_id = collected and m.error is not null and m.output is not null;
+    where m.group_id = collected and m.error is not null and {schema}.has_child_completed(m);
   return (
     select jsonb_build_object('total', count(*),
-      'failed', count(*) filter (where m.error is not null or m.output is null))
+      'failed', count(*) filter (where m.error is not null or not {schema}.has_child_completed(m)))
     from {schema}.group_member m where m.group_id = collected and m.place is not null);
 end
 $$;
@@ -216,12 +249,12 @@ begin
       (select first_place), least(first_place + 1000, (w.output -> 'total')::integer) - 1) n(place)
     cross join lateral (select coalesce(places[n.place - first_place + 1], n.place)) p(place)
     left join lateral (
-      select * from {schema}.group_member m
+      select m.*, {schema}.has_child_completed(m) as has_completed from {schema}.group_member m
       -- As a range, so that no plan reads the whole group by its primary key.
       where (m.group_id, m.place) >= (collected, p.place) and m.place is not null
       order by m.group_id, m.place limit 1) m on m.group_id = collected and m.place = p.place
   loop
-    result := case when child.error is null and child.output is not null
+    result := case when child.error is null and child.has_completed
       then jsonb_build_object('job_id', child.job_id, 'output', child.output)
       else jsonb_build_object(
         'job_id', coalesce(child.job_id, 0), 'error', coalesce(child.error, '[erased]')) end;
@@ -252,7 +285,7 @@ begin
       select from {schema}.group_member m where m.group_id = resumed and m.error is not null)
     and not exists (
       select from {schema}.group_member m
-      where m.group_id = resumed and m.place is not null and m.output is null
+      where m.group_id = resumed and m.place is not null and not {schema}.has_child_completed(m)
         and coalesce((select true from {schema}.job j where j.id = m.job_id), (
           select h.last_error is distinct from '[erased]' from {schema}.job_discarded h
           where h.id = m.job_id limit 1)) is not true);

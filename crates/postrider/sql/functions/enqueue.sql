@@ -371,7 +371,8 @@ begin
     -- would take the new arguments for a repetition.
     update {schema}.job j
       set arguments = enqueue.arguments, headers = nullif(enqueue.headers, '{}'),
-        idempotency_key = gen_random_uuid(),
+        idempotency_key = gen_random_uuid(), debounced_by = unique_by,
+        debounced_at = clock_timestamp(), behind_job_id = null, is_awaited = true,
         due_at = case when debounce_max is null then due
           else least(due, greatest(at, j.created_at + debounce_max)) end
       where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';
@@ -410,10 +411,18 @@ begin
     lane_id => lane,
     place => case when found_kind.lane_on_failure is not null then enqueue.job_id end)};
 
-  if lane is not null then
-    {call_lanes(
-      jobs => (select found_kind.id as subscription_id, lane as lane_id),
-      due_at => due)};
+  if lane is not null or debounce is not null then
+    if lane is not null then
+      {call_lanes(
+        jobs => (select found_kind.id as subscription_id, lane as lane_id),
+        due_at => due)};
+    end if;
+
+    if debounce is not null then
+      update {schema}.job j
+        set debounced_by = unique_by, debounced_at = clock_timestamp(), is_awaited = true
+        where j.id = enqueue.job_id;
+    end if;
   end if;
 
   -- As in `record`, notify only if a relay is asleep. Jobs due later are found by polling.

@@ -150,13 +150,14 @@ end
 $$;
 
 -- Returns the steps of an erasure, in order. Jobs are looked for again after `clear`, because until
--- then a retry or replay can create more.
+-- then a retry or replay can create more. `ends` selects further events, whose deliveries may have
+-- children that record such events before they are stopped.
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
   select case when dry_run and deletes
-      then '{adopted,groups,skip,cancel}'::text[]
-      when dry_run then '{adopted,groups,skip,cancel,clear}'
-      else '{adopted,groups,skip,cancel,await,clear,await}' end
+      then '{adopted,groups,skip,cancel,ends}'::text[]
+      when dry_run then '{adopted,groups,skip,cancel,ends,clear}'
+      else '{adopted,groups,skip,cancel,await,ends,await,ends,clear,await}' end
     || '{neighbours,finished,waits,children,copies}'::text[]
     || case when not dry_run then '{orphans}'::text[] end
     || case when deletes then '{delete,names}'::text[] end
@@ -175,6 +176,7 @@ begin
       from {schema}.erase_unfinished(w, after);
     when 'clear', 'delete' then
       select * into last, counts from {schema}.erase_events(w, after, step = 'delete');
+    when 'ends' then select * into last, counts from {schema}.erase_end_events(w, after);
     when 'neighbours' then select * into last, counts from {schema}.erase_neighbours(w, after);
     when 'finished' then select * into last, counts from {schema}.erase_finished(w, after);
     when 'waits' then select * into last, counts from {schema}.erase_waits(w, after);

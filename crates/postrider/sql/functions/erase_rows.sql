@@ -20,14 +20,17 @@ create or replace function {schema}.erasure_mark(w jsonb) returns text language 
 $$;
 
 -- Returns whether the selection covers an event or an enqueued job. An event that was selected by
--- its payload is afterwards recognized by the header that replaced it. The planner inlines this.
+-- its payload is afterwards recognized by the header that replaced it, and the discard or cancel
+-- event of a selected job by its mark. The planner inlines this.
 create or replace function {schema}.is_selected(
   w jsonb, tenant text, subject text, key text, data jsonb, headers jsonb) returns boolean
   language sql immutable as $$
   select (tenant = w ->> 'tenant' or not w ? 'tenant')
     and (not w ?| '{subject,payload}' or w ->> 'subject' in (subject, key)
     or w ? 'payload' and (data @> (w -> 'payload')
-      or headers ->> 'postrider-erased' = {schema}.erasure_mark(w)))
+      or headers ->> 'postrider-erased' = {schema}.erasure_mark(w))
+    or headers ? 'postrider-erased-with'
+      and headers ->> 'postrider-erased-with' = {schema}.link_mark(w))
 $$;
 
 -- Returns whether an event is too new for an erasure. A discard or cancel event never is, because it
@@ -44,7 +47,8 @@ $$;
 -- tables that the call does not read.
 --
 -- The descendants of a selected job are selected too, because they get its data. An ancestor that
--- this erasure has cleared or deleted already is recognized by the mark on its step.
+-- this erasure has cleared or deleted already is recognized by the mark on its step, and one that
+-- has expired or given its children up by the hashes in their group.
 create or replace function {schema}.selected_jobs(w jsonb, source text, after bigint,
   out last bigint, out ids bigint[]) language plpgsql set plan_cache_mode = force_custom_plan as $$
 declare
@@ -73,7 +77,8 @@ begin
     union all
     select * from finished where source = 'job_history'
   ), lineage as (
-    select j.id, l.parent_id, l.selection ->> 'erasure' as mark
+    select j.id, l.parent_id, case when hashtextextended(w ->> 'subject', 0) = any(l.owner_hashes)
+      then {schema}.link_mark(w) else l.selection ->> 'erasure' end as mark
     from scanned j, lateral ({step_of_child(child => j.id)}) l
     where j.event_seq is null and not needs_no_event and coalesce(j.tenant = w ->> 'tenant', true)
     union
@@ -273,6 +278,13 @@ begin
 end
 $$;
 
+-- Names the tables with copies of events that maintenance has not attached yet.
+create or replace function {schema}.event_copies() returns setof text language sql stable as $$
+  select c.relname::text from pg_class c
+  where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r'
+    and not c.relispartition and c.relname ~ '^event_[0-9]{8}'
+$$;
+
 -- Clears the payloads of the selected events, or deletes the events if `deletes`. Does the same in
 -- the copies that maintenance has not attached yet. An event that committed too late to be cleared
 -- is not deleted, because it may have jobs; the check finds it.
@@ -312,15 +324,13 @@ begin
   end if;
 
   for target in
-    select 'event' where seqs is not null
-    union all
-    select c.relname::text from pg_class c
-    where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r'
-      and not c.relispartition and c.relname ~ '^event_[0-9]{8}'
+    select 'event' where seqs is not null union all select * from {schema}.event_copies()
   loop
     execute format(case when deletes then 'delete from %1$s.%2$I e
           where e.headers -> ''postrider-erased'' is not null and'
-        else 'update %1$s.%2$I e set data = ''null'', body = null, content_type = null, headers = $4
+        else 'update %1$s.%2$I e set data = ''null'', body = null, content_type = null,
+            headers = $4 || jsonb_strip_nulls(
+              jsonb_build_object(''postrider-erased-with'', e.headers -> ''postrider-erased-with''))
           where e.headers -> ''postrider-erased'' is null and' end
         || ' e.seq > $2 and e.seq <= $3 and ($5 is null or e.seq = any($5)) and not %1$s.is_too_new($1, e.seq, e.headers)
           and %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers)',

@@ -28,8 +28,61 @@ begin
     set finished_at = coalesce(g.finished_at, now()),
       name = case when deletes then 'erased-' || gen_random_uuid() else g.name end,
       tenant = case when deletes then '' else g.tenant end,
+      owner_hashes = case when not deletes then g.owner_hashes end,
       type = case g.type when 'postrider.children' then 'postrider.orphans' else g.type end
     where g.id = any(ids);
+end
+$$;
+
+-- Selects the discard and cancel events of the selected enqueued jobs, which copy their arguments
+-- under another subject. Each gets a mark, by which the later steps find it and its deliveries.
+create or replace function {schema}.erase_end_events(w jsonb, after bigint,
+  out last bigint, out counts jsonb) language plpgsql as $$
+declare
+  first_job bigint;
+  jobs bigint[];
+  ids uuid[];
+  seqs bigint[];
+  days date[];
+  target text;
+begin
+  if not w ?| '{subject,payload}' then
+    return;
+  end if;
+
+  -- Skips the jobs without such an event.
+  select case count(*) when 2000 then max(s.job_id) end, min(s.job_id) filter (where s.has_event)
+    into last, first_job
+    from (
+      select s.job_id, coalesce(s.discard_event_id, s.cancel_event_id) is not null as has_event
+      from {schema}.job_step s where s.job_id > after and s.name = '' order by s.job_id limit 2000) s;
+  if first_job is null then
+    return;
+  end if;
+
+  select * into last, jobs from {schema}.selected_jobs(w, 'job_history', first_job - 1);
+  ids := array(
+    select i.id from {schema}.job_step s, unnest(array[s.discard_event_id, s.cancel_event_id]) i(id)
+    where s.job_id = any(jobs) and s.name = '' and i.id is not null
+      and (select h.event_seq is null from {schema}.job_history h where h.id = s.job_id limit 1));
+  select array_agg(e.seq), array_agg(distinct e.occurred_at::date) into seqs, days
+    from {schema}.event e
+    where e.id = any(ids) and e.headers -> 'postrider-erased' is null
+      and {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers) is not true;
+
+  if (w -> 'dry_run')::boolean then
+    counts := jsonb_build_object('events', cardinality(seqs));
+  elsif seqs is not null then
+    perform {schema}.stop_copies(days);
+    for target in select 'event' union all select * from {schema}.event_copies() loop
+      execute format('update %s.%I e set headers = e.headers || $1 where e.seq = any($2)',
+          {schema_literal}, target)
+        using jsonb_build_object('postrider-erased-with', {schema}.link_mark(w)), seqs;
+    end loop;
+
+    -- Their deliveries may have children with such events of their own, so read again.
+    last := after;
+  end if;
 end
 $$;
 
@@ -62,7 +115,11 @@ begin
       and exists (
         select from (values (s.tenant), (e.event ->> 'tenant')) t(tenant)
         where {schema}.is_selected(
-          w, t.tenant, s.subject, e.event ->> 'key', e.event -> 'data', null));
+          w, t.tenant, s.subject, e.event ->> 'key', e.event -> 'data',
+          -- Only the event itself has the mark of `erase_end_events`.
+          case when e.event -> 'headers' ?| '{postrider-discarded-job,postrider-cancelled-job}' then (
+            select o.headers - 'postrider-erased'
+            from {schema}.event_at(s.event_seq, s.event_occurred_at) o) end));
 
   counts := jsonb_build_object('other_rows', cardinality(ids));
   if (w -> 'dry_run')::boolean then
@@ -88,12 +145,13 @@ end
 $$;
 
 -- Clears the results that are kept for the parents of these jobs. An output of null says nothing,
--- so it stays, and the parent does not get a failure.
+-- so it stays. So does the fact of an error, which the parent may have got before a retry succeeded.
 create or replace function {schema}.clear_child_results(ids bigint[]) returns void
   language sql as $$
   update {schema}.group_member m
-  set error = null, output = case when m.output = 'null' then m.output end
-  where m.job_id = any(ids) and m.job_id > 0 and (m.error is not null or m.output <> 'null')
+  set error = case when m.error is not null then '[erased]' end,
+    output = case when m.output = 'null' then m.output end
+  where m.job_id = any(ids) and m.job_id > 0 and (m.error <> '[erased]' or m.output <> 'null')
 $$;
 
 -- Clears results that outlive their child: those of a selected tenant, and outputs that contain the
@@ -115,11 +173,23 @@ begin
     from {schema}.group_member m
     cross join lateral (select * from {schema}.job_group g where g.id = m.group_id limit 1) g
     where m.job_id > after and m.job_id > 0 and m.job_id <= coalesce(last, 9223372036854775807)
-      and (m.error is not null or m.output <> 'null');
+      and (m.error <> '[erased]' or m.output <> 'null');
 
   counts := jsonb_build_object('other_rows', cardinality(selected));
   if not (w -> 'dry_run')::boolean then
     perform {schema}.clear_child_results(selected || orphans);
+  end if;
+
+  -- The children are deleted by now, so the hash that selected them can go.
+  if (w -> 'delete')::boolean and not (w -> 'dry_run')::boolean and w ? 'subject' then
+    update {schema}.job_group g
+      set owner_hashes = array_remove(g.owner_hashes, hashtextextended(w ->> 'subject', 0))
+      where g.id = any(array(
+          select distinct m.group_id from {schema}.group_member m
+          where m.job_id > after and m.job_id > 0
+            and m.job_id <= coalesce(last, 9223372036854775807)))
+        and hashtextextended(w ->> 'subject', 0) = any(g.owner_hashes)
+        and coalesce(g.tenant = w ->> 'tenant', true);
   end if;
 end
 $$;

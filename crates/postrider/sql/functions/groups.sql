@@ -9,7 +9,8 @@
 -- A transaction that adds jobs shares a lock on the group's key, and finishing needs it
 -- exclusively.
 
--- Leaves a call for a closed group, or for the groups of an awaited job that has ended.
+-- Leaves a call for a closed group, or for the groups of an awaited job that has ended. Debounced
+-- jobs are marked too, for their successors.
 create or replace function {schema}.call_group() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
@@ -19,7 +20,10 @@ begin
   end if;
 
   insert into {schema}.group_call (job_id) values (old.id);
-  if old.state = 'running' then
+  -- A child cannot be debounced.
+  if old.debounced_at is not null then
+    perform {schema}.wake_successors(old);
+  elsif old.state = 'running' then
     perform {schema}.keep_child_output(old.id);
   end if;
   return null;

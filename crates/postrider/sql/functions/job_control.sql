@@ -229,10 +229,12 @@ begin
     end if;
   end loop;
 
-  -- A job whose filter failed has never run. An erasure must not spread the payload.
+  -- A job whose filter failed has never run. An erasure must not spread the payload. A
+  -- debounced job that is replaced leaves its work to the newer one.
   if (case new.state
       when 'discarded' then new.started_at is not null
-      else current_setting('postrider.erasing', true) is distinct from 'on' end) then
+      else current_setting('postrider.erasing', true) is distinct from 'on'
+        and current_setting('postrider.replacing', true) is distinct from 'on' end) then
     perform {schema}.record_end_event(row(new.*)::{schema}.job_history);
   end if;
   return null;

@@ -231,7 +231,7 @@ create or replace function {schema}.tenant_import_job(copy jsonb) returns bigint
   language plpgsql as $$
 declare
   j {schema}.job := jsonb_populate_record(null::{schema}.job,
-    copy - '{lane_id,place,key_hashes,arguments}'::text[]);
+    copy - '{lane_id,place,key_hashes,arguments,behind_job_id}'::text[]);
   h {schema}.job_history;
   is_webhook boolean := copy ->> 'name' = 'webhook.delivery';
 begin
@@ -333,9 +333,9 @@ begin
   delete from {schema}.group_member b where b.group_id = (select l.id from left_behind l);
 
   insert into {schema}.job_group as u (created_at, closed_at, finished_at, tenant, name,
-    type, counts, cancelled_at, is_detached)
+    type, counts, cancelled_at, is_detached, owner_hashes)
     values (g.created_at, g.closed_at, g.finished_at, g.tenant, g.name, g.type, g.counts,
-      g.cancelled_at, g.is_detached)
+      g.cancelled_at, g.is_detached, g.owner_hashes)
     on conflict (tenant, name) do update
       set closed_at = coalesce(u.closed_at, g.closed_at), type = coalesce(u.type, g.type),
       cancelled_at = coalesce(u.cancelled_at, g.cancelled_at),

@@ -74,6 +74,23 @@ begin
 end
 $$;
 
+-- Keeps an event from all waits of a job, if its wait `name` has it. The caller has locked the job,
+-- and then deletes that wait. Unlike its `seq`, an event's id stays the same in a tenant's move.
+create or replace function {schema}.pass_over_event(job_id bigint, name text, event_id uuid)
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  insert into {schema}.job_step as r
+      (job_id, name, tenant, started_at, finished_at, check_at, passed_event_ids)
+    select s.job_id, '', s.tenant, now(), now(), {schema}.next_step_check(now()), array[event_id]
+    from {schema}.job_step s
+    where s.job_id = pass_over_event.job_id and s.name = pass_over_event.name
+      and {has_heard_event(step => s)} and s.output ->> 'id' = event_id::text
+    on conflict on constraint a_step_is_stored_once do update
+      set passed_event_ids = (excluded.passed_event_ids || r.passed_event_ids)[1:1000];
+end
+$$;
+
 -- Returns the event if it can end a wait, and otherwise null. `own_seq` is that of the job's own
 -- event.
 create or replace function {schema}.unused_event(
@@ -90,6 +107,9 @@ begin
   if (e.subject = w.subject and {schema}.hears_tenant(w, e.tenant)
       and {schema}.hears_type(w, e.type) and e.headers -> 'postrider-erased' is null)
       is not true then
+    return null;
+  elsif (select e.id = any(r.passed_event_ids) from {schema}.job_step r
+      where r.job_id = w.job_id and r.name = '') then
     return null;
   elsif w.selection is null then
     return e;

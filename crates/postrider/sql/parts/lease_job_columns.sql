@@ -18,7 +18,7 @@ coalesce({event}.tenant, {job}.tenant) as tenant,
 coalesce({event}.key, {job}.key) as key,
 {event}.occurred_at, {event}.content_type,
 coalesce({event}.headers, {job}.headers) as headers,
-{job}.tick_at,
+{job}.tick_at, {job}.debounced_at,
 {job_versions(job => {job})} as versions,
 {schema}.job_idempotency_key({job}.idempotency_key, {job}.origin, {job}.id, {job}.created_at)
   as idempotency_key,

@@ -19,7 +19,7 @@ use crate::model::job_context::{JobContext, delivery_key};
 use crate::model::job_documents::JobDocuments;
 use crate::model::job_search::{ErrorGroups, JobSearch, JobTotals, StateCount};
 use crate::model::page::{Page, check_limit};
-use crate::model::step::JobSteps;
+use crate::model::step::{JobStep, JobSteps};
 use crate::store::FoundJob;
 use crate::{Awaited, Error, JobEnd, JobState};
 
@@ -159,6 +159,17 @@ impl Admin {
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn job_steps(&self, id: i64) -> Result<JobSteps, Error> {
         self.store.job_steps(id).await
+    }
+
+    /// Returns one step of a job with its whole result, also if [`Admin::job_steps`] omits that.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::NotFound`] when the job has no such step.
+    pub async fn job_step(&self, id: i64, name: &str) -> Result<JobStep, Error> {
+        self.store.job_step(id, name).await?.ok_or_else(|| {
+            Error::new(crate::ErrorKind::NotFound, format!("job {id} has no step `{name}`"))
+                .with_hint("name one of the steps that are shown with the job")
+        })
     }
 
     /// Returns the JSON payloads by job id: the arguments and headers of a job or the data and

@@ -1,30 +1,87 @@
 //! Retries from a step, and what an operator should know before any retry.
 
+use uuid::Uuid;
+
 use super::Admin;
 use crate::model::bulk::JobSelection;
 use crate::model::job::{JobView, Retried};
 use crate::model::retry_preview::{
     RetryPreview, StepEffect, warning_about, warning_about_cancelled, warning_about_parents,
 };
-use crate::model::step::{JobStep, JobSteps};
+use crate::model::step::{JobStep, JobSteps, StepState};
 use crate::{Error, ErrorKind};
 
 impl Admin {
     /// Like [`Admin::retry_job`], but first forgets `step` and every step that did not finish
     /// before it, so that they run again. If the job cannot be retried, it keeps its steps.
     ///
+    /// Waits get their events again. The exception is `step` itself, if the job's last attempt has
+    /// failed because a client library could not read its event: that is passed over.
+    ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the job has no such step; nothing is changed then.
     pub async fn retry_job_from(&self, id: i64, step: &str) -> Result<Retried, Error> {
+        if let Some(event) = self.unreadable_event(id, step).await? {
+            return self.retry_without(id, step, event).await;
+        }
+
         let steps = self.store.job_steps(id).await?;
         let store = self.store.acting("job.retry_from_step", format_args!("job/{id}"));
 
         match first_forgotten(id, &steps, step) {
-            Ok(Some(first)) => store.retry_job_from(id, &first.name).await,
+            Ok(Some(first)) => store.retry_job_from(id, &first.name, None).await,
             Ok(None) => store.retry_job(id).await,
             // The store reports a job that cannot be retried before it reports the unknown step.
-            Err(_) => store.retry_job_from(id, step).await,
+            Err(_) => store.retry_job_from(id, step, None).await,
         }
+    }
+
+    /// Like [`Admin::retry_job_from`], but passes over the event that `wait` has taken. No wait of
+    /// this job gets it again.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] when the job has no such step, and [`ErrorKind::Invalid`] when that
+    /// has no event.
+    pub async fn retry_job_past_event(&self, id: i64, wait: &str) -> Result<Retried, Error> {
+        if self.store.find_job(id).await?.is_none() {
+            return Ok(Retried::NotFound);
+        }
+
+        let event = self.job_step(id, wait).await?.event.ok_or_else(|| no_event(id, wait))?;
+        self.retry_without(id, wait, event.id).await
+    }
+
+    async fn retry_without(&self, id: i64, wait: &str, event: Uuid) -> Result<Retried, Error> {
+        let store = self.store.acting("job.retry_past_event", format_args!("job/{id}"));
+        store.retry_job_from(id, wait, Some(event)).await
+    }
+
+    /// Returns the event of `wait`, if the job's last attempt has failed because of it. The client
+    /// libraries say so in the hint of their error, in the words that the worker protocol gives.
+    async fn unreadable_event(&self, id: i64, wait: &str) -> Result<Option<Uuid>, Error> {
+        let Some(event) = self.store.job_step(id, wait).await?.and_then(|step| step.event) else {
+            return Ok(None);
+        };
+
+        let error = self.job(id).await?.and_then(|mut job| job.attempts.pop()?.error);
+        let words = format!("passes over event {}", event.id);
+        Ok(error.is_some_and(|error| error.contains(&words)).then_some(event.id))
+    }
+
+    /// Like [`Admin::preview_retry`], for [`Admin::retry_job_past_event`].
+    ///
+    /// # Errors
+    /// As for that.
+    pub async fn preview_retry_past_event(
+        &self,
+        id: i64,
+        wait: &str,
+    ) -> Result<Option<RetryPreview>, Error> {
+        let Some(mut preview) = self.preview_retry(id, Some(wait)).await? else { return Ok(None) };
+        preview.taken_event_id.ok_or_else(|| no_event(id, wait))?;
+
+        preview.pass_over_event(wait);
+        Ok(Some(preview))
     }
 
     /// Says what [`Admin::retry_job`] would do, or with a step [`Admin::retry_job_from`]. Returns
@@ -50,6 +107,16 @@ impl Admin {
         };
         let has_ended = matches!(state, Some(JobView::Discarded | JobView::Cancelled));
         let mut preview = RetryPreview::new(&steps, has_ended, from, keeps_children);
+
+        if let Some(wait) = from.filter(|step| Some(step.name.as_str()) == from_step)
+            && wait.state == StepState::Received
+        {
+            let taken = self.store.job_step(id, &wait.name).await?.and_then(|step| step.event);
+            preview.taken_event_id = taken.map(|event| event.id);
+            if self.unreadable_event(id, &wait.name).await?.is_some() {
+                preview.pass_over_event(&wait.name);
+            }
+        }
 
         if preview.warning.is_none() {
             preview.warning = self.warning_about_relatives(id, &steps, &preview).await?;
@@ -124,6 +191,11 @@ impl Admin {
     ) -> Result<Option<String>, Error> {
         Ok(self.store.retry_risks_in(selection).await?.warning())
     }
+}
+
+fn no_event(id: i64, step: &str) -> Error {
+    Error::new(ErrorKind::Invalid, format!("step `{step}` of job {id} has no event to pass over"))
+        .with_hint("name a wait that has received an event, or retry without passing over one")
 }
 
 /// Returns the step `name`, or the next stored one if it failed without being stored.

@@ -26,6 +26,8 @@ pub enum StepEffect {
     FailedChildrenRetried,
     /// It starts a new job for every child.
     NewChildren,
+    /// A wait begins anew, and the job does not get its event again.
+    EventPassedOver,
 }
 
 impl StepEffect {
@@ -39,6 +41,7 @@ impl StepEffect {
             Self::Restarted => "waits again, with a new deadline",
             Self::FailedChildrenRetried => "retries its failed children, and keeps the others",
             Self::NewChildren => "starts all its children again, and gives up the earlier ones",
+            Self::EventPassedOver => "passes over its event, and waits for the next",
         }
     }
 
@@ -85,6 +88,9 @@ pub struct RetryPreview {
     /// A warning, if that event, a cancel event or one of a child that would be retried has gone
     /// out, or if the job's parent has moved on.
     pub warning: Option<String>,
+    /// The id of the event that the chosen step has waited for. It gets that again, unless its
+    /// effect is `event_passed_over`.
+    pub taken_event_id: Option<Uuid>,
 }
 
 impl RetryPreview {
@@ -115,8 +121,22 @@ impl RetryPreview {
         Self {
             steps: job.steps.iter().map(retried).collect(),
             discard_event_id: job.discard_event_id,
+            taken_event_id: None,
             warning: discarded.or(job.cancel_event_id.map(|_| warning_about_cancelled("this job"))),
         }
+    }
+
+    pub(crate) fn pass_over_event(&mut self, wait: &str) {
+        for step in self.steps.iter_mut().filter(|step| step.name == wait) {
+            step.effect = StepEffect::EventPassedOver;
+        }
+    }
+
+    /// Returns the event that the chosen step would get again.
+    #[must_use]
+    pub fn repeated_event_id(&self) -> Option<Uuid> {
+        let passes_over = self.steps.iter().any(|step| step.effect == StepEffect::EventPassedOver);
+        self.taken_event_id.filter(|_| !passes_over)
     }
 
     /// Returns the steps that are not simply kept.

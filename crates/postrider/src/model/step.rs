@@ -181,7 +181,7 @@ pub struct JobStep {
     /// The job's copy of the event that ended a wait.
     pub event: Option<Event>,
     /// The size of the result or event, if it is omitted. The largest are, so that the others fit
-    /// into 1 MiB.
+    /// into 1 MiB. Ask for the step alone to get it.
     pub omitted_bytes: Option<i32>,
     /// The last error of a step that is retrying or has failed.
     pub error: Option<String>,

@@ -136,6 +136,8 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) token_at: Option<OffsetDateTime>,
     /// The first job of an ordered lane, unless it is this job.
     pub(crate) head: Option<i64>,
+    /// The earlier job for which a debounced one was put off.
+    pub(crate) predecessor: Option<i64>,
     /// The unfinished sleep or wait whose deadline is no later than the job's due time.
     pub(crate) step: Option<&'a str>,
     pub(crate) step_kind: Option<&'a str>,
@@ -237,6 +239,11 @@ impl PendingJob<'_> {
         if let Some(probe) = self.held_until.filter(|at| *at > self.now.max(self.due_at)) {
             let text = "the endpoint is failing; one delivery will be tried";
             return Some(self.until(WaitReason::FailingEndpoint, text, probe));
+        }
+
+        if let Some(job) = self.predecessor.filter(|_| self.due_at > self.now) {
+            let sentence = format!("waiting for job {job}, which has its earlier arguments");
+            return Some(Waiting::new(WaitReason::Order, sentence).behind(job));
         }
 
         let (reason, text) = if self.is_unreached && self.is_webhook() {

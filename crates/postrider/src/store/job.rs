@@ -43,6 +43,16 @@ impl Store {
         rows.iter().map(|row| Ok((row.try_get("id")?, documents(row)?))).collect()
     }
 
+    /// How long a claimed debounced job is put off for an earlier one, or `None` if it may run.
+    pub(crate) async fn await_predecessors(
+        &self,
+        job: crate::JobLease,
+    ) -> Result<Option<std::time::Duration>, Error> {
+        let query = sql::JobPredecessors { job_id: &job.job_id, token: &job.token };
+        let delay: Option<i64> = self.only_row(query).await?.try_get("delay_us")?;
+        Ok(delay.map(|delay| std::time::Duration::from_micros(delay.unsigned_abs())))
+    }
+
     /// The arguments of enqueued jobs, except larger ones.
     pub(crate) async fn job_arguments(
         &self,

@@ -1,13 +1,21 @@
 //! Tables `job` and `job_step`: retries a job from one of its steps.
 
+use uuid::Uuid;
+
 use super::Store;
 use crate::model::job::Retried;
 use crate::sql::{self, Named as _};
 use crate::{Error, ErrorKind, JobState};
 
 impl Store {
-    /// Retries a job, and in the same transaction deletes `step` and the later ones.
-    pub(crate) async fn retry_job_from(&self, id: i64, step: &str) -> Result<Retried, Error> {
+    /// Retries a job, and in the same transaction deletes `step` and the later ones. If that step
+    /// has taken `passed_event`, the job does not get it again.
+    pub(crate) async fn retry_job_from(
+        &self,
+        id: i64,
+        step: &str,
+        passed_event: Option<Uuid>,
+    ) -> Result<Retried, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.admit(&transaction, sql::StepsReset::statement()).await?;
@@ -23,6 +31,11 @@ impl Store {
             }
             refused => return Ok(refused),
         };
+
+        if let Some(event_id) = &passed_event {
+            let query = sql::StepPassOver { job_id: &id, name: &step, event_id };
+            self.query_on(&transaction, query).await?;
+        }
 
         let query = sql::StepsReset { job_id: &id, name: &step };
         let reset = self.query_on(&transaction, query).await?;

@@ -30,10 +30,27 @@ const EVENTS_SEARCHED: i64 = 10_000;
 impl Store {
     /// A job's steps, progress and groups.
     pub(crate) async fn job_steps(&self, id: i64) -> Result<JobSteps, Error> {
+        self.steps_with_results(id, None).await
+    }
+
+    /// One step of a job, with its whole result.
+    pub(crate) async fn job_step(&self, id: i64, name: &str) -> Result<Option<JobStep>, Error> {
+        // No name has this character, and PostgreSQL refuses it.
+        if name.contains('\0') {
+            return Ok(None);
+        }
+
+        let all = self.steps_with_results(id, Some(name)).await?;
+        Ok(all.steps.into_iter().find(|step| step.name == name))
+    }
+
+    /// A job's steps, with the results that fit, or `only` with that of one step.
+    async fn steps_with_results(&self, id: i64, only: Option<&str>) -> Result<JobSteps, Error> {
         let (parent, groups) = self.groups_of_job(id).await?;
         let mut found = JobSteps { groups, parent, ..JobSteps::default() };
 
-        for row in &self.query(sql::StepList { job_id: &id, bytes_max: &RESULT_BYTES_MAX }).await? {
+        let query = sql::StepList { job_id: &id, bytes_max: &RESULT_BYTES_MAX, only: &only };
+        for row in &self.query(query).await? {
             let step = step(row)?;
             // The row with an empty name stores the job's progress, record and last events.
             if step.name.is_empty() {

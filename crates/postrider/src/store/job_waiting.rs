@@ -44,6 +44,7 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         held_until: row.try_get("held_until")?,
         held_by: row.try_get("held_by")?,
         token_at: row.try_get("token_at")?,
+        predecessor: row.try_get("predecessor")?,
         head: row.try_get("head")?,
         step: row.try_get("step")?,
         step_kind: row.try_get("step_kind")?,

@@ -370,6 +370,7 @@ pub(super) fn found(row: &Row, payload: &Row) -> Result<JobPayload, Error> {
         tenant: row.try_get("tenant")?,
         key: row.try_get("key")?,
         tick_at: row.try_get("tick_at")?,
+        is_debounced: row.try_get::<_, Option<OffsetDateTime>>("debounced_at")?.is_some(),
     }))
 }
 

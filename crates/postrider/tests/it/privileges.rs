@@ -111,7 +111,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 21] = [
+const OF_SERVER: [&str; 22] = [
     "access_",
     "adoption_",
     "applied_",
@@ -127,6 +127,7 @@ const OF_SERVER: [&str; 21] = [
     "retention_put",
     "source_delete",
     "source_put_",
+    "step_pass_over",
     "steps_reset",
     "token_",
     "watch_again",

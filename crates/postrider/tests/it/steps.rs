@@ -7,6 +7,7 @@ mod changes;
 mod children;
 mod conditions;
 mod control;
+mod debounced;
 mod groups;
 pub(crate) mod killed;
 mod races;

@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any, TypeAlias, TypeVar, TypeVarTuple, overload
 
 from .._base.duration import Duration
-from .._base.errors import invalid
+from .._base.errors import InvalidError, invalid
 from .._recording.definitions import EventType
 from .._recording.drivers import AsyncConnection, Connection
 from .._recording.event import Event, to_event
@@ -221,7 +221,7 @@ class StepMethods:
         """
         selected = requests.selection(names_of(type), subject, timeout, without_tenant)
         request = requests.wait(name, selected, since, filter)
-        return awaited(self._wait(name, request), type)
+        return awaited(name, self._wait(name, request), type)
 
     @overload
     async def wait_for_event_async(
@@ -261,7 +261,7 @@ class StepMethods:
         """Like `wait_for_event`, in a coroutine."""
         selected = requests.selection(names_of(type), subject, timeout, without_tenant)
         request = requests.wait(name, selected, since, filter)
-        return awaited(await self._wait_async(name, request), type)
+        return awaited(name, await self._wait_async(name, request), type)
 
     @overload
     def wait_until(
@@ -399,7 +399,7 @@ def names_of(types: Types) -> list[object]:
     return [type_name(each) for each in listed(types)]
 
 
-def awaited(output: Any, types: Types) -> Event | None:
+def awaited(name: str, output: Any, types: Types) -> Event | None:
     """Parses the event's data if its type was given by its definition."""
     if output is None:
         return None
@@ -407,5 +407,13 @@ def awaited(output: Any, types: Types) -> Event | None:
     event = to_event(output)
     parsers = {each.name: each._parse for each in listed(types) if not isinstance(each, str)}
     if parse := parsers.get(event.type):
-        event.data = parse(event.data, "data")
+        try:
+            event.data = parse(event.data, "data")
+        except InvalidError as error:
+            # `jobs retry` looks for the words "passes over event" and the id.
+            hint = (
+                f"a retry with --from-step `{name}` passes over event {event.id}, and takes the"
+                " next. If the event is right, mend the code and retry without a step"
+            )
+            raise InvalidError(str(error), field=error.field, hint=hint) from None
     return event

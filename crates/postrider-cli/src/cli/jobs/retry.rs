@@ -20,6 +20,10 @@ job becomes pending again, with the same id and a full set of attempts.
 Finished steps are not repeated, and a sleep or wait keeps its deadline, unless
 --from-step forgets them. `postrider jobs show` lists a job's steps.
 
+A forgotten wait gets its event again. If that event is wrong, name the wait and
+add --pass-over-event. You need not add it if the job's error says that this
+retry passes over the event.
+
 With --from-step, if the job's discard event has gone out, or if its parent has
 moved on, it first says what will run again. To read that before you decide, use
 --dry-run.
@@ -27,6 +31,7 @@ moved on, it first says what will run again. To read that before you decide, use
 Examples:
   postrider jobs retry 4711
   postrider jobs retry 4711 --from-step ship --dry-run
+  postrider jobs retry 4711 --from-step payment --pass-over-event
   postrider jobs bulk retry --id 4711,4712";
 
 /// Arguments of `jobs retry`.
@@ -37,6 +42,9 @@ pub(in crate::cli) struct Args {
     /// Forget this step and all later ones, so that their work is done again.
     #[arg(long, value_name = "NAME")]
     from_step: Option<String>,
+    /// Pass over the event that this step has waited for, so that it takes the next.
+    #[arg(long, requires = "from_step")]
+    pass_over_event: bool,
     /// Say what would run again, and change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -46,7 +54,10 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let id = args.job.id;
     let step = args.from_step.as_deref();
     let admin = context.admin().await?;
-    let preview = admin.preview_retry(id, step).await?;
+    let preview = match step {
+        Some(wait) if args.pass_over_event => admin.preview_retry_past_event(id, wait).await?,
+        _ => admin.preview_retry(id, step).await?,
+    };
 
     if args.dry_run {
         let Some(preview) = preview else {
@@ -62,6 +73,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     }
 
     let result = match step {
+        Some(wait) if args.pass_over_event => admin.retry_job_past_event(id, wait).await?,
         Some(step) => admin.retry_job_from(id, step).await?,
         None => admin.retry_job(id).await?,
     };
@@ -77,6 +89,9 @@ fn describe(preview: &RetryPreview) -> String {
         lines.push("the handler runs again, and repeats no finished step".to_owned());
     }
 
+    lines.extend(preview.repeated_event_id().map(|id| {
+        format!("the wait gets event {id} again; if that is wrong, add --pass-over-event")
+    }));
     lines.extend(preview.warning.as_ref().map(|warning| format!("warning: {warning}")));
     lines.extend(preview.discard_event_id.map(|id| format!("see: postrider events show {id}")));
     lines.join("\n")

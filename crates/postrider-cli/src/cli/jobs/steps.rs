@@ -4,10 +4,10 @@ use postrider::Payload;
 use postrider::admin::{JobStep, NearMiss, StepChildren, StepKind};
 
 use crate::cli::output::{
-    Output, Table, counted, error_line, safe, short, span, time, time_or_none,
+    Output, Table, counted, error_line, error_lines, safe, short, span, time, time_or_none,
 };
 
-/// The number of characters shown from a result. `--json` has the rest.
+/// The number of characters shown from a result. `--step` has the rest.
 const RESULT_SHOWN: usize = 200;
 
 pub(super) fn render(steps: &[JobStep], output: Output) -> String {
@@ -26,6 +26,30 @@ pub(super) fn render(steps: &[JobStep], output: Output) -> String {
     table.fit_terminal().render("")
 }
 
+/// Renders one step with its whole result and error.
+pub(super) fn render_one(step: &JobStep, output: Output) -> String {
+    let event = step.event.as_ref();
+    let payload = event.map(|event| match &event.payload {
+        Payload::Json(data) => safe(data.get()),
+        Payload::Bytes { content_type, body } => {
+            format!("{} bytes of {}; --json has them", body.len(), safe(content_type))
+        }
+    });
+    let result = step.result.as_ref().map(|result| safe(result.get()));
+
+    output.fields(&[
+        ("step", safe(&step.name)),
+        ("state", output.word(step.state.as_str())),
+        ("started", time(step.started_at)),
+        ("took", step.duration_ms.map(span).unwrap_or_default()),
+        ("deadline", time_or_none(step.deadline)),
+        ("details", safe(&Vec::from_iter(circumstances(step)).join(", "))),
+        ("error", error_lines(step.error.as_deref())),
+        ("event", event.map(|it| format!("{}: {}", it.seq, it.event_type)).unwrap_or_default()),
+        ("result", payload.or(result).unwrap_or_default()),
+    ])
+}
+
 pub(super) fn near_misses(misses: &[NearMiss]) -> String {
     let line = |miss: &NearMiss| {
         safe(&format!("step {}, event {}: {}", miss.step, miss.event_seq, miss.sentence))
@@ -34,6 +58,12 @@ pub(super) fn near_misses(misses: &[NearMiss]) -> String {
 }
 
 fn details(step: &JobStep) -> String {
+    let error = step.error.as_deref().map(|error| error_line(error, RESULT_SHOWN));
+    Vec::from_iter(circumstances(step).chain(error).chain(result(step))).join(", ")
+}
+
+/// Describes all of a step but its error and its result.
+fn circumstances(step: &JobStep) -> impl Iterator<Item = String> {
     let lead = if step.kind == StepKind::Condition { "condition, checked after " } else { "" };
     let awaited = step.event_type.as_ref().zip(step.subject.as_ref());
 
@@ -50,10 +80,8 @@ fn details(step: &JobStep) -> String {
         step.children.as_ref().map(children),
         (step.failures > 0).then(|| counted(step.failures, "failed attempt")),
         step.is_handled.then(|| sequel.to_owned()),
-        step.error.as_deref().map(|error| error_line(error, RESULT_SHOWN)),
-        result(step),
     ];
-    Vec::from_iter(details.into_iter().flatten()).join(", ")
+    details.into_iter().flatten()
 }
 
 fn children(children: &StepChildren) -> String {

@@ -211,3 +211,24 @@ async fn bad_arguments_are_tool_errors_that_say_what_to_correct() {
     assert!(unknown.unwrap_err().to_string().contains("no such tool"));
     assert_eq!(audit(&program).await, [""; 0]);
 }
+
+#[tokio::test]
+async fn an_assistant_reads_one_step_and_allows_a_held_job_after_a_confirmation() {
+    let served = Served::serve(with_jobs(2).await, &[]).await;
+    let held = r#"insert into postrider.job_step
+        (job_id, name, tenant, started_at, finished_at, check_at, output, hold)
+        values (1, 'charge', '', now(), now(), now(), '"paid"', null),
+          (1, '', '', now(), now(), now(), null, '{"kind": "lower_version", "state": "held",
+            "steps": [], "version": 1, "found_at": "2027-01-01T00:00:00Z"}')"#;
+    served.program.client.batch_execute(held).await.unwrap();
+    let token = served.token("bob", "operator").await;
+    let ai = Assistant::http(&served.url, &token, Start::Discovery, User::default()).await;
+
+    let step = ai.call("show_job_step", json!({ "id": 1, "step": "charge" })).await;
+    assert_eq!(step["result"], "paid");
+
+    ai.fails("allow_job", json!({ "id": 2 }), "job 2 is not held").await;
+    let allowed = ai.confirm("allow_job", json!({ "id": 1 }), "Let job 1 of `mail` go on").await;
+    assert_eq!(allowed["result"], "due_now");
+    ai.fails("allow_job", json!({ "id": 1 }), "job 1 is not held").await;
+}

@@ -18,7 +18,7 @@ use crate::http::{Served, read_json};
 use crate::mcp::Assistant;
 
 /// The names of each collection's objects in paths and arguments, the most telling first.
-const OBJECTS: [(&str, &str); 10] = [
+const OBJECTS: [(&str, &str); 12] = [
     (
         "jobs",
         "(select id from postrider.job order by attempt desc)
@@ -33,11 +33,23 @@ const OBJECTS: [(&str, &str); 10] = [
     ("sources", "select name from postrider.source"),
     ("subscriptions", "select name from postrider.subscription order by filter_error"),
     ("queues", "select 'webhook'"),
+    // Only a job with a step of this name can show it.
+    (
+        "quoters",
+        "select job_id from postrider.job_step where name = 'quote'
+         order by output::text !~ 'zq-', job_id",
+    ),
+    ("steps", "select 'quote'"),
 ];
 
 /// The routes that show all of one object.
-const DETAILS: [&str; 4] =
-    ["/v1/deliveries/{id}", "/v1/events/{event}", "/v1/jobs/{id}", "/v1/jobs/{id}/steps"];
+const DETAILS: [&str; 5] = [
+    "/v1/deliveries/{id}",
+    "/v1/events/{event}",
+    "/v1/jobs/{id}",
+    "/v1/jobs/{id}/step",
+    "/v1/jobs/{id}/steps",
+];
 
 /// The queries with which a route is fetched, if it shows more or nothing without them.
 const QUERIES: [(&str, &[&str]); 5] = [
@@ -65,12 +77,13 @@ const FIRST_PAGES: [&str; 6] = [
 const QUOTING: &str = "
     /v1/alerts /v1/attention /v1/audit /v1/deliveries /v1/deliveries/{id} /v1/events
     /v1/events/{event} /v1/events/{event}/trail /v1/jobs /v1/jobs/errors /v1/jobs/{id}
-    /v1/jobs/{id}/steps /v1/keys /v1/periodic /v1/periodic/{name} /v1/replays /v1/replays/{id}
-    /v1/subscriptions /v1/subscriptions/{name}
+    /v1/jobs/{id}/step /v1/jobs/{id}/steps /v1/keys /v1/periodic /v1/periodic/{name} /v1/replays
+    /v1/replays/{id} /v1/subscriptions /v1/subscriptions/{name}
     / /alerts /audit /endpoints/3 /events /jobs /keys /periodic /subscriptions/odd
     /subscriptions/out /subscriptions/work
     group_job_errors list_audit_entries list_concerns list_deliveries list_held_keys list_jobs
-    list_periodic_jobs show_delivery show_event show_job show_job_steps show_subscription";
+    list_periodic_jobs show_delivery show_event show_job show_job_step show_job_steps
+    show_subscription";
 
 /// The markers that were seen, by route, page or tool.
 #[derive(Default)]
@@ -125,6 +138,7 @@ impl<'a> Crawler<'a> {
         let collection = match parameter {
             "event" => "events",
             "endpoint" => "endpoints",
+            "step" => "steps",
             _ => collection,
         };
         let unknown = || panic!("add the values of {parameter} in {collection} to OBJECTS");
@@ -140,7 +154,11 @@ impl<'a> Crawler<'a> {
         let parameters = operation["parameters"].as_array().into_iter().flatten();
         for parameter in parameters.filter(|parameter| parameter["required"] == true) {
             let name = parameter["name"].as_str().unwrap();
-            let values = self.values(route.split('/').nth(2).unwrap(), name, takes_all);
+            let collection = match route {
+                "/v1/jobs/{id}/step" => "quoters",
+                _ => route.split('/').nth(2).unwrap(),
+            };
+            let values = self.values(collection, name, takes_all);
             let fill = |address: &String, value: &String| match parameter["in"] == "path" {
                 true => address.replace(&format!("{{{name}}}"), value),
                 false => format!("{address}&{name}={value}"),
@@ -226,6 +244,10 @@ impl<'a> Crawler<'a> {
             let calls = match (tool.as_str(), required.as_slice()) {
                 ("search_fleet", _) => vec![json!({ "subject": "poisoned" })],
                 ("list_jobs", _) => vec![json!({}), json!({ "state": "discarded" })],
+                ("show_job_step", _) => {
+                    let ids = self.values("quoters", "id", true).iter();
+                    ids.map(|id| json!({ "id": id, "step": "quote" })).collect()
+                }
                 (_, []) => vec![json!({})],
                 (_, [parameter]) => {
                     let values = self.values(collection_of(&tool), parameter, false).iter();

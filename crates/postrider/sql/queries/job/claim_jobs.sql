@@ -115,7 +115,7 @@ running as (
   -- began, that version is not visible, so the job stays untouched and the lease has one job fewer.
   where j.ctid = any((select addresses from claimed)::tid[])
   returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant,
-    j.key, j.tick_at, j.arguments, j.headers, j.idempotency_key,
+    j.key, j.tick_at, j.arguments, j.headers, j.idempotency_key, j.debounced_at,
     case when (select cardinality(c.ids) = 1 from claimed c) then {job_versions(job => j)} end
       as versions
 )

@@ -87,7 +87,7 @@ cross join lateral (
     from family f
     cross join lateral (
       -- A child that has ended without an output or an error was erased.
-      select m.job_id, m.output is null and m.error is null
+      select m.job_id, m.output is null and coalesce(m.error, '[erased]') = '[erased]'
         and (select true from {schema}.job j where j.id = m.job_id) is null
       from {schema}.job_step s
       cross join lateral (

@@ -44,6 +44,7 @@ select w.id, {now} as now, j.due_at,
   nullif(l.held_job_id, j.id) as held_by, l.token_at, x.name as step, x.type as awaited_type,
   x.due_at as deadline, x.kind as step_kind,
   (select k.hold from {schema}.job_step k where k.job_id = j.id and k.name = '') as difference,
+  j.behind_job_id as predecessor,
   case
     when j.place is not null
       then nullif(

@@ -3,6 +3,7 @@
 -- Parameters:
 --   :job_id     bigint
 --   :bytes_max  bigint  the most bytes of results, of which the largest are omitted
+--   :only       text    the one step whose result is wanted, whatever its size; or null
 --
 -- Indexes: a_step_is_stored_once, job_pkey, and the unique name of a group.
 select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
@@ -26,7 +27,8 @@ select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
   case when not s.is_omitted then s.output end as output,
   not exists (select from {schema}.job j where j.id = :job_id) as has_job_ended
 from (
-  select *, sum(bytes) over (order by bytes, name) > :bytes_max as is_omitted,
+  select *,
+    coalesce(name <> :only, sum(bytes) over (order by bytes, name) > :bytes_max) as is_omitted,
     -- The deadline, type and subject of the other kinds are internal.
     kind is null or kind = 'condition' as has_terms
   from {schema}.job_step

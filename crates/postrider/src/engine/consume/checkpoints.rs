@@ -37,7 +37,7 @@ use super::stop::StopReason;
 use crate::JobLease;
 use crate::engine::settle::AttemptEnd;
 use crate::model::difference::{Difference, DifferenceKind, Versions};
-use crate::store::{ClaimPolicy, Store};
+use crate::store::{ClaimPolicy, JobPayload, Store};
 
 /// The limit that `admit_step` enforces when a step is stored.
 const STEPS_MAX: usize = 1_000;
@@ -158,8 +158,24 @@ impl Checkpoints {
         self.earlier.is_some()
     }
 
-    /// Returns the end of a job that a higher version has run, whose handler must not be called.
-    pub(super) async fn refuse_lower_version(&self) -> Option<AttemptEnd> {
+    /// Returns the end of a job whose handler must not be called now.
+    pub(super) async fn refuse_start(&self, payload: &JobPayload) -> Option<AttemptEnd> {
+        if let Some(held) = self.refuse_lower_version().await {
+            return Some(held);
+        }
+
+        // Java's library is always strict, and says in `on_difference` what its program wants.
+        let keeps_order = self.is_strict && self.stops_at_difference && !self.is_rehearsal;
+        let is_debounced = matches!(payload, JobPayload::Enqueued(job) if job.is_debounced);
+        let lease = self.lease.filter(|_| keeps_order && is_debounced)?;
+
+        // Without an answer, the predecessor may be running.
+        let delay = Box::pin(self.store.await_predecessors(lease)).await;
+        Some(AttemptEnd::Outcome(Outcome::Snooze(delay.unwrap_or(Some(UNSTORED_HOLD))?)))
+    }
+
+    /// Returns the end of a job that a higher version has run.
+    async fn refuse_lower_version(&self) -> Option<AttemptEnd> {
         let highest = self.earlier?.highest;
         if highest <= self.version {
             return None;

@@ -54,7 +54,7 @@ impl Consumer for FunctionConsumer {
             let timeout = first.policy.timeout;
             let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
             let checkpoints = first.checkpoints(&self.terms, &context);
-            if let Some(held) = checkpoints.refuse_lower_version().await {
+            if let Some(held) = checkpoints.refuse_start(&first.payload).await {
                 return context.finish(held);
             }
 

@@ -68,7 +68,7 @@ impl Consumer for PipeConsumer {
         Box::pin(async move {
             let Some(first) = jobs.first() else { return CallResult::default() };
             if let Some(held) =
-                first.checkpoints(&self.terms, &context).refuse_lower_version().await
+                first.checkpoints(&self.terms, &context).refuse_start(&first.payload).await
             {
                 return CallResult::of(held);
             }

@@ -31,11 +31,11 @@ async fn parent(job: Job<Value>) -> Result<Outcome, HandlerError> {
         child("other", "public")?,
         child("customer", "late")?.delay(DAY),
     ];
-    let mut children = steps.map::<String>("all", children).await?;
+    let mut children = steps.map::<Option<String>>("all", children).await?;
 
     let mut results = Vec::new();
     while let Some(result) = children.next().await? {
-        results.push(result.unwrap_or_else(|failure| failure.error));
+        results.push(result.unwrap_or_else(|failure| Some(failure.error)));
     }
     Ok(Outcome::done_with(&json!([checked, results]))?)
 }
@@ -94,7 +94,7 @@ async fn a_parent_goes_on_without_the_results_and_the_event_of_an_erased_subject
 
         run_due(&fixture).await;
         let output = fixture.texts("select output::text from job_status(1, 'acme')").await;
-        assert_eq!(output, [r#"[7, ["[erased]", "[erased]", "public", "[erased]"]]"#]);
+        assert_eq!(output, [r#"[7, [null, "[erased]", "public", "[erased]"]]"#]);
     }
 }
 
@@ -250,4 +250,127 @@ async fn a_parent_of_unknown_owner_is_cleared_without_its_children() {
         let status = format!("select state || ': ' || error from job_status({child})");
         assert_eq!(fixture.texts(&status).await, [format!("{state}: a secret error")]);
     }
+}
+
+#[tokio::test]
+async fn an_erased_child_that_had_succeeded_is_no_failure_whether_its_parent_waits_or_replays() {
+    let counts = async |job: Job<Value>| {
+        let children = [
+            NewJob::new("child")?.key("customer").arguments(&"secret")?,
+            NewJob::new("child")?.arguments(&"public")?.delay(DAY),
+        ];
+        let children = job.steps().map::<Value>("all", children).await?;
+        job.steps().sleep("nap", DAY).await?;
+        let failed = children.failed();
+        Ok::<_, HandlerError>(Outcome::done_with(&(failed, children.outputs().await??))?)
+    };
+
+    for (delete, days_before) in [(false, 0), (false, 1), (true, 0), (true, 1)] {
+        let fixture = Fixture::new().await;
+        let engine = || fixture.engine().handle(Kind::named("parent").unwrap(), counts);
+        let worker = || engine().handle(Kind::named("child").unwrap(), child);
+        worker().declare_only().await.unwrap();
+        fixture.sql("set search_path = postrider; select enqueue('parent')").await;
+
+        for day in 0..3 {
+            worker().run_due().await.unwrap();
+            if day == days_before {
+                erase(&fixture, None, Some("customer"), delete).await;
+            }
+            fixture.sql("select advance_time('25 hours')").await;
+        }
+        let output = fixture.texts("select output::text from job_status(1)").await;
+        assert_eq!(output, [r#"[0, [null, "public"]]"#]);
+    }
+}
+
+/// The rows that contain a word, among events, jobs and steps.
+fn rows_with(word: &str) -> String {
+    format!(
+        "select count(*) from (select t::text from event t union all select t::text from job t
+        union all select t::text from job_history t union all select t::text from job_step t)
+          t(line)
+        where line ~ '{word}'"
+    )
+}
+
+/// Returns a database in which the jobs of `customer` and `stranger` have two children each. One
+/// is discarded and one cancelled. The subscriber to their events has a child that fails too.
+async fn with_end_events() -> Fixture {
+    let starts = async |job: Job<String>| {
+        let child = || NewJob::new("fails")?.arguments(&job.arguments);
+        job.steps().map::<()>("all", [child()?, child()?.delay(DAY)]).await?;
+        Ok::<_, HandlerError>(())
+    };
+    let undoes = async |delivery: Delivery| {
+        let child = NewJob::new("undo")?.arguments(&delivery.event.data::<String>()?)?;
+        delivery.steps().map::<()>("undo", [child]).await?;
+        Ok::<_, HandlerError>(())
+    };
+    let fails = async |_: Job<Value>| Err::<(), _>(HandlerError::permanent("no"));
+
+    let fixture = Fixture::new().await;
+    fixture.declare(&["failed", "undone"]).await;
+    let worker = || {
+        let kind = Kind::named("fails").unwrap().discard_event("failed").cancel_event("failed");
+        let engine = fixture.engine().handle(Kind::named("parent").unwrap(), starts);
+        let engine = engine.handle(kind, fails).subscribe(eager("saga", &["failed"], 1), undoes);
+        engine.handle(Kind::named("undo").unwrap().discard_event("undone"), fails)
+    };
+    worker().declare_only().await.unwrap();
+
+    let start = r#"set search_path = postrider;
+        select enqueue('parent', '"secret"', key => 'customer'),
+          enqueue('parent', '"public"', key => 'stranger')"#;
+    for sql in [start, "select cancel_job(id, kind => 'fails') from job"] {
+        fixture.sql(sql).await;
+        worker().run_due().await.unwrap();
+    }
+    assert_eq!(fixture.count(r#"select count(*) from event where data = '"secret"'"#).await, 4);
+    fixture
+}
+
+#[tokio::test]
+async fn the_discard_and_cancel_events_of_erased_children_go_with_all_that_followed_them() {
+    for delete in [false, true] {
+        let fixture = with_end_events().await;
+        let of_stranger = fixture.count(&rows_with("public")).await;
+        let erasure = Erasure::of_subject("customer");
+        let preview = fixture.admin().await.preview_erasure(&erasure, PATIENCE).await.unwrap();
+        assert_eq!(preview.counts.events, 2);
+
+        erase(&fixture, None, Some("customer"), delete).await;
+        assert_eq!(fixture.count(&rows_with("secret")).await, 0);
+        assert_eq!(fixture.count(&rows_with("public")).await, of_stranger);
+        assert_eq!(fixture.count("select count(*) from event").await, if delete { 4 } else { 8 });
+    }
+}
+
+#[tokio::test]
+async fn children_are_erased_after_their_parent_has_expired_and_deleted_by_a_later_erasure() {
+    let fixture = with_end_events().await;
+    let expire = "delete from job_history where id < 3; delete from job_step where job_id < 3";
+    fixture.sql(expire).await;
+    let of_stranger = fixture.count(&rows_with("public")).await;
+
+    erase(&fixture, None, Some("customer"), false).await;
+    assert_eq!(fixture.count(&rows_with("secret")).await, 0);
+    assert_eq!(fixture.count(&rows_with("public")).await, of_stranger);
+
+    erase(&fixture, None, Some("customer"), true).await;
+    let children = "select count(*) from job_history
+        where subscription_id = (select id from subscription where name = 'fails')";
+    assert_eq!(fixture.count(children).await, 2, "only the stranger's are left");
+    let hashed = "select count(*) from job_group
+        where hashtextextended('customer', 0) = any(owner_hashes)";
+    assert_eq!(fixture.count(hashed).await, 0);
+}
+
+#[tokio::test]
+async fn the_child_of_a_delivery_is_erased_after_the_event_has_expired() {
+    let fixture = with_failed_child().await;
+    fixture.sql("delete from event").await;
+
+    erase(&fixture, None, Some("customer"), false).await;
+    assert_eq!(fixture.count(&format!("select count(*) from ({FAILED_CHILD}) c")).await, 0);
 }

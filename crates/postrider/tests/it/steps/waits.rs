@@ -239,3 +239,84 @@ async fn a_subject_with_many_waits_hides_no_other_from_its_call() {
     let called = "select c.subject_hash::text from wait_call c order by c.subject_hash";
     assert_eq!(fixture.texts(called).await, ["-1", "1", "3"]);
 }
+
+/// Two waits, of which the second takes an event that is no number. `fails` words its error.
+async fn with_unreadable_event(fails: fn(uuid::Uuid) -> String) -> crate::fixture::Fixture {
+    let handler = move |job: Job<Value>| async move {
+        job.steps().wait("first", Wait::new("b", "x", HOUR)).await?;
+        let second = job.steps().wait("second", Wait::new("b", "x", HOUR)).await?;
+        Err(HandlerError::permanent(fails(second.unwrap().id)))
+    };
+    let fixture = declared().await;
+    fixture.after("select enqueue('k')", handler).await;
+    let events = r#"select record('b', 'x', n::jsonb) from unnest(array['1', '"bad"', '3']) n"#;
+    assert!(fixture.after(events, handler).await[0].starts_with("discarded"));
+    fixture
+}
+
+async fn data_of_both_waits(job: Job<Value>) -> Output {
+    let mut data = Vec::new();
+    for name in ["first", "second"] {
+        let event = job.steps().wait(name, Wait::new("b", "x", HOUR)).await?;
+        data.push(event.unwrap().data::<Value>()?);
+    }
+    Ok(json!(data))
+}
+
+#[tokio::test]
+async fn a_retry_passes_over_an_event_only_if_asked_or_if_that_very_wait_could_not_read_it() {
+    let other: fn(uuid::Uuid) -> String = |_| "no".to_owned();
+    let unreadable: fn(uuid::Uuid) -> String = |id| format!("a retry passes over event {id}");
+
+    for (fails, step, is_asked, expected) in [
+        (other, "second", false, r#"[1, "bad"]"#),
+        (other, "second", true, "[1, 3]"),
+        (other, "first", true, r#"["bad", 3]"#),
+        (unreadable, "second", false, "[1, 3]"),
+        (unreadable, "first", false, r#"[1, "bad"]"#),
+    ] {
+        let fixture = with_unreadable_event(fails).await;
+        let admin = fixture.admin().await;
+        let preview = if is_asked {
+            let preview = admin.preview_retry_past_event(1, step).await;
+            admin.retry_job_past_event(1, step).await.unwrap();
+            preview
+        } else {
+            let preview = admin.preview_retry(1, Some(step)).await;
+            admin.retry_job_from(1, step).await.unwrap();
+            preview
+        };
+        let is_repeated = preview.unwrap().unwrap().repeated_event_id().is_some();
+        assert_eq!(is_repeated, expected == r#"[1, "bad"]"#);
+
+        let ends = fixture.after("", data_of_both_waits).await;
+        assert!(ends[0].ends_with(expected), "{step} {is_asked}: {ends:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_event_stays_passed_over_for_its_job_and_counts_for_others() {
+    let fixture = with_unreadable_event(|_| "no".to_owned()).await;
+    let admin = fixture.admin().await;
+    admin.retry_job_past_event(1, "second").await.unwrap();
+    admin.retry_job_from(1, "first").await.unwrap();
+
+    let ends = fixture.after("select enqueue('k')", data_of_both_waits).await;
+    assert_eq!(ends, ["completed 2 [1, 3]", r#"completed 1 [1, "bad"]"#]);
+}
+
+#[tokio::test]
+async fn an_event_that_a_later_attempt_has_read_is_not_passed_over() {
+    let mended = async |job: Job<Value>| {
+        data_of_both_waits(job.clone()).await?;
+        job.steps().sleep("nap", HOUR).await?;
+        Ok(json!(null))
+    };
+    let fixture = with_unreadable_event(|id| format!("a retry passes over event {id}")).await;
+    let admin = fixture.admin().await;
+    admin.retry_job(1).await.unwrap();
+    fixture.after("", mended).await;
+
+    admin.retry_job_from(1, "second").await.unwrap();
+    assert_eq!(fixture.after("", data_of_both_waits).await, [r#"completed 2 [1, "bad"]"#]);
+}

@@ -32,7 +32,20 @@ final class Waits {
 
 	<T> @Nullable Event<T> forEvent(String name, Wait<T> wait) {
 		JsonFields reply = ask("wait", name, wait.fields);
-		return reply.has("output") ? new Event<>(storedAs(name, reply, "seq"), lease.values, wait.payload) : null;
+		if (!reply.has("output")) {
+			return null;
+		}
+
+		JsonFields event = storedAs(name, reply, "seq");
+		try {
+			return new Event<>(event, lease.values, wait.payload);
+		}
+		catch (PostriderException error) {
+			// `jobs retry` looks for the words "passes over event" and the id.
+			String hint = "a retry with --from-step `" + name + "` passes over event " + event.text("id")
+					+ ", and takes the next. If the event is right, mend the code and retry without a step";
+			throw new PostriderException(error.kind(), error.getMessage() + "\nhint: " + hint, error.getCause());
+		}
 	}
 
 	/** The check runs after the engine has opened the wait, so no change is missed. */

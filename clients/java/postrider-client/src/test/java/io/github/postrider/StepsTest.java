@@ -3,6 +3,7 @@ package io.github.postrider;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -107,6 +108,17 @@ class StepsTest extends DatabaseTest {
 			return null;
 		});
 		assertThat(status.state()).as("%s", status).isEqualTo(JobState.COMPLETED);
+	}
+
+	@Test
+	void anEventThatDoesNotFitItsWaitSaysHowToPassOverIt() throws Exception {
+		EventType<String> written = EventType.of("row.counted", String.class);
+		Wait<Integer> wait = Wait.of(EventType.of("row.counted", Integer.class), "odd", HOUR);
+		try (Worker running = worker.type(written).job(KIND, (job) -> job.waitForEvent("count", wait)).start()) {
+			UUID wrong = postrider.record(db, written.event("odd", "many"));
+			JobStatus status = ended(KIND, postrider.enqueue(db, KIND.job(-1)));
+			assertThat(status.error()).contains("cannot be read", "passes over event " + wrong);
+		}
 	}
 
 	@Test

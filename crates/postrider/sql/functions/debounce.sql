@@ -1,0 +1,108 @@
+-- Keeps a debounced job from overlapping the earlier jobs of its unique key. A strict engine asks
+-- before it calls the handler, so no claim has to know. A debounced row of `job` has:
+--
+--   debounced_by   its `unique_by`, which finds its key in any database of a fleet
+--   debounced_at   when it got its arguments. A job waits only for those with older ones
+--   behind_job_id  the job for which it was put off
+--   is_awaited     so that the trigger `call_group` sees its end, whoever ends it
+--
+-- That trigger makes the jobs behind it due. They also ask again by themselves, because it may find
+-- them locked or not settled yet.
+
+-- Returns the other jobs that a debounced job's key lists. All unfinished ones are among them.
+create or replace function {schema}.jobs_of_same_key(j {schema}.job) returns bigint[]
+  language plpgsql set enable_seqscan = off set jit = off as $$
+declare
+  identity jsonb;
+  hashes bytea[];
+begin
+  -- Arguments that were changed by hand must not keep the job from ending.
+  if (j.debounced_by in ('{*}', '{}')
+      or jsonb_typeof(j.arguments) = 'object' and j.arguments ?& j.debounced_by) is not true then
+    return '{}';
+  end if;
+
+  identity := {schema}.unique_identity(j.tenant, j.arguments, j.debounced_by, null);
+  hashes := array[
+    {schema}.unique_hash(to_jsonb(j.subscription_id), identity),
+    {schema}.unique_hash(
+      (select to_jsonb(s.name) from {schema}.subscription s where s.id = j.subscription_id),
+      identity)];
+  return array(
+    select i.id from {schema}.unique_key u, unnest(u.job_id || u.earlier_job_ids) i(id)
+    where u.hash = any(hashes) and i.id <> j.id);
+end
+$$;
+
+-- Returns how long to put off a running debounced job, or null if its handler may be called.
+--
+-- An older job that is pending and has no steps is cancelled instead, without a cancel event. A
+-- call would have replaced its arguments, had it come now. So nobody waits for its backoff, and
+-- its retry cannot overwrite newer work.
+create or replace function {schema}.await_predecessors(job_id bigint, token bigint)
+  returns interval language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  own {schema}.job;
+  others bigint[];
+  replaced bigint;
+  predecessor bigint;
+begin
+  perform {schema}.check_lease(job_id, token);
+  select * into own from {schema}.job j where j.id = job_id;
+  others := {schema}.jobs_of_same_key(own);
+
+  perform set_config('postrider.replacing', 'on', true);
+  for replaced in
+    select j.id from {schema}.job j
+    where j.id = any(others) and {schema}.unique_state(j.id, j.state) = 'pending'
+      and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id)
+    for no key update skip locked
+  loop
+    update {schema}.job j set last_error = format('replaced by job %s', own.id) where j.id = replaced;
+    perform {schema}.cancel_enqueued(replaced, null);
+  end loop;
+  perform set_config('postrider.replacing', 'off', true);
+
+  select min(j.id) into predecessor from {schema}.job j
+    where j.id = any(others)
+      and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id);
+  update {schema}.job j set behind_job_id = predecessor
+    where j.id = job_id and j.lease_token = token and j.behind_job_id is distinct from predecessor;
+
+  return case when predecessor is not null
+    then least(greatest((now() - own.debounced_at) / 4, '1 second'), '1 minute') end;
+end
+$$;
+
+-- Makes the jobs due that were put off for a debounced job, which has just ended.
+create or replace function {schema}.wake_successors(ended {schema}.job) returns void
+  language plpgsql set enable_seqscan = off set jit = off as $$
+declare
+  woken bigint[];
+begin
+  -- Under an older snapshot, the lock on a job that has changed since would fail the transaction.
+  if current_setting('transaction_isolation') <> 'read committed'
+      or current_setting('postrider.moving', true) = 'on' then
+    return;
+  end if;
+
+  woken := {schema}.jobs_of_same_key(ended);
+  woken := array(
+    select j.id from {schema}.job j
+    where j.id = any(woken) and j.state = 'pending' and j.behind_job_id is not null
+      and j.due_at < {schema}.tenant_horizon()
+    for no key update skip locked);
+  if woken = '{}' then
+    return;
+  end if;
+
+  with made_due as (
+    update {schema}.job j set due_at = least(j.due_at, now()), behind_job_id = null
+    where j.id = any(woken)
+    returning j.subscription_id, j.lane_id
+  )
+  {call_lanes(jobs => made_due, due_at => now())};
+  perform pg_notify({channel}, 'enqueued') where pg_notification_queue_usage() < 0.5;
+end
+$$;
