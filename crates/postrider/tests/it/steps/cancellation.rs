@@ -10,6 +10,13 @@ use serde_json::{Value, json};
 use super::children::tree;
 use super::{HOUR, Output, declared, kind, policy};
 
+/// Moves the engine's clock on.
+async fn pass(span: Duration) {
+    tokio::time::pause();
+    tokio::time::advance(span).await;
+    tokio::time::resume();
+}
+
 /// Cancels itself at the place that its first argument names, and then tries the call that the
 /// second names. It ignores that call's error.
 async fn cancels_itself(job: Job<Value>, url: String, begun: Arc<AtomicUsize>) -> Output {
@@ -38,7 +45,7 @@ async fn cancels_itself(job: Job<Value>, url: String, begun: Arc<AtomicUsize>) -
         _ => {
             steps.run("first", async { Ok(()) }).await?;
             cancel.await?;
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            pass(Duration::from_millis(10)).await;
         }
     }
 
@@ -103,7 +110,7 @@ async fn only_under_strict_does_a_run_outlast_its_timeout_by_storing_steps() {
     async fn handler(job: Job<Value>) -> Output {
         for turn in 0..35 {
             let work = async {
-                tokio::time::sleep(Duration::from_millis(100)).await;
+                pass(Duration::from_millis(100)).await;
                 Ok(())
             };
             job.steps().run(&format!("turn:{turn}"), work).await?;
@@ -118,6 +125,6 @@ async fn only_under_strict_does_a_run_outlast_its_timeout_by_storing_steps() {
         fixture.worker(brief.version(2), handler).strict(is_strict).run_due().await.unwrap();
         fixture.count("select count(*) from job where last_error ~ 'took longer'").await
     };
-    let counts = tokio::join!(attempts_that_timed_out(true), attempts_that_timed_out(false));
-    assert_eq!(counts, (0, 1));
+    assert_eq!(attempts_that_timed_out(true).await, 0);
+    assert_eq!(attempts_that_timed_out(false).await, 1);
 }
