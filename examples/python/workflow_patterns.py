@@ -98,11 +98,13 @@ def is_paid(number: int) -> bool:
     return row == ("paid",)
 
 
-def watch_invoices() -> None:
-    """Makes every change to an invoice record an event, whichever program writes it."""
+# Every change to an invoice records an event, whichever program writes it.
+app.watch("invoice", changed, "invoice:{id}")
+
+
+def create_table() -> None:
     with psycopg.connect(os.environ["DATABASE_URL"]) as db:
         db.execute("create table if not exists invoice (id bigint primary key, state text)")
-        db.execute(f"select {app.schema}.watch('invoice', 'invoice.changed', 'invoice:{{id}}')")
 
 
 # The functions below stand for calls to other systems.
@@ -154,6 +156,5 @@ def send_reminder(number: int) -> None:
 
 
 if __name__ == "__main__":
-    app.declare()
-    watch_invoices()
+    create_table()
     app.run()

@@ -4,11 +4,13 @@ import { markEndOfPackage } from "./base/location.js";
 
 export { App, type AppOptions, type RunOnceOptions, type RunOptions } from "./app/app.js";
 export type {
+  ForwardOptions,
   KindOptions,
   PeriodicOptions,
   Policy,
   SubscriptionOptions,
   TypeOptions,
+  WatchOptions,
 } from "./app/declarations.js";
 export type { DatabaseLogin, PasswordCallback } from "./app/passwords.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./app/received.js";

@@ -3,6 +3,7 @@
 import "./app.js";
 import "./batches.js";
 import "./command.js";
+import "./declarations.js";
 import "./drivers.js";
 import "./errors.js";
 import "./fleet.js";

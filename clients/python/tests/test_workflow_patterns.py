@@ -30,8 +30,8 @@ def test_each_pattern_takes_each_of_its_ways(
     testing = Testing(example["app"])
     # On a busy machine, the default backoff would end by itself.
     testing.app._declared["kinds"]["trip.book"]["policy"]["backoff"] = "30m"
+    example["create_table"]()
     testing.app.declare()
-    example["watch_invoices"]()
 
     def printed() -> list[str]:
         testing.run_due(raise_errors=False)

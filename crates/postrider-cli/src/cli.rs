@@ -122,7 +122,7 @@ enum Command {
     /// Declare, list and export event types.
     #[command(subcommand)]
     Types(types::Command),
-    /// Create, list, pause, resume and delete subscriptions.
+    /// Create, list, pause, resume, rename and delete subscriptions.
     #[command(subcommand)]
     Subscriptions(subscriptions::Command),
     /// Record one event, or many from NDJSON.

@@ -28,7 +28,7 @@ pub const REPLAY_ID_HEADER: &str = "postrider-replay-id";
 pub struct Outgoing {
     /// The event.
     pub event: Event,
-    /// The name of the subscription.
+    /// The name with which the subscription was created, so that a rename changes no message id.
     pub subscription: Arc<str>,
     /// The number of this attempt, 1 for the first.
     pub attempt: i32,

@@ -133,6 +133,7 @@ CREATE TABLE subscription (
   is_pipelined boolean,
   unchecked_version integer,
   cancel_event text COLLATE "C",
+  former_names text[],
   CONSTRAINT subscription_pkey PRIMARY KEY (id),
   CONSTRAINT a_kind_filters_nothing CHECK (source <> 'enqueue'::text OR filter IS NULL AND tenant IS NULL AND NOT coalesces),
   CONSTRAINT a_rate_is_whole CHECK ((lane_rate_jobs IS NULL) = (lane_rate_per_ms IS NULL) AND (lane_rate_jobs IS NULL OR lane_by IS NOT NULL) AND lane_rate_jobs >= 1 AND lane_rate_jobs <= 1000000 AND lane_rate_per_ms >= 1 AND lane_rate_per_ms <= 86400000),
@@ -143,6 +144,7 @@ CREATE TABLE subscription (
   CONSTRAINT custom_sink_is_well_formed CHECK (custom_sink ~ '^[a-z][a-z0-9_-]{0,39}$'::text),
   CONSTRAINT discard_event_is_a_type CHECK (discard_event ~ '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$'::text AND discard_event !~ '^postrider(\.|$)'::text AND octet_length(discard_event) <= 255),
   CONSTRAINT filter_error_has_a_time CHECK ((filter_error IS NULL) = (filter_error_at IS NULL)),
+  CONSTRAINT former_names_are_few CHECK (cardinality(former_names) >= 1 AND cardinality(former_names) <= 100),
   CONSTRAINT globs_are_few CHECK ( CASE source WHEN 'enqueue'::text THEN cardinality(globs) = 0 AND cardinality(declared_globs) = 0 ELSE cardinality(globs) >= 1 AND cardinality(globs) <= 1000 AND cardinality(declared_globs) >= 1 AND cardinality(declared_globs) <= 100 END),
   CONSTRAINT lane_by_is_known CHECK (lane_by = ANY (ARRAY['key'::text, 'tenant'::text, 'subscription'::text])),
   CONSTRAINT lane_on_failure_is_known CHECK (lane_on_failure = ANY (ARRAY['block'::text, 'park'::text, 'skip'::text])),
@@ -160,6 +162,7 @@ CREATE TABLE subscription (
   CONSTRAINT version_is_positive CHECK (version >= 1)
 );
 CREATE UNIQUE INDEX subscription_name_is_unique ON subscription (name) WHERE deleted_at IS NULL;
+CREATE INDEX subscription_renamed ON subscription (id) WHERE former_names IS NOT NULL AND deleted_at IS NULL;
 
 CREATE TABLE route (
   type text COLLATE "C" NOT NULL,
@@ -1138,6 +1141,26 @@ CREATE TABLE tenant_move_claim (
   unique_for interval,
   replaces boolean NOT NULL,
   CONSTRAINT tenant_move_claim_pkey PRIMARY KEY (job_id)
+);
+
+CREATE TABLE app_declaration (
+  object text COLLATE "C" NOT NULL,
+  app_id uuid NOT NULL,
+  app_name text,
+  has_run boolean NOT NULL DEFAULT false,
+  dropped_at timestamptz,
+  pauses boolean NOT NULL,
+  paused_at timestamptz,
+  CONSTRAINT an_object_has_one_app PRIMARY KEY (object),
+  CONSTRAINT app_name_is_short CHECK (octet_length(app_name) >= 1 AND octet_length(app_name) <= 255)
+);
+
+CREATE TABLE app_session (
+  session_id uuid NOT NULL,
+  app_id uuid NOT NULL,
+  objects text[] NOT NULL,
+  CONSTRAINT app_session_pkey PRIMARY KEY (session_id),
+  CONSTRAINT app_session_session_id_fkey FOREIGN KEY (session_id) REFERENCES session(id) ON DELETE CASCADE
 );
 
 -- ALTER TABLE job_completed ADD CONSTRAINT a_completed_job_was_started CHECK (started_at IS NOT NULL) NOT VALID;

@@ -155,6 +155,7 @@ pub use crate::model::names::{Names, TypeSummary};
 pub use crate::model::near_miss::{MissReason, NearMiss};
 pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
+pub use crate::model::rename::FormerNames;
 pub use crate::model::replay::{
     NewReplay, Replay, ReplayAction, ReplayChanged, ReplayFilter, ReplayPreview, ReplayState, Since,
 };
@@ -189,6 +190,11 @@ pub struct Admin {
 }
 
 impl Admin {
+    /// Returns the admin with which an engine checks and stores its declarations.
+    pub(crate) fn of_engine(store: Store) -> Self {
+        Self { store, pulls: Arc::default(), sinks: Arc::default() }
+    }
+
     /// Connects and checks that the schema version matches this program.
     ///
     /// # Errors

@@ -155,6 +155,13 @@ impl Error {
         self.hint().into_iter().fold(named, Self::with_hint)
     }
 
+    /// Names the declaration that the error is about.
+    #[cfg(feature = "engine")]
+    pub(crate) fn prefixed(mut self, declaration: &str) -> Self {
+        self.0.message = format!("{declaration}: {}", self.0.message);
+        self
+    }
+
     /// Copies the error, for one of several callers that it concerns.
     #[cfg(feature = "engine")]
     pub(crate) fn duplicate(&self) -> Self {

@@ -225,6 +225,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ..migration!(74, "held_jobs", "0074_held_jobs")
     },
     migration!(75, "long_runs", "0075_long_runs"),
+    migration!(76, "app_declarations", "0076_app_declarations"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -307,6 +308,8 @@ const FUNCTIONS: &[&str] = &[
     function!("adopt_forward"),
     function!("adopt"),
     function!("adopt_parts"),
+    function!("rename"),
+    function!("apps"),
     function!("inbox"),
     function!("incoming"),
     function!("citus"),
@@ -332,11 +335,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 59;
+const FUNCTIONS_REVISION: i32 = 60;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x32ee_d454_ad58_729e;
+const FUNCTIONS_HASH: u64 = 0x7999_3be0_83ad_97b2;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

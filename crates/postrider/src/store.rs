@@ -14,6 +14,7 @@ mod admission;
 mod adoption;
 mod alert;
 mod alert_causes;
+mod app;
 mod applied;
 mod audit;
 mod backlog_limit;
@@ -87,6 +88,7 @@ mod state_counts;
 #[cfg(test)]
 pub(crate) mod stopped_clock;
 mod subscription;
+mod subscription_rename;
 mod subscription_secret;
 mod tally;
 #[cfg(feature = "webhook")]
@@ -149,7 +151,9 @@ pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
 pub(crate) use tally::CountedAttempt;
 
+pub(crate) use self::watch::missing_table;
 use crate::connect::Mark;
+use crate::model::rename::Rename;
 use crate::sql::{Query, QueryTexts};
 use crate::{Database, Error, FleetDatabase, Invalid, MasterKeys, Schema};
 
@@ -209,6 +213,8 @@ pub(crate) struct Store {
     guard: Guard,
     /// The keys that encrypt secrets in sink settings.
     keys: Option<MasterKeys>,
+    /// The renames that a rehearsal must not store, but takes as done.
+    pub(crate) rehearsed_renames: Arc<[Rename]>,
     tally: Arc<tally::Tally>,
     step_saves: Arc<job_step_save::StepSaves>,
 }
@@ -229,6 +235,7 @@ impl Store {
             limit: database.answer_limit_set(),
             guard: Guard::Free,
             keys: None,
+            rehearsed_renames: Arc::default(),
             tally: Arc::default(),
             step_saves: Arc::default(),
         }

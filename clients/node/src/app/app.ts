@@ -20,10 +20,12 @@ import { checkSchema, type StandardSchema, toStore, validated } from "../values/
 import type { Logger } from "../values/report.js";
 import {
   declaration,
+  type ForwardOptions,
   type KindOptions,
   type PeriodicOptions,
   type SubscriptionOptions,
   type TypeOptions,
+  type WatchOptions,
 } from "./declarations.js";
 import type { PasswordCallback } from "./passwords.js";
 import type { Target } from "./program.js";
@@ -44,6 +46,11 @@ const SILENT: Logger = { warn() {}, error() {} };
 const EXIT_WITHIN_MS = 3_000;
 
 export interface AppOptions<Strict extends boolean = boolean> {
+  /**
+   * Programs with one name are versions of one app, so what one has declared and the next lacks is
+   * reported as dropped. Without a name, that holds for programs that share a handler.
+   */
+  name?: string | undefined;
   /** Defaults to DATABASE_URL. */
   databaseUrl?: string | undefined;
   /** Gives the engine the password for new connections, if the URL has none. */
@@ -129,6 +136,7 @@ export let inside: (app: App) => Inside;
  * until `run`, `start`, `serve` or `declare`.
  */
 export class App<Strict extends boolean = boolean> {
+  readonly #name: string | undefined;
   readonly #database: Target;
   readonly #fleet: Fleet | undefined;
   readonly #logger: Logger;
@@ -138,6 +146,9 @@ export class App<Strict extends boolean = boolean> {
   readonly #types = new Map<string, object>();
   readonly #periodic = new Map<string, () => Promise<object>>();
   readonly #handled = new Map<string, Handled>();
+  readonly #forwards = new Map<string, Pick<Handled, "declared" | "backfill">>();
+  readonly #watches = new Map<string, object>();
+  readonly #renames = new Map<string, object>();
   readonly #hooks: Hook[] = [];
   readonly #sessions = new Set<Session>();
   /** What stops each worker that runs, and its end. */
@@ -162,6 +173,7 @@ export class App<Strict extends boolean = boolean> {
     }
 
     const schema = options.schema || process.env.POSTRIDER_SCHEMA || "postrider";
+    this.#name = options.name;
     this.#database = { url: options.databaseUrl, schema, password };
     if (options.fleet !== undefined) checkFleet(options.fleet);
     this.#fleet = options.fleet;
@@ -284,6 +296,41 @@ export class App<Strict extends boolean = boolean> {
       return { name, kind: kind.name, arguments: stored, priority, version, ...schedule };
     };
     this.#add(this.#periodic, name, declare);
+  }
+
+  /**
+   * Declares a subscription whose events go to a sink, such as a broker. The app's workers deliver
+   * them. Only `external` types leave the database.
+   */
+  forward(name: string, types: Source | readonly Source[], options: ForwardOptions): void {
+    const { sink, settings, ...rest } = options;
+    if (typeof sink !== "string") throw invalid("sink", 'must be a string, such as "kafka"');
+
+    const { declared, backfill } = subscribed(name, types, rest);
+    const withSink = { ...declared, sink, settings };
+    this.#add(this.#forwards, name, { declared: withSink, backfill });
+  }
+
+  /**
+   * Records an event for each change to a table, about a subject such as `order:{id}`. The table
+   * must exist when the declarations are stored.
+   */
+  watch(table: string, type: Source, subject: string, options: WatchOptions = {}): void {
+    const { columns, include, key, tenant, namedOnly, ...rest } = options;
+    rejectUnknown(rest);
+
+    const typeName = typeof type === "string" ? type : type?.name;
+    const settings = { columns, include, key, tenant, named_only: namedOnly };
+    const declared = { table, type: typeName, subject, ...settings };
+    this.#add(this.#watches, `the watch on ${table} for ${typeName}`, declared);
+  }
+
+  /**
+   * Renames a subscription or job kind, which keeps its jobs. Older code goes on working. The call
+   * can stay: in a new database, it only lets `former` stand for `name`.
+   */
+  rename(former: string, name: string): void {
+    this.#add(this.#renames, former, { former, name });
   }
 
   /** Runs a hook around each handler. */
@@ -514,6 +561,11 @@ export class App<Strict extends boolean = boolean> {
       .filter((each) => each.completesInTransaction)
       .map((each) => each.declared.name);
 
+    const handlers = new Map(handled.map(({ declared, handler }) => [declared.name, handler]));
+    const otherHandlers = [...this.#handled.keys()].filter((name) => !handlers.has(name));
+    const forwards = [...this.#forwards.values()];
+    const backfills = [...handled, ...forwards].map((each) => [each.declared.name, each.backfill]);
+
     const start = stringifyStrictly({
       type: "start",
       protocol: 1,
@@ -527,10 +579,13 @@ export class App<Strict extends boolean = boolean> {
       fleet: more.database?.fleet && true,
       batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
       completes_in_transaction: completing.length > 0 ? completing : undefined,
-      backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
+      backfills: Object.fromEntries(backfills),
       periodic,
+      forwards: forwards.map((each) => each.declared),
+      watches: [...this.#watches.values()],
+      renames: [...this.#renames.values()],
+      app: { name: this.#name, other_handlers: otherHandlers },
     });
-    const handlers = new Map(handled.map(({ declared, handler }) => [declared.name, handler]));
     const [database, hooks, logger] = [this.#database, this.#hooks, this.#logger];
     return new Session({
       database,

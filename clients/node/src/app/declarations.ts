@@ -1,4 +1,4 @@
-// The options of kinds, types, subscriptions and periodic jobs, and how the engine gets them.
+// The options of an app's declarations, and how the engine gets them.
 
 import { DAY, milliseconds } from "../base/duration.js";
 import { rejectUnknown } from "../base/errors.js";
@@ -67,6 +67,26 @@ export interface PeriodicOptions<Input> {
   catchUp?: "skip" | "once" | "all";
   catchUpMax?: number;
   version?: number;
+}
+
+export interface ForwardOptions
+  extends Omit<SubscriptionOptions<unknown>, "data" | "completesInTransaction"> {
+  /** Where the events go, such as `kafka`. */
+  sink: string;
+  settings?: Readonly<Record<string, string | number | boolean>>;
+}
+
+export interface WatchOptions {
+  /** The columns whose changes are recorded; all by default. */
+  columns?: readonly string[];
+  /** Which values an event carries. */
+  include?: "none" | "new" | "old" | "both";
+  /** The ordering key, a template like the subject, which is its default. */
+  key?: string;
+  /** A template for the tenant. */
+  tenant?: string;
+  /** Spares updates that name no watched column. */
+  namedOnly?: boolean;
 }
 
 /** Arranges a policy as the engine reads it. */

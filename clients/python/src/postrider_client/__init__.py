@@ -2,7 +2,7 @@
 
 from . import _former_modules
 from ._app.app import App, RunOptions
-from ._app.declarations import PeriodicOptions, Policy, SubscriptionOptions
+from ._app.declarations import PeriodicOptions, Policy, SubscriptionOptions, WatchOptions
 from ._app.passwords import DatabaseLogin
 from ._app.rehearsal import Rehearsal, RehearsalFinding
 from ._app.run_report import RunReport
@@ -95,6 +95,7 @@ __all__ = [
     "TooLargeError",
     "UndeclaredKindError",
     "UndeclaredTypeError",
+    "WatchOptions",
     "Winner",
     "Worker",
     "dumps",

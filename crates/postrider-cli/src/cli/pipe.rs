@@ -7,7 +7,7 @@ use std::io::Write as _;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use postrider::{Engine, EngineBuilder, ErrorKind, Pipe};
+use postrider::{Engine, EngineBuilder, ErrorKind, Pipe, SinkKind, SinkType};
 use postrider_system::Parent;
 
 use super::context::Context;
@@ -105,7 +105,7 @@ async fn serve(
         () = signals.next() => return Ok(()),
     };
 
-    let builder = builder(args, context)?;
+    let builder = builder(args, &pipe.sinks(), context)?;
     if args.declare_only {
         return Ok(pipe.configure(builder).declare_only().await?);
     }
@@ -133,7 +133,12 @@ async fn serve(
     Ok(ended.inspect_err(|error| *is_stuck = error.kind() == ErrorKind::Stuck)?)
 }
 
-fn builder(args: &Args, context: &Context) -> Result<EngineBuilder, Failure> {
+/// Describes the engine of a worker that forwards events to `own_sinks`.
+fn builder(
+    args: &Args,
+    own_sinks: &[SinkKind],
+    context: &Context,
+) -> Result<EngineBuilder, Failure> {
     let mut builder =
         Engine::builder(args.engine.database(context)?).schema(context.schema.clone());
     if args.migrate {
@@ -142,9 +147,14 @@ fn builder(args: &Args, context: &Context) -> Result<EngineBuilder, Failure> {
     if args.no_relay {
         builder = builder.without_relay().without_maintenance();
     }
+
+    let is_served = |sink: &SinkType| args.sinks || own_sinks.contains(&sink.kind);
+    builder =
+        postrider_sinks::all().into_iter().filter(is_served).fold(builder, EngineBuilder::sink);
     if args.sinks {
-        builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
         builder = builder.webhooks(args.webhooks.webhooks()?);
+    } else if !own_sinks.is_empty() {
+        builder = args.webhooks.keys()?.into_iter().fold(builder, EngineBuilder::master_keys);
     }
     args.engine.configure(builder, context)
 }

@@ -1,4 +1,4 @@
-//! `postrider subscriptions`: create, list, show, pause, resume, delete.
+//! `postrider subscriptions`: create, list, show, pause, resume, rename, delete.
 //!
 //! A rejected subscription changes nothing. An invalid value exits with code 2. A duplicate or
 //! unknown name, a glob that matches no declared type, or a filter that PostgreSQL cannot parse
@@ -53,6 +53,14 @@ Example:
 
 const RESUME_HELP: &str = "Example:\n  postrider subscriptions resume mail";
 
+const RENAME_HELP: &str = "\
+Jobs, their order and their idempotency keys stay. The former name stays
+reserved: code that still declares, enqueues or pulls under it goes on working.
+A periodic job that has the name of its kind is renamed with it.
+
+Example:
+  postrider subscriptions rename mail mail.receipts";
+
 const DELETE_HELP: &str = "\
 The subscription receives no more events, and a running engine cancels its
 waiting jobs. Its name can be reused.
@@ -84,6 +92,9 @@ pub(super) enum Command {
     /// Resume a paused subscription.
     #[command(after_help = RESUME_HELP)]
     Resume(NameArgs),
+    /// Rename a subscription or job kind, which keeps its jobs.
+    #[command(after_help = RENAME_HELP)]
+    Rename(RenameArgs),
     /// Delete a subscription and cancel its jobs.
     #[command(after_help = DELETE_HELP)]
     Delete(NameArgs),
@@ -103,6 +114,15 @@ pub(super) struct CreateArgs {
 #[derive(Debug, clap::Args)]
 pub(super) struct NameArgs {
     /// The subscription name.
+    name: String,
+}
+
+/// Arguments of `subscriptions rename`.
+#[derive(Debug, clap::Args)]
+pub(super) struct RenameArgs {
+    /// The name that it has.
+    former: String,
+    /// The new name.
     name: String,
 }
 
@@ -127,6 +147,11 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Resume(NameArgs { name }) => {
             context.admin().await?.resume_subscription(&name).await?;
             print_change(context, &name, "resumed")?;
+        }
+        Command::Rename(RenameArgs { former, name }) => {
+            context.admin().await?.rename_subscription(&former, &name).await?;
+            let changed = Changed { name: &name, result: "renamed" };
+            context.output.print(&changed, |_| format!("renamed {former} to {name}"))?;
         }
         Command::Delete(NameArgs { name }) => {
             context.admin().await?.delete_subscription(&name).await?;
@@ -175,6 +200,8 @@ async fn create(args: &CreateArgs, context: &Context) -> Result<ExitCode, Failur
 
 async fn show(name: &str, context: &Context) -> Result<(), Failure> {
     let admin = context.admin().await?;
+    let names = admin.former_names().await?;
+    let name = names.current(name);
     let info = admin.subscription(name).await?.ok_or_else(|| {
         Failure::operation(format!("subscription `{name}` does not exist"))
             .hint("see: postrider subscriptions list")

@@ -114,6 +114,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let default = if args.exec.is_some() { 1 } else { 50 };
     let concurrency = usize::from(args.concurrency.unwrap_or(default));
     let mut builder = Engine::builder(args.engine.database(context)?)
+        .without_app()
         .schema(context.schema.clone())
         .queue(subscription.policy.queue.clone(), concurrency);
     builder = args.engine.configure(builder, context)?;
@@ -207,9 +208,14 @@ fn parse_command(text: &str) -> Result<String, String> {
     }
 }
 
+/// Finds a subscription or job kind, also by a former name.
+async fn find(name: &str, admin: &Admin) -> Result<Option<SubscriptionInfo>, Failure> {
+    Ok(admin.subscription(admin.former_names().await?.current(name)).await?)
+}
+
 /// Returns the declaration of a job kind that handlers run.
 async fn kind(name: &str, admin: &Admin) -> Result<Subscription, Failure> {
-    let Some(info) = admin.subscription(name).await? else {
+    let Some(info) = find(name, admin).await? else {
         return Err(Failure::operation(format!("job kind `{name}` does not exist"))
             .hint("declare it with `postrider jobs declare`, or see: postrider jobs kinds"));
     };
@@ -244,7 +250,7 @@ async fn subscription(
     postrider::admin::reject_reserved("name", name).map_err(Failure::usage)?;
     let globs = postrider::Globs::new(types.iter().cloned());
 
-    let Some(info) = admin.subscription(name).await? else {
+    let Some(info) = find(name, admin).await? else {
         if globs.is_empty() {
             return Err(Failure::operation(format!("subscription `{name}` does not exist"))
                 .hint("pass --type GLOB to create it; --type '**' matches every type"));

@@ -257,3 +257,28 @@ async fn applying_moves_a_watch_to_the_table_that_replaced_its_own() {
     assert_eq!(program.count("select count(*) from postrider.event").await, 1);
     program.ok(&["watch", "list"]).await.says("all: id");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_takes_over_what_an_app_drops_and_follows_a_rename() {
+    let program = Program::migrated().await;
+    let text = "[kinds.purge]\n[periodic.purge]\nkind = 'purge'\ncron = '@daily'";
+    let file = Written::new(&program, text);
+    program.ok(&["apply", file.path()]).await;
+
+    // As if the app had created both, and then dropped them.
+    let drops = "delete from postrider.applied;
+        select postrider.declare_app('shop', '{subscription purge,periodic purge}', '{}', true);
+        select postrider.declare_app('shop', '{}', '{}', true), postrider.pause_dropped()";
+    program.client.batch_execute(drops).await.unwrap();
+    let paused = "select count(paused_at) from postrider.periodic";
+    assert_eq!(program.count(paused).await, 1);
+
+    program.ok(&["apply", file.path()]).await.says("matches the file");
+    assert_eq!(program.count(paused).await, 0);
+    assert_eq!(program.count("select count(*) from postrider.app_declaration").await, 0);
+
+    program.ok(&["subscriptions", "rename", "purge", "clean"]).await.says("renamed purge to clean");
+    program.run(&["apply", file.path()]).await.code(2).complains("has been renamed to `clean`");
+    let renamed = Written::new(&program, &text.replace("purge", "clean"));
+    program.ok(&["plan", renamed.path(), "--check"]).await;
+}

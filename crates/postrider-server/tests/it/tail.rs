@@ -247,3 +247,15 @@ async fn jobs_are_left_alone_unless_their_kind_is_named_and_meant_for_handlers()
     }
     assert_eq!(program.count("select count(*) from postrider.job where attempt = 0").await, 2);
 }
+
+#[tokio::test]
+async fn it_follows_a_subscription_under_its_former_name_and_is_no_app() {
+    let program = with_types().await;
+    program.ok(&["subscriptions", "create", "mail", "--type", "order.placed"]).await;
+    program.ok(&["subscriptions", "rename", "mail", "receipts"]).await;
+
+    let tail = program.start(&["tail", "-s", "mail"]);
+    program.ok(&["record", "order.placed", "o:1"]).await;
+    tail.wait_for("o:1").await;
+    assert_eq!(program.count("select count(*) from postrider.app_declaration").await, 0);
+}

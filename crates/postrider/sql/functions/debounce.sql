@@ -26,7 +26,8 @@ begin
   hashes := array[
     {schema}.unique_hash(to_jsonb(j.subscription_id), identity),
     {schema}.unique_hash(
-      (select to_jsonb(s.name) from {schema}.subscription s where s.id = j.subscription_id),
+      (select to_jsonb(coalesce(s.former_names[1], s.name)) from {schema}.subscription s
+       where s.id = j.subscription_id),
       identity)];
   return array(
     select i.id from {schema}.unique_key u, unnest(u.job_id || u.earlier_job_ids) i(id)

@@ -331,13 +331,20 @@ begin
   -- would get ahead of them.
   lock table only {schema}.job in row exclusive mode;
 
-  select s.id, s.priority, s.max_attempts, s.lane_by, s.lane_on_failure into found_kind
-    from {schema}.subscription s
-    where s.name = kind and s.source = 'enqueue' and s.deleted_at is null
-      and not {schema}.is_own(s.name);
-  if not found then
-    perform {schema}.refuse_kind(kind, batch_position);
-  end if;
+  -- The second round looks for a kind that has been renamed.
+  loop
+    select s.id, s.priority, s.max_attempts, s.lane_by, s.lane_on_failure, s.former_names
+      into found_kind
+      from {schema}.subscription s
+      where s.name = kind and s.source = 'enqueue' and s.deleted_at is null
+        and not {schema}.is_own(s.name);
+    exit when found;
+
+    if {schema}.current_name(kind) is not distinct from kind then
+      perform {schema}.refuse_kind(kind, batch_position);
+    end if;
+    kind := {schema}.current_name(kind);
+  end loop;
 
   -- Typical jobs pass in one expression; each extra one would slow down every job.
   if (num_nonnulls(run_at, delay, priority, max_attempts, key, unique_by, unique_for, debounce,
@@ -354,7 +361,7 @@ begin
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');
   enqueue.result := 'inserted';
   if unique_by is not null then
-    standing := {schema}.claim_unique_job(found_kind.id, kind,
+    standing := {schema}.claim_unique_job(found_kind.id, coalesce(found_kind.former_names[1], kind),
       {schema}.unique_identity(tenant, arguments, unique_by, batch_position),
       enqueue.job_id, unique_states, unique_for, at, debounce is not null);
   end if;

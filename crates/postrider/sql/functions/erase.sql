@@ -9,9 +9,10 @@
 create or replace function {schema}.former_subscriptions(w jsonb) returns text[]
   language sql stable as $$
   select array(
-    select s.name from {schema}.subscription s
+    select unnest(array_append(s.former_names, s.name)) from {schema}.subscription s
     where not w ?| '{subject,payload}' and s.tenant = w ->> 'tenant'
-    except select s.name from {schema}.subscription s where s.deleted_at is null)
+    except select unnest(array_append(s.former_names, s.name)) from {schema}.subscription s
+    where s.deleted_at is null)
 $$;
 
 -- Lists the other rows that name a customer, and the assignment that removes the name; without one,
@@ -42,7 +43,7 @@ create or replace function {schema}.erasure_rules()
   ('endpoint', '$3 and tenant = $1', null),
   ('source', '$3 and tenant = $1', null),
   ('subscription', 'id = any($5)', $set$name = 'erased-' || id, tenant = null, filter = null,
-    settings = '{}', filter_error = null, filter_error_at = null$set$),
+    former_names = null, settings = '{}', filter_error = null, filter_error_at = null$set$),
   -- Triggers have just saved the old settings of the endpoints and subscriptions.
   ('routing_history',
     $if$ $3 and (settings ->> 'tenant' = $1 or source = 'subscription' and key = any($5::text[]))$if$, null),

@@ -53,7 +53,7 @@ create or replace function {schema}.selected_jobs(w jsonb, source text, after bi
   out last bigint, out ids bigint[]) language plpgsql set plan_cache_mode = force_custom_plan as $$
 declare
   needs_no_event boolean := not w ?| '{subject,payload}';
-  former_names text[] := {schema}.former_subscriptions(w);
+  deleted_names text[] := {schema}.former_subscriptions(w);
 begin
   with recursive unfinished as (
     {job_chunk(
@@ -105,7 +105,7 @@ begin
     where case
       when j.subscription_id in (select id from {schema}.subscription where name = 'webhook.alert')
         then needs_no_event and (w -> 'delete')::boolean
-          and (j.arguments ->> 'about' = any(former_names)
+          and (j.arguments ->> 'about' = any(deleted_names)
             or j.arguments #>> '{details,tenant}' = w ->> 'tenant')
       when j.tenant <> w ->> 'tenant'
         or j.event_seq > (w -> 'last_seq')::bigint and {schema}.is_too_new(w, j.event_seq,

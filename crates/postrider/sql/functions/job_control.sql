@@ -27,7 +27,7 @@ begin
     from {schema}.job_history h where h.id = job_status.job_id limit 1) j
   join {schema}.subscription s on s.id = j.subscription_id
   where j.tenant = job_status.tenant and s.source = 'enqueue' and not {schema}.is_own(s.name)
-    and coalesce(s.name = kind, true);
+    and (kind is null or s.name = kind or kind = any(s.former_names));
 end
 $$;
 

@@ -100,7 +100,7 @@ declare
   choice text[];
   identity jsonb;
 begin
-  select j.*, s.name into holder from (
+  select j.*, coalesce(s.former_names[1], s.name) as name into holder from (
       select w.subscription_id, w.tenant, w.arguments from {schema}.job w where w.id = u.job_id
       union all
       select h.subscription_id, h.tenant, h.arguments from {schema}.job_history h

@@ -47,3 +47,52 @@ begin
   end loop;
 end
 $$;
+
+-- Returns the open conditions of some jobs, or else of the first 10,000 waits, that no known source
+-- will wake: no watch records their subject, and nothing else has recorded their types among the
+-- newest 10,000 events. `template` is the subject of a watch that has the right type.
+create or replace function {schema}.unwatched_conditions(job_ids bigint[])
+  returns table (job_id bigint, step text, types text, template text)
+  language plpgsql stable security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  w {schema}.job_step;
+  recorded text[];
+begin
+  for w in
+    select * from {schema}.job_step s
+    where s.job_id = any(job_ids) and s.kind = 'condition' and s.finished_at is null
+    union all
+    select * from (
+      select * from {schema}.job_step s
+      where job_ids is null and s.subject_hash is not null and s.finished_at is null
+      order by s.subject_hash limit 10000) s
+    where s.kind = 'condition'
+  loop
+    continue when exists (
+      select from {schema}.watch x
+      where {schema}.hears_type(w, x.type) and w.subject like regexp_replace(
+        regexp_replace(x.subject, '[\\%_]', '\\\&', 'g'), '\{[^{}]+\}', '%', 'g'));
+
+    recorded := coalesce(recorded, array(
+      (select e.type from (select e.type from {schema}.event e order by e.seq desc limit 10000) e
+       union
+       select unnest(array[s.discard_event, s.cancel_event]) from {schema}.subscription s
+       where s.deleted_at is null)
+      except
+      select x.type from {schema}.watch x));
+
+    continue when exists (select from unnest(recorded) r where {schema}.hears_type(w, r))
+      or exists (select from {schema}.named_types(w) t where starts_with(t.type, 'incoming.'))
+      or exists (
+        select from {schema}.listed_event x
+        where x.subject_hash = any({schema}.wait_streams(w)) and x.seq > 0)
+      -- The steps of a finished job stay for a while.
+      or not exists (select from {schema}.job j where j.id = w.job_id);
+
+    return query select w.job_id, w.name::text collate "default",
+      (select string_agg(t.type, ', ' order by t.type) from {schema}.named_types(w) t),
+      (select min(x.subject) from {schema}.watch x where {schema}.hears_type(w, x.type));
+  end loop;
+end
+$$;

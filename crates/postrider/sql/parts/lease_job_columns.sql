@@ -37,4 +37,5 @@ case
     or pg_column_size({job}.arguments) <= 2000 and pg_column_compression({job}.arguments) is null
     then {job}.arguments
 end as arguments,
-{subscription}.max_attempts, {subscription}.backoff, {subscription}.timeout_ms
+{subscription}.max_attempts, {subscription}.backoff, {subscription}.timeout_ms,
+{subscription}.former_names

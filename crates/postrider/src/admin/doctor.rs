@@ -4,6 +4,7 @@
 //! nothing and read a bounded number of rows. Every warning or problem comes with advice.
 
 mod adoptions;
+mod apps;
 mod attention;
 mod backlog;
 mod clients;
@@ -21,7 +22,6 @@ mod watches;
 mod webhooks;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -228,8 +228,7 @@ async fn check_schema(
             findings.push(server::locks(&store.locks().await?));
         }
         if matches!(status, Status::Current | Status::Ahead { .. }) {
-            let admin =
-                Admin { store: store.clone(), pulls: Arc::default(), sinks: Arc::default() };
+            let admin = Admin::of_engine(store.clone());
             findings.extend(check_tables(&admin, keys).await?);
         }
         Ok::<_, Error>(findings)
@@ -302,6 +301,8 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     }
 
     findings.extend(waits::findings(&admin.store.stalls(true).await?));
+    findings.extend(waits::unwatched(&admin.store.unwatched_conditions(None).await?));
+    findings.extend(apps::dropped(&admin.store.dropped_declarations().await?));
     findings.extend(replays::stalled(admin).await?);
 
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));

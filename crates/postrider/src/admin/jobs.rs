@@ -147,7 +147,9 @@ impl Admin {
 
         let mut context = self.store.job_context(*id).await?;
         if event_seq.is_some() {
-            let of_event = |event| delivery_key(event, subscription, context.idempotency_key);
+            let names = self.store.former_names().await?;
+            let of_event =
+                |event| delivery_key(event, names.first(subscription), context.idempotency_key);
             context.idempotency_key = job.event.as_ref().map(of_event);
         }
         Ok(context)

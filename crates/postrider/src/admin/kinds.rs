@@ -5,6 +5,7 @@
 use serde::Serialize;
 
 use super::Admin;
+use crate::model::app::Label;
 use crate::model::request_key::RequestKey;
 use crate::model::subscription::SubscriptionInfo;
 use crate::{Enqueued, Error, JobRequest, Kind, NewJob, Recorder, Source};
@@ -32,6 +33,10 @@ impl Admin {
         let declared = kind.into_subscription();
         super::reserved::reject("name", &declared.name)?;
         let before = self.kind(&declared.name).await?.map(|info| info.declared);
+        if before.is_some() {
+            self.store.take_from_apps(&[Label::Subscription(&declared.name)]).await?;
+        }
+
         match before {
             Some(before) if before.version > declared.version => {
                 return Ok(KindDeclared::NewerStands(before.version));

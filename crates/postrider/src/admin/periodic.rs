@@ -5,6 +5,7 @@
 use time::OffsetDateTime;
 
 use super::Admin;
+use crate::model::app::Label;
 use crate::model::page::{PageAfter, check_limit};
 use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 use crate::model::request_key::RequestKey;
@@ -34,7 +35,13 @@ pub(crate) async fn declare(store: &Store, new: &Periodic) -> Result<PeriodicDec
 /// Stores a declaration; its kind must be declared.
 async fn put(store: &Store, new: &Periodic) -> Result<PeriodicDeclared, Error> {
     let next = next_tick(store, new).await?;
-    let put = store.put_periodic(new, Some(next)).await?;
+
+    // Older code may still use a former name of the kind.
+    let names = store.former_names().await?;
+    let mut current = new.clone();
+    names.of_periodic(&new.name, &new.kind).clone_into(&mut current.name);
+    names.current(&new.kind).clone_into(&mut current.kind);
+    let put = store.put_periodic(&current, Some(next)).await?;
 
     Ok(match put.stood_at {
         _ if put.changed => PeriodicDeclared::Declared,
@@ -60,7 +67,9 @@ impl Admin {
     /// [`ErrorKind::TooLarge`] for arguments over the size limit, [`ErrorKind::UndeclaredKind`]
     /// when the job kind is not declared.
     pub async fn declare_periodic(&self, new: &Periodic) -> Result<PeriodicDeclared, Error> {
-        put(&self.acting_on_periodic("periodic.declare", &new.name), new).await
+        let declared = put(&self.acting_on_periodic("periodic.declare", &new.name), new).await?;
+        self.store.take_from_apps(&[Label::Periodic(&new.name)]).await?;
+        Ok(declared)
     }
 
     /// Validates a declaration without storing it or checking that its job kind exists.

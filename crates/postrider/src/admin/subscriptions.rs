@@ -9,8 +9,10 @@ use postrider_core::settings::SEALED;
 use postrider_core::{Sink, SinkKind};
 
 use super::{Admin, reserved};
+use crate::model::app::Label;
 use crate::model::count::Count;
 use crate::model::page::{PageAfter, check_limit};
+use crate::model::rename::{FormerNames, Rename, Renamed};
 use crate::model::replay::Since;
 use crate::model::subscription::{Lag, SubscriptionInfo};
 use crate::store::{Store, StoredSubscription, StoredType};
@@ -162,15 +164,53 @@ impl Admin {
     /// [`ErrorKind::Invalid`] when a filter is not a JSON path or a value is out of range,
     /// [`ErrorKind::Conflict`] when a job kind has the same name.
     pub async fn declare_subscriptions(&self, declared: &[Subscription]) -> Result<(), Error> {
+        let mut checked = Vec::new();
         for subscription in declared {
-            reserved::reject("name", &subscription.name)?;
-            self.check_settings(subscription).await?;
-            self.store.check_master_key_for(&subscription.settings).await?;
+            checked.push(self.checked_subscription(subscription).await?);
         }
+        self.store.declare(&[], &checked, None).await?;
 
-        let declared: Vec<_> =
-            declared.iter().map(|new| self.canonical_subscription(new)).collect();
-        self.store.declare(&[], &declared, None).await.map(|_| ())
+        let labels = Vec::from_iter(declared.iter().map(|new| Label::Subscription(&new.name)));
+        self.store.take_from_apps(&labels).await
+    }
+
+    /// Checks a declaration and the settings of its sink, and returns it as it is stored.
+    pub(crate) async fn checked_subscription(
+        &self,
+        subscription: &Subscription,
+    ) -> Result<Subscription, Error> {
+        reserved::reject("name", &subscription.name)?;
+        self.check_settings(subscription).await?;
+        self.store.check_master_key_for(&subscription.settings).await?;
+        Ok(self.canonical_subscription(subscription))
+    }
+
+    /// Renames a subscription or job kind. It keeps its jobs, their order and their idempotency
+    /// keys. Code that still declares, enqueues or pulls under the former name goes on working.
+    /// Repeating a rename changes nothing.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] when `former` does not exist; [`ErrorKind::Conflict`] when another
+    /// has or had `name`; [`ErrorKind::Configuration`] when no master key opens its secrets.
+    pub async fn rename_subscription(&self, former: &str, name: &str) -> Result<(), Error> {
+        check_rename(former, name)?;
+        let names = self.store.former_names().await?;
+        let rename = Rename { former: names.current(former).to_owned(), name: name.to_owned() };
+
+        let store = self.acting_on("subscription.rename", former);
+        match store.rename_subscription(&rename, None).await? {
+            Renamed::Now | Renamed::Before => Ok(()),
+            Renamed::NotFound => Err(not_found(former)),
+            Renamed::Taken => Err(name_taken(&rename)),
+        }
+    }
+
+    /// Returns the names that subscriptions and job kinds had before they were renamed.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn former_names(&self) -> Result<FormerNames, Error> {
+        self.store.former_names().await
     }
 
     /// Returns the live subscriptions, sorted by name. Waiting jobs are counted up to
@@ -293,6 +333,20 @@ fn reject_encrypted(new: &Subscription) -> Result<(), Error> {
     };
     let message = format!("`{name}` is encrypted: a new subscription needs the plaintext value");
     Err(Error::new(ErrorKind::Invalid, message).with_field(name))
+}
+
+pub(crate) fn check_rename(former: &str, name: &str) -> Result<(), Error> {
+    for (field, name) in [("former", former), ("name", name)] {
+        postrider_core::check_name(field, name)?;
+        reserved::reject(field, name)?;
+    }
+    Ok(())
+}
+
+pub(crate) fn name_taken(Rename { former, name }: &Rename) -> Error {
+    let message = format!("`{former}` cannot be renamed: another has or had the name `{name}`");
+    Error::new(ErrorKind::Conflict, message)
+        .with_hint(format!("let a handler finish the jobs of `{former}`, and then delete it"))
 }
 
 pub(crate) fn not_found(name: &str) -> Error {

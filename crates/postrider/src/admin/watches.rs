@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use super::Admin;
+use crate::model::app::Label;
 use crate::model::watch::{Watch, WatchInfo, WatchReport, WatchSnapshot};
 use crate::{Error, ErrorKind};
 
@@ -18,7 +19,10 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::Invalid`], with a hint, for an invalid column or template.
     pub async fn watch(&self, watch: &Watch) -> Result<i32, Error> {
-        self.store.acting("watch.create", format!("table/{}", watch.table)).watch(watch).await
+        let store = self.store.acting("watch.create", format!("table/{}", watch.table));
+        let id = store.watch(watch).await?;
+        self.store.take_from_apps(&[Label::Watch(id)]).await?;
+        Ok(id)
     }
 
     /// Returns whether this role has the schema owner's privileges, which changing a watch needs.

@@ -1,12 +1,15 @@
 //! The engine's builder: declarations, handlers and resource limits.
 
+mod app;
 mod backfill;
+mod declare;
 mod fleet;
 mod keys;
 mod pool;
 mod rehearse;
 mod run_due;
 mod start;
+mod watches;
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -17,6 +20,7 @@ use postrider_core::{EventType, HandlerError, IntoOutcome, Kind, SinkType, Subsc
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
+use self::app::App;
 use super::consume::{Batch, Delivery, FailedAttempt, FailureHooks, Handler, Job};
 use super::lease::LEASE;
 use super::relay::RelayConfig;
@@ -39,7 +43,10 @@ pub struct EngineBuilder {
     subscriptions: Vec<(Subscription, Handler)>,
     backfills: Vec<admin::NewReplay>,
     sinks: Vec<SinkType>,
+    /// Sinks that do not run, as in a test, but still check the settings of subscriptions.
+    idle_sinks: Vec<SinkType>,
     periodic: Vec<Periodic>,
+    pub(super) app: App,
     queues: HashMap<String, usize>,
     name: Option<String>,
     relay: Option<RelayConfig>,
@@ -74,7 +81,9 @@ impl EngineBuilder {
             subscriptions: Vec::new(),
             backfills: Vec::new(),
             sinks: Vec::new(),
+            idle_sinks: Vec::new(),
             periodic: Vec::new(),
+            app: App::default(),
             queues: HashMap::new(),
             name: None,
             relay: Some(RelayConfig {
@@ -111,8 +120,8 @@ impl EngineBuilder {
 
     /// Turns on the rules that programs for earlier versions cannot keep: a sleep or wait inside a
     /// step fails the attempt, and a job waits for the steps that its handler has left running in
-    /// other tasks. Without it, the log warns once of each such place. Defaults to the variable
-    /// `POSTRIDER_STRICT`.
+    /// other tasks. Without it, the log warns once of each such place. It also pauses a periodic
+    /// job that the app no longer declares. Defaults to the variable `POSTRIDER_STRICT`.
     #[must_use]
     pub fn strict(mut self, is_strict: bool) -> Self {
         self.strict = Some(is_strict);

@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 use self::start::WorkerDeclarations;
 use super::builder::EngineBuilder;
 use super::consume::pipe::{CloseReason, Link, ToWorker, read_line};
-use crate::{Error, ErrorKind, Rehearsal};
+use crate::{Error, ErrorKind, Rehearsal, SinkKind};
 
 /// How long a worker may take to read the engine's last lines.
 const FLUSH_WITHIN: Duration = Duration::from_secs(1);
@@ -63,6 +63,13 @@ impl Pipe {
     #[must_use]
     pub fn configure(&self, builder: EngineBuilder) -> EngineBuilder {
         self.declarations.configure(builder, &self.link)
+    }
+
+    /// Returns the sinks to which the worker forwards events. Its engine needs each of them; see
+    /// [`EngineBuilder::forward`].
+    #[must_use]
+    pub fn sinks(&self) -> Vec<SinkKind> {
+        self.declarations.forwards.iter().map(|(forward, _)| forward.sink).collect()
     }
 
     /// Runs an engine for the worker, until `shutdown` resolves or the worker stops or exits.

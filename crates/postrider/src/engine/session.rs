@@ -29,6 +29,7 @@ use super::signals::{Part, Signals};
 use super::worker::Worker;
 use crate::Error;
 use crate::admin::reserved;
+use crate::model::app::AppVersion;
 use crate::model::session::NewSession;
 use crate::store::{HeldJobs, Reservation, Store};
 
@@ -58,6 +59,10 @@ impl Declared {
 #[derive(Clone)]
 pub(super) struct Config {
     pub(super) declared: Vec<Declared>,
+    /// All that its app declares, unless that is nothing or unknown.
+    pub(super) app: Option<AppVersion>,
+    /// The subscriptions with sinks that it declares.
+    pub(super) forwards: Vec<Subscription>,
     /// The kinds of sinks whose subscriptions this process serves.
     pub(super) sinks: Vec<SinkType>,
     /// The maximum number of concurrent calls of SQL functions.
@@ -95,8 +100,24 @@ impl Config {
         }
     }
 
+    /// Keeps the app's declarations, and the globs of its forwards, in force while a session lasts.
+    async fn register_app(&self, store: &Store, session: Uuid) -> Result<(), Error> {
+        if let Some(app) = &self.app {
+            store.register_app(session, app).await?;
+        }
+        if !self.forwards.is_empty() {
+            store.declare(&[], &self.forwards, Some(session)).await?;
+        }
+        Ok(())
+    }
+
     /// Registers the declared subscriptions under a session, and returns their ids.
     pub(super) async fn register(&self, store: &Store, session: Uuid) -> Result<Vec<i32>, Error> {
+        // With `ids`, the session of the process's lease on the database stands for the app.
+        if self.ids.is_none() {
+            self.register_app(store, session).await?;
+        }
+
         let own = Vec::from_iter(self.declared.iter().map(|own| own.subscription.clone()));
         match &self.ids {
             _ if own.is_empty() => Ok(Vec::new()),
@@ -195,6 +216,10 @@ impl Sessions {
     async fn close(&self, session: &Session) -> Result<(), Error> {
         self.store.close_session(session.id).await?;
         self.store.write_tally().await;
+        if self.config.app.is_some() && self.config.ids.is_none() {
+            self.store.pause_dropped().await?;
+        }
+
         // Drop the globs that only this session still needed.
         self.store.narrow_globs().await
     }

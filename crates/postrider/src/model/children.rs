@@ -7,6 +7,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
+use super::rename::FormerNames;
 use crate::{Error, ErrorKind};
 
 const CHILDREN_MAX: usize = 100_000;
@@ -45,7 +46,7 @@ impl NewChildren {
             self.full_parts.push(std::mem::take(&mut self.last_part));
             self.last_part_bytes = 0;
         }
-        self.digests.extend(&digest(&job)[..DIGEST_BYTES]);
+        self.digests.extend(&digest(&job, None)[..DIGEST_BYTES]);
         self.last_part_bytes += job.get().len();
         self.last_part.push(job);
         Ok(())
@@ -61,8 +62,9 @@ impl NewChildren {
     }
 
     /// Returns the index that each has among the `started` children, or `None` if those are other
-    /// ones. Equal children keep their order.
-    pub(crate) fn places_among(&self, started: &[u8]) -> Option<Vec<i32>> {
+    /// ones. Equal children keep their order. A kind may have been started under any of its
+    /// `names`.
+    pub(crate) fn places_among(&self, started: &[u8], names: &FormerNames) -> Option<Vec<i32>> {
         if started.len() != self.digests.len() {
             return None;
         }
@@ -71,25 +73,36 @@ impl NewChildren {
         for (place, digest) in started.chunks(DIGEST_BYTES).enumerate().rev() {
             places.entry(digest).or_default().push(i32::try_from(place).ok()?);
         }
-        self.digests.chunks(DIGEST_BYTES).map(|digest| places.get_mut(digest)?.pop()).collect()
+
+        let mut take = |digest: &[u8]| places.get_mut(&digest[..DIGEST_BYTES])?.pop();
+        let jobs = self.parts().into_iter().flatten();
+        let place = |(job, own): (&RawValue, &[u8])| {
+            take(own).or_else(|| {
+                let kind = serde_json::from_str::<Child<'_>>(job.get()).ok()?.kind;
+                names.all_of(&kind).iter().find_map(|name| take(&digest(job, Some(name))))
+            })
+        };
+        jobs.map(AsRef::as_ref).zip(self.digests.chunks(DIGEST_BYTES)).map(place).collect()
     }
 }
 
-/// Hashes what makes a child the same: its kind, key and arguments. Other options may differ
-/// between runs, as a trace in its headers does. Stored steps have this hash, so it must never
-/// change.
-fn digest(job: &RawValue) -> [u8; 32] {
-    #[derive(Deserialize)]
-    struct Child<'a> {
-        kind: String,
-        key: Option<String>,
-        #[serde(borrow)]
-        arguments: Option<&'a RawValue>,
-    }
+/// What makes a child the same. Other options may differ between runs, as a trace in its headers
+/// does.
+#[derive(Deserialize)]
+struct Child<'a> {
+    kind: String,
+    key: Option<String>,
+    #[serde(borrow)]
+    arguments: Option<&'a RawValue>,
+}
 
+/// Hashes a [`Child`], perhaps under another name of its kind. Stored steps have this hash, so it
+/// must never change.
+fn digest(job: &RawValue, kind_name: Option<&str>) -> [u8; 32] {
     let mut hash = Sha256::new();
     match serde_json::from_str(job.get()) {
         Ok(Child { kind, key, arguments }) => {
+            let kind = kind_name.unwrap_or(&kind);
             let text = arguments.map_or("null", RawValue::get);
             let arguments = serde_json::from_str(text).unwrap_or_else(|_| text.into());
             add_value(&mut hash, &Value::Array(vec![kind.into(), key.into(), arguments]));
@@ -153,7 +166,8 @@ mod tests {
     #[test]
     fn children_are_recognized_in_any_order_and_spelling() {
         let started = children(&["1", r#"{"a":1,"b":"x"}"#, "1", "[1,2]"]).digests;
-        let places = |asked: &[&str]| children(asked).places_among(&started);
+        let places =
+            |asked: &[&str]| children(asked).places_among(&started, &FormerNames::default());
 
         let respelled = r#"{"b": "\u0078", "c": null, "a": 1}"#;
         assert_eq!(places(&["[1,2]", "1", respelled, "1"]), Some(vec![3, 0, 1, 2]));

@@ -28,7 +28,7 @@ pub enum DeclarationSort {
     Watch,
 }
 
-postrider_core::names!(pub DeclarationSort {
+postrider_core::names!(pub DeclarationSort parsed as "sort" {
     Type = "type",
     Subscription = "subscription",
     JobKind = "job kind",

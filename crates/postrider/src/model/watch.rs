@@ -217,6 +217,24 @@ impl WatchReport {
         Self { problem, info, all_columns, advice, snapshot: None, fault }
     }
 
+    /// Returns whether this is the watch of the same table and event type.
+    #[must_use]
+    pub fn is_for(&self, watch: &Watch) -> bool {
+        let WatchInfo { declared, full_name, .. } = &self.info;
+        [&declared.table, full_name].contains(&&watch.table)
+            && declared.event_type == watch.event_type
+    }
+
+    /// Returns the stored settings, spelled so that they equal `desired` if they mean the same.
+    #[must_use]
+    pub fn comparable_with(&self, desired: &Watch) -> Watch {
+        // A watch that has not stored whether it covers all columns keeps those that it has.
+        let is_all = self.all_columns.unwrap_or(desired.columns.is_none());
+        let declared = self.info.declared.clone();
+        let columns = declared.columns.filter(|_| !is_all);
+        Watch { columns, table: desired.table.clone(), ..declared }
+    }
+
     /// Returns whether some writes to the table record no event, or an incomplete one.
     #[must_use]
     pub fn loses_changes(&self) -> bool {

@@ -149,6 +149,15 @@ pub(crate) struct ClaimPolicy {
     pub(crate) max_attempts: i32,
     pub(crate) backoff: Backoff,
     pub(crate) timeout: Duration,
+    /// The name with which the subscription was created, if it has been renamed.
+    pub(crate) first_name: Option<String>,
+}
+
+impl ClaimPolicy {
+    /// Returns the name that goes into the idempotency keys of the subscription `name`.
+    pub(crate) fn name_in_keys<'a>(&'a self, name: &'a str) -> &'a str {
+        self.first_name.as_deref().unwrap_or(name)
+    }
 }
 
 /// What to claim.
@@ -281,7 +290,10 @@ pub(super) fn policy(row: &Row) -> Result<ClaimPolicy, Error> {
         tracing::warn!(%error, "a subscription's backoff cannot be read; using the default");
         Json(Backoff::default())
     });
+
+    let former_names: Option<Vec<String>> = row.try_get("former_names")?;
     Ok(ClaimPolicy {
+        first_name: former_names.into_iter().flatten().next(),
         max_attempts: row.try_get("max_attempts")?,
         backoff: backoff.0,
         timeout: Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(1)),

@@ -7,10 +7,28 @@ use tokio_postgres::Row;
 use super::Store;
 use super::job_step_record::difference;
 use crate::Error;
+use crate::model::unwatched::UnwatchedCondition;
 use crate::model::waiting::{PendingJob, Waiting};
 use crate::sql;
 
 impl Store {
+    /// The conditions of some jobs, or of a sample of all, that no known source of events will
+    /// wake.
+    pub(crate) async fn unwatched_conditions(
+        &self,
+        job_ids: Option<&[i64]>,
+    ) -> Result<Vec<UnwatchedCondition>, Error> {
+        let read = |row: &tokio_postgres::Row| {
+            Ok(UnwatchedCondition {
+                job_id: row.try_get("job_id")?,
+                step: row.try_get("step")?,
+                types: row.try_get("types")?,
+                template: row.try_get("template")?,
+            })
+        };
+        self.query(sql::ConditionsUnwatched { job_ids: &job_ids }).await?.iter().map(read).collect()
+    }
+
     /// What each of these jobs is waiting for. Omits jobs that are not pending.
     pub(crate) async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
         let rows = self.query(sql::JobWaiting { ids: &jobs }).await?;

@@ -65,6 +65,7 @@ impl Store {
             ("endpoints", this.judge_endpoints().await),
             ("sessions", this.forget_sessions().await),
             ("globs", this.narrow_globs().await),
+            ("dropped periodic jobs", this.pause_dropped().await),
             ("samples", this.thin_samples().await),
         ];
 

@@ -28,6 +28,8 @@ const TIMEOUT_GRACE: Duration = Duration::from_secs(5);
 #[derive(Debug)]
 pub(crate) struct Pullable {
     pub(crate) id: i32,
+    /// The current name, which a client may not know yet.
+    pub(crate) name: String,
     pub(crate) sink: String,
     /// The timeout per attempt, if this is a job kind. Pulled events have no limit but their lease.
     pub(crate) job_timeout: Option<Duration>,
@@ -84,18 +86,17 @@ pub(crate) struct PullOpening {
 }
 
 impl PullOpening {
-    /// Describes a session for the subscription `name`. Without a worker, the lease ends soon after
+    /// Describes a session for a subscription. Without a worker, the lease ends soon after
     /// the jobs' timeout at the latest.
     pub(crate) fn new(
         session: Uuid,
-        name: &str,
         found: &Pullable,
         worker: Option<Uuid>,
         lease: Duration,
     ) -> Self {
         let timeout = found.job_timeout.filter(|_| worker.is_none());
         let lease = timeout.map_or(lease, |timeout| lease.min(timeout + TIMEOUT_GRACE));
-        let name = found.worker_name.clone().unwrap_or_else(|| format!("pull {name}"));
+        let name = found.worker_name.clone().unwrap_or_else(|| format!("pull {}", found.name));
 
         Self { session, name, lease_us: micros(lease), worker }
     }
@@ -133,6 +134,7 @@ impl Store {
         let timeout_ms: Option<i64> = row.try_get("job_timeout_ms")?;
         Ok(Some(Pullable {
             id: row.try_get("id")?,
+            name: row.try_get("name")?,
             sink: row.try_get("sink")?,
             job_timeout: timeout_ms.map(|ms| Duration::from_millis(ms.unsigned_abs())),
             limited_queue: has_limit.then(|| queue.into()),

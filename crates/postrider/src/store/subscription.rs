@@ -4,6 +4,7 @@
 
 mod rows;
 
+use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
 use postrider_core::{EventType, Exposure, Globs, OnFailure, Source, Subscription};
@@ -32,6 +33,8 @@ pub(crate) struct StoredSubscription {
     pub(crate) id: i32,
     /// The declaration, with its declared globs.
     pub(crate) declared: Subscription,
+    /// The names that it had before, which still stand for it.
+    pub(crate) former_names: Vec<String>,
     /// The globs in force.
     pub(crate) globs: Globs,
     /// The globs that live sessions have registered.
@@ -42,6 +45,11 @@ pub(crate) struct StoredSubscription {
 }
 
 impl StoredSubscription {
+    /// Whether it has or had this name.
+    pub(crate) fn is_named(&self, name: &str) -> bool {
+        self.declared.name == name || self.former_names.iter().any(|former| former == name)
+    }
+
     /// Splits the matching types into delivered types and withheld internal types. `types` must be
     /// sorted by name, and so is the result.
     pub(crate) fn split<'a>(
@@ -116,7 +124,8 @@ impl Store {
         };
 
         for subscription in subscriptions {
-            let id = self.put_subscription(&transaction, subscription, &known, &mut change).await?;
+            let current = under_current_name(subscription, subscriptions, &known)?;
+            let id = self.put_subscription(&transaction, &current, &known, &mut change).await?;
             declared.subscription_ids.push(id);
 
             if let Some(new) = backfills.iter().find(|new| new.subscription == subscription.name)
@@ -147,8 +156,11 @@ impl Store {
         self.lock_routing(&transaction).await?;
 
         let existing = self.subscriptions_on(&transaction).await?;
-        if existing.iter().any(|known| known.declared.name == new.name) {
-            let message = format!("subscription `{}` already exists", new.name);
+        if let Some(known) = existing.iter().find(|known| known.is_named(&new.name)) {
+            let mut message = format!("subscription `{}` already exists", new.name);
+            if known.declared.name != new.name {
+                message += &format!(", and is now named `{}`", known.declared.name);
+            }
             return Err(Error::new(ErrorKind::Conflict, message));
         }
 
@@ -408,6 +420,26 @@ impl Store {
     }
 }
 
+/// Returns a declaration under the name that its subscription has now. Older code may still use a
+/// former one, but `all` that it declares must be different subscriptions.
+fn under_current_name<'a>(
+    declared: &'a Subscription,
+    all: &[Subscription],
+    known: &[StoredSubscription],
+) -> Result<Cow<'a, Subscription>, Error> {
+    let former = &declared.name;
+    let renamed = known.iter().find(|known| known.former_names.contains(former));
+    let Some(renamed) = renamed else { return Ok(Cow::Borrowed(declared)) };
+
+    let name = renamed.declared.name.clone();
+    if all.iter().any(|other| other.name != *former && renamed.is_named(&other.name)) {
+        let message = format!("`{name}` is declared twice: `{former}` is one of its names");
+        return Err(Error::new(ErrorKind::Conflict, message)
+            .with_hint("a former name stays reserved, so give the new one another"));
+    }
+    Ok(Cow::Owned(Subscription { name, ..declared.clone() }))
+}
+
 /// Globs of the given subscriptions that match no declared type.
 fn unmatched(
     types: &[StoredType],
@@ -428,7 +460,7 @@ fn unmatched(
 }
 
 /// A name belongs to either a subscription or a job kind, and cannot switch.
-fn other_source(known: &Subscription) -> Error {
+pub(super) fn other_source(known: &Subscription) -> Error {
     let is = match known.source {
         Source::Events => "a subscription to events, not a job kind",
         Source::Enqueue => "a job kind, not a subscription to events",

@@ -24,6 +24,13 @@ impl Store {
         Ok(self.only_row(sql::WatchAllowed).await?.try_get("is_allowed")?)
     }
 
+    /// The name of a table with its schema, if it exists.
+    pub(crate) async fn full_table_name(&self, table: &str) -> Result<Option<String>, Error> {
+        let rows = self.query(sql::WatchTable { table: &table }).await;
+        let rows = rows.map_err(|error| no_table(error, table))?;
+        Ok(rows.first().map(|row| row.try_get("full_name")).transpose()?)
+    }
+
     /// The statements that creating the watch would run.
     pub(crate) async fn watch_preview(&self, watch: &Watch) -> Result<Vec<String>, Error> {
         let preview: OfWatch = |watch_arguments| sql::WatchPreview { watch_arguments }.into();
@@ -88,13 +95,15 @@ impl Store {
 /// Reports a missing table as the caller's error rather than a schema error.
 pub(super) fn no_table(error: Error, table: &str) -> Error {
     match error.sqlstate() {
-        Some("42P01" | "42602" | "3F000") => {
-            Error::new(ErrorKind::Invalid, format!("there is no table `{table}`"))
-                .with_field("table")
-                .with_hint("write it as in SQL, with its schema if it is not on the search path")
-        }
+        Some("42P01" | "42602" | "3F000") => missing_table(table),
         _ => error,
     }
+}
+
+pub(crate) fn missing_table(table: &str) -> Error {
+    Error::new(ErrorKind::Invalid, format!("there is no table `{table}`"))
+        .with_field("table")
+        .with_hint("write it as in SQL, with its schema if it is not on the search path")
 }
 
 pub(super) fn one(rows: Vec<Row>) -> Result<Row, Error> {

@@ -7,6 +7,7 @@ use crate::schema_violations::VIOLATIONS;
 use crate::schema_violations_access::OF_ACCESS;
 use crate::schema_violations_adoptions::OF_ADOPTIONS;
 use crate::schema_violations_alerts::OF_ALERTS;
+use crate::schema_violations_apps::OF_APPS;
 use crate::schema_violations_endpoints::OF_ENDPOINTS;
 use crate::schema_violations_fleet::OF_FLEETS;
 use crate::schema_violations_jobs::OF_JOBS;
@@ -91,6 +92,7 @@ fn violations() -> impl Iterator<Item = &'static (&'static str, &'static str, &'
         OF_LANES,
         OF_REPLAYS,
         OF_STEPS,
+        OF_APPS,
     ];
     all.into_iter().flatten()
 }

@@ -308,3 +308,51 @@ async fn a_handler_gets_its_subscription_back_after_a_sink_had_it() {
     .await;
     tokio::join!(engine.shutdown(), relay.shutdown());
 }
+
+#[tokio::test]
+async fn an_app_declares_its_forwards_and_a_rename_keeps_their_secrets() {
+    let mut fixture = Fixture::new().await;
+    let taken = Taken::default();
+    let keyless = Admin::connect(&fixture.database(), &postrider::Schema::default()).await.unwrap();
+    let admin = admin(&fixture, &taken).await;
+    let engine = || fixture.engine().sink(obedient(&taken)).master_keys(keys());
+
+    let unchecked = eager("out", &["a.b"], 3).sink(SinkKind::Mqtt, [("plaice", "here")]);
+    let error = engine().forward(unchecked).declare_only().await.unwrap_err();
+    assert!(error.to_string().starts_with("subscription `out`: "), "{error}");
+
+    // A test declares it, and sends nothing.
+    let [in_test, running] = [engine(), engine()];
+    fixture.record("a.b", "early").await;
+    in_test.forward(to("out", "here")).run_due().await.unwrap();
+    assert!(taken.lock().unwrap().is_empty());
+
+    let refusal = keyless.rename_subscription("out", "bus").await.unwrap_err();
+    assert_eq!(refusal.kind(), ErrorKind::Configuration);
+    admin.rename_subscription("out", "bus").await.unwrap();
+    let renamed = admin.subscription("bus").await.unwrap().unwrap();
+    assert_eq!(renamed.declared.settings.text("password"), "s3cret");
+
+    let running = running.forward(to("out", "here")).start().await.unwrap();
+    fixture.wait_count("select count(*) from postrider.job_completed", 1).await;
+    running.shutdown().await;
+    assert_eq!(*taken.lock().unwrap(), [("here".to_owned(), "early".to_owned())]);
+}
+
+#[tokio::test]
+async fn older_code_does_not_narrow_the_globs_of_a_running_forward() {
+    let mut fixture = Fixture::new().await;
+    let taken = Taken::default();
+    fixture.declare(&["a.c"]).await;
+    admin(&fixture, &taken).await;
+    let app = |globs: &[&str]| {
+        let forward = eager("out", globs, 3).sink(SinkKind::Mqtt, [("place", "here")]);
+        fixture.engine().sink(obedient(&taken)).forward(forward)
+    };
+
+    let new = app(&["a.b", "a.c"]).start().await.unwrap();
+    app(&["a.b"]).start().await.unwrap().shutdown().await;
+    fixture.record("a.c", "x").await;
+    wait_taken(&taken, "here", 1).await;
+    new.shutdown().await;
+}

@@ -28,9 +28,18 @@ from .._handlers.signals import (
 )
 from .._recording.definitions import EventType
 from .._recording.drivers import quote
+from .._recording.recorder import type_name
 from .._values.json import Codec, Encode, exact_float
 from .._values.models import annotated_parser, parser, unchanged
-from .declarations import DeliveryOptions, PeriodicOptions, Policy, SubscriptionOptions, declaration
+from .declarations import (
+    DeliveryOptions,
+    PeriodicOptions,
+    Policy,
+    SubscriptionOptions,
+    WatchOptions,
+    declaration,
+    subscription_to,
+)
 from .passwords import PasswordCallback
 from .program import Program
 from .rehearsal import Rehearsal, to_rehearsal
@@ -74,12 +83,16 @@ class App:
 
     `strict` turns on the rules that programs of earlier versions cannot keep. Set it in every new
     app. It defaults to POSTRIDER_STRICT.
+
+    Programs with one `name` are versions of one app, so what one has declared and the next lacks is
+    reported as dropped. Without a name, that holds for programs that share a handler.
     """
 
     def __init__(
         self,
         database_url: str | None = None,
         *,
+        name: str | None = None,
         schema: str | None = None,
         fleet: Fleet | None = None,
         password: PasswordCallback | None = None,
@@ -93,12 +106,16 @@ class App:
             raise invalid("password", "must be a function that returns the password, and not async")
 
         self.database_url, self.fleet = database_url, fleet
+        self._name = name
         self._password = password
         self.schema = schema or os.environ.get("POSTRIDER_SCHEMA") or "postrider"
         quote(self.schema)
         self._codec = Codec(encode, parse_float, is_strict(strict))
         self._declared: dict[str, dict[str, dict[str, Any]]]
         self._declared = {"types": {}, "kinds": {}, "subscriptions": {}, "periodic": {}}
+        self._forwards: dict[str, dict[str, Any]] = {}
+        self._watches: list[dict[str, object]] = []
+        self._renames: list[dict[str, str]] = []
         self._backfills: dict[str, str] = {}
         self._handlers: dict[str, Handler] = {}
         self._hooks = Hooks()
@@ -218,10 +235,7 @@ class App:
 
         backfill = options.pop("backfill", None)
         completes = options.pop("completes_in_transaction", False)
-        globs = [each if isinstance(each, str) else each.name for each in types]
-        declared = {**declaration(named(name), options), "globs": globs}
-        if not types:
-            raise invalid("types", f"{name} needs an event type, or a glob such as 'order.*'")
+        declared = subscription_to(named(name), types, options)
         parsers = {each.name: each._parse for each in types if not isinstance(each, str)}
 
         def register(function: F) -> F:
@@ -260,6 +274,56 @@ class App:
             "arguments": kind._checked(arguments, "arguments"),
         }
         self._declare("periodic", {"name": kind.name, **fields, **options})
+
+    def forward(
+        self,
+        name: str,
+        *types: EventType[Any] | str,
+        sink: str,
+        settings: Mapping[str, str | int | bool] | None = None,
+        **options: Unpack[SubscriptionOptions],
+    ) -> None:
+        """Declares a subscription whose events go to a `sink`, such as `kafka`.
+
+        The app's workers deliver them. Only `external` types leave the database.
+        """
+        reject_unknown(options, SubscriptionOptions)
+        self._require_stopped()
+        if not isinstance(name, str) or name in self._forwards:
+            raise invalid("name", f"{name!r} must be a string that no other subscription has")
+
+        backfill = options.pop("backfill", None)
+        declared = subscription_to(name, types, options)
+        self._forwards[name] = {**declared, "sink": sink, "settings": dict(settings or {})}
+        if backfill:
+            self._backfills[name] = backfill
+
+    def watch(
+        self,
+        table: str,
+        type: EventType[Any] | str,
+        subject: str,
+        **options: Unpack[WatchOptions],
+    ) -> None:
+        """Records an event for each change to a table, about a `subject` such as `order:{id}`.
+
+        The table must exist when the declarations are stored.
+        """
+        reject_unknown(options, WatchOptions)
+        self._require_stopped()
+        if isinstance(options.get("columns"), str):
+            raise invalid("columns", 'must be a list, such as ["state"]')
+
+        given = {key: value for key, value in options.items() if value is not None}
+        self._watches.append({"table": table, "type": type_name(type), "subject": subject, **given})
+
+    def rename(self, former: str, name: str) -> None:
+        """Renames a subscription or job kind, which keeps its jobs. Older code goes on working.
+
+        The call can stay: in a new database, it only lets `former` stand for `name`.
+        """
+        self._require_stopped()
+        self._renames.append({"former": former, "name": name})
 
     def around(self, hook: Hook) -> Hook:
         """Runs a generator around each handler, which runs at its `yield`.
@@ -384,9 +448,12 @@ class App:
         for session in self._sessions.copy():
             session.stop()
 
-    def _declare(self, section: str, declared: dict[str, Any]) -> None:
+    def _require_stopped(self) -> None:
         if self._sessions:
             raise RuntimeError("declare everything before the worker starts")
+
+    def _declare(self, section: str, declared: dict[str, Any]) -> None:
+        self._require_stopped()
         if self._declared[section].setdefault(declared["name"], declared) is not declared:
             raise invalid("name", f"{declared['name']} is already declared")
 
@@ -408,9 +475,17 @@ class App:
         program.declare(self._start_line(self._handlers), migrate=migrate)
 
     def _start_line(self, handlers: Mapping[str, Handler], **settings: object) -> str:
-        backfills = {name: since for name, since in self._backfills.items() if name in handlers}
+        others = [name for name in self._handlers if name not in handlers]
+        backfills = {name: since for name, since in self._backfills.items() if name not in others}
         line = {"type": "start", "protocol": 1, "backfills": backfills, **settings}
         line |= {"probes": True, "strict": self._codec.strict}
+        line |= {
+            "app": {"name": self._name, "other_handlers": others},
+            "forwards": list(self._forwards.values()),
+            "watches": self._watches,
+            "renames": self._renames,
+        }
+
         for section, declared in self._declared.items():
             is_handled = section in ("kinds", "subscriptions")
             line[section] = [

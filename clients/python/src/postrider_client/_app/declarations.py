@@ -1,9 +1,10 @@
-"""The options of kinds, subscriptions and periodic jobs, and how the engine gets them."""
+"""The options of kinds, subscriptions, periodic jobs and watches, and how the engine gets them."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, TypedDict
 
 from .._base.duration import DAY, Duration, seconds
+from .._base.errors import invalid
 from .._recording.definitions import EventType
 from .._recording.recorder import type_name
 
@@ -59,6 +60,28 @@ class PeriodicOptions(TypedDict, total=False):
     catch_up: Literal["skip", "once", "all"]
     catch_up_max: int
     version: int
+
+
+class WatchOptions(TypedDict, total=False):
+    columns: Sequence[str]
+    """The columns whose changes are recorded; all by default."""
+    include: Literal["none", "new", "old", "both"]
+    """Which values an event carries."""
+    key: str
+    """The ordering key, a template like the subject, which is its default."""
+    tenant: str
+    """A template for the tenant."""
+    named_only: bool
+    """Spares updates that name no watched column."""
+
+
+def subscription_to(
+    name: str, types: Sequence[EventType[Any] | str], options: Mapping[str, Any]
+) -> dict[str, Any]:
+    if not types:
+        raise invalid("types", f"{name} needs an event type, or a glob such as 'order.*'")
+    globs = [each if isinstance(each, str) else each.name for each in types]
+    return {**declaration(name, options), "globs": globs}
 
 
 def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:

@@ -59,6 +59,7 @@ def has_uncommitted_rows(connection: BaseDatabaseWrapper) -> bool:
 
 
 app = DjangoApp(
+    name=SETTINGS.get("NAME"),
     schema=SETTINGS.get("SCHEMA"),
     fleet=SETTINGS.get("FLEET"),
     password=SETTINGS.get("PASSWORD"),

@@ -42,6 +42,7 @@ async fn compared(section: &Section<Entry>, instance: &Instance) -> Result<Vec<C
 
 pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, Failure> {
     let kinds = instance.admin.kinds().await?;
+    let names = instance.admin.former_names().await?;
     let is_declared = |kind: &str| {
         file.kinds.contains_key(kind) || kinds.iter().any(|info| info.declared.name == kind)
     };
@@ -52,6 +53,11 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
             let problem = format!("job kind {} is not declared", desired.kind);
             return Err(invalid_entry(SECTION, &desired.name, problem)
                 .hint(format!("declare it in the same file: [kinds.\"{}\"]", desired.kind)));
+        }
+
+        if desired.name != desired.kind && names.current(&desired.name) == desired.kind {
+            let problem = format!("it has been renamed with its kind, to `{}`", desired.kind);
+            return Err(invalid_entry(SECTION, &desired.name, problem));
         }
 
         let checked = instance.admin.check_periodic(&desired).await;

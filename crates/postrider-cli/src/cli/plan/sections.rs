@@ -61,7 +61,12 @@ impl File {
         if changes(watches::SECTION) {
             watches::apply(&self.watches, steps, instance).await?;
         }
-        Ok(())
+
+        // What has moved here from an app's code has no step.
+        let subscriptions = self.subscriptions.keys().chain(self.kinds.keys());
+        let subscriptions = Vec::from_iter(subscriptions.map(String::as_str));
+        let periodic = Vec::from_iter(self.periodic.keys().map(String::as_str));
+        Ok(instance.admin.take_from_apps(&subscriptions, &periodic, &self.watches).await?)
     }
 }
 

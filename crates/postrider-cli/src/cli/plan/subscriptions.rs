@@ -60,8 +60,15 @@ async fn compared(
     instance: &Instance,
 ) -> Result<Vec<Compared>, Failure> {
     let known = instance.admin.subscriptions_at_a_glance().await?;
+    let names = instance.admin.former_names().await?;
+
     let mut all = Vec::new();
     for (name, entry) in entries(file, section) {
+        if names.current(name) != name {
+            let problem = format!("it has been renamed to `{}`", names.current(name));
+            return Err(invalid_entry(section, name, problem).hint("use that name in the file"));
+        }
+
         let now = known.iter().find(|info| info.declared.name == *name);
         let now = now.map(|info| instance.admin.canonical_subscription(&info.declared));
 

@@ -13,12 +13,6 @@ use crate::cli::fleet::note;
 
 pub(super) const SECTION: &str = "watches";
 
-/// Returns whether a stored watch has the declared table and event type.
-fn is_same_watch(desired: &Watch, WatchReport { info, .. }: &WatchReport) -> bool {
-    [&info.declared.table, &info.full_name].contains(&&desired.table)
-        && info.declared.event_type == desired.event_type
-}
-
 /// Returns the step name. It includes the event type because a table can have several watches.
 fn name(table: &str, event_type: &str) -> String {
     format!("{table} {event_type}")
@@ -27,15 +21,9 @@ fn name(table: &str, event_type: &str) -> String {
 /// Returns the declared watches that differ from the database, each with its current state.
 fn differing<'a>(section: &'a [Watch], known: &[WatchReport]) -> Vec<(&'a Watch, Option<Watch>)> {
     let compare = |desired: &'a Watch| {
-        let found = known.iter().find(|report| is_same_watch(desired, report));
-        let now = found.filter(|report| report.info.state == WatchState::Active).map(|report| {
-            // If a watch has not stored whether it covers all columns, assume what the file says,
-            // so that the watch keeps its columns.
-            let is_all = report.all_columns.unwrap_or(desired.columns.is_none());
-            let declared = report.info.declared.clone();
-            let columns = declared.columns.filter(|_| !is_all);
-            Watch { columns, table: desired.table.clone(), ..declared }
-        });
+        let found = known.iter().find(|report| report.is_for(desired));
+        let active = found.filter(|report| report.info.state == WatchState::Active);
+        let now = active.map(|report| report.comparable_with(desired));
         (now.as_ref() != Some(desired)).then_some((desired, now))
     };
     section.iter().filter_map(compare).collect()
@@ -45,7 +33,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
     let known = instance.admin.watch_reports().await?;
     let has = |owned: &Applied| {
         let found = known.iter().find(|report| Some(i64::from(report.info.id)) == owned.id);
-        found.is_some_and(|found| file.watches.iter().any(|desired| is_same_watch(desired, found)))
+        found.is_some_and(|found| file.watches.iter().any(|desired| found.is_for(desired)))
     };
 
     let mut steps = instance.removed(SECTION, has);
@@ -86,7 +74,7 @@ pub(super) async fn adopt(file: &File, main: &Admin, instance: &Instance) -> Res
     for desired in &file.watches {
         let name = name(&desired.table, &desired.event_type);
         if of_main.iter().any(|owned| owned.section == SECTION && owned.name == name)
-            && let Some(found) = known.iter().find(|report| is_same_watch(desired, report))
+            && let Some(found) = known.iter().find(|report| report.is_for(desired))
         {
             let owned =
                 Applied { section: SECTION.to_owned(), name, id: Some(found.info.id.into()) };
@@ -122,7 +110,7 @@ pub(super) async fn apply(
     for (desired, _) in differing(section, &known) {
         let name = name(&desired.table, &desired.event_type);
         let Some(step) = steps.iter().find(|step| step.is_about(SECTION, &name)) else { continue };
-        let found = known.iter().find(|report| is_same_watch(desired, report));
+        let found = known.iter().find(|report| report.is_for(desired));
 
         // If another table has replaced the watched one, move the watch to it first. Otherwise the
         // watch would stay on the old table, beside a second one.

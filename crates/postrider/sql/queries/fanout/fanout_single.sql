@@ -53,7 +53,7 @@ deliveries as materialized (
         and (select o.ended_at is null from {schema}.session o where o.id = :session) is true
         as is_started,
       s.coalesces or s.filter is not null or s.lane_by is not null as is_special,
-      s.max_attempts, s.backoff, s.timeout_ms
+      s.max_attempts, s.backoff, s.timeout_ms, s.former_names
     from {schema}.subscription s
     -- `is true` keeps the planner from reading the whole index of names.
     where s.id = r.subscription_id and (s.deleted_at is null) is true
@@ -111,7 +111,8 @@ select r.jobs, r.seq as last_seq, (select token from leased) as lease_token,
   e.id as event_id, e.seq, e.tenant, e.type, e.subject, e.key, e.occurred_at, e.data, e.body,
   e.content_type, e.headers, null::jsonb as arguments, null::timestamptz as tick_at,
   null::integer[] as versions,
-  null::smallint as crashes, null::uuid as idempotency_key, d.max_attempts, d.backoff, d.timeout_ms
+  null::smallint as crashes, null::uuid as idempotency_key, d.max_attempts, d.backoff, d.timeout_ms,
+  d.former_names
 from recorded r
 left join (event e join deliveries d on d.is_started
   -- Adds the jobs only if all fit in 8 kB. A value that is large on disk is not even measured.

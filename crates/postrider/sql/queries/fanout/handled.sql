@@ -11,7 +11,8 @@ select f.seq is not null as fanned,
   g.state::text as state
 from {schema}.event e
 left join {schema}.fanout f on f.seq = e.seq and f.occurred_at = e.occurred_at
-left join {schema}.subscription s on s.name = :subscription and s.deleted_at is null
+left join {schema}.subscription s
+  on s.name = (select {schema}.current_name(:subscription)) and s.deleted_at is null
 left join lateral (
   select u.job_id, (select j.state from {find_job(id => u.job_id)} j) as state
   from unnest(f.subscription_ids, f.job_ids) u(subscription_id, job_id)

@@ -16,7 +16,7 @@ with declared(sort, name, settings) as (
     s.name collate "default",
     to_jsonb(s)
       - '{id, globs, created_at, created_routing_version, paused_at, filter_error, filter_error_at,
-      lanes_change_up_to}'::text[]
+      lanes_change_up_to, former_names}'::text[]
   from {schema}.subscription s
   where s.deleted_at is null
     and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')

@@ -12,6 +12,11 @@ select jsonb_build_object(
     order by s.id
   ),
   'periodic', array(select p from {schema}.periodic p),
+  'dropped', array(
+    select d.name
+    from {schema}.dropped_declarations() d
+    where d.sort = 'periodic job' and d.is_paused
+  ),
   'queues', array(select q from {schema}.queue q),
   'retention', array(select r from {schema}.retention_rule r),
   'setting', (select to_jsonb(s) from {schema}.setting s),

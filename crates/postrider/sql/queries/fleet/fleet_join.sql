@@ -23,14 +23,20 @@ subscriptions as (
     globs, declared_globs, created_routing_version, name, tenant, filter, sink, coalesces, queue,
     max_attempts, backoff, timeout_ms, priority, version, source, lane_by, lane_running_max,
     lane_on_failure, lane_rate_jobs, lane_rate_per_ms, settings, custom_sink, batch_max,
-    discard_event, cancel_event, is_pipelined
+    discard_event, cancel_event, is_pipelined, former_names
   )
   select declared_globs, declared_globs,
     (select r.version + 1 from {schema}.routing r),
     name, tenant, filter, sink, coalesces, queue, max_attempts, backoff, timeout_ms, priority,
     version, source, lane_by, lane_running_max, lane_on_failure, lane_rate_jobs, lane_rate_per_ms,
-    settings, custom_sink, batch_max, discard_event, cancel_event, is_pipelined
-  from jsonb_populate_recordset(null::{schema}.subscription, :declarations -> 'subscriptions')
+    settings, custom_sink, batch_max, discard_event, cancel_event, is_pipelined, former_names
+  from jsonb_populate_recordset(null::{schema}.subscription, :declarations -> 'subscriptions') m
+  -- One that this database has under another of its names would get each event twice.
+  where not exists (
+    select from {schema}.subscription own
+    where own.deleted_at is null
+      and array_append(own.former_names, own.name) && array_append(m.former_names, m.name)
+  )
   on conflict do nothing
   returning id, name
 ),
@@ -42,7 +48,13 @@ periodic as (
   )
   select name, kind, cron, time_zone, arguments, priority, catch_up, catch_up_max, version, now(),
     case when next_due_at < now() then now() else next_due_at end
-  from jsonb_populate_recordset(null::{schema}.periodic, :declarations -> 'periodic')
+  from jsonb_populate_recordset(null::{schema}.periodic, :declarations -> 'periodic') m
+  -- Leaves out those that their app has dropped, and those of a kind with another name here.
+  where not :declarations -> 'dropped' ? m.name
+    and (
+      m.kind in (select s.name from subscriptions s)
+      or m.kind in (select s.name from {schema}.subscription s where s.deleted_at is null)
+    )
   on conflict do nothing
   returning id, name
 ),

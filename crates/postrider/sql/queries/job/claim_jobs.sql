@@ -127,7 +127,7 @@ select (select token from leased) as lease_token, policy.*,
   c.is_batched or cardinality(c.ids) = :jobs_max or exists (select from heads offset 1) as has_more
 from claimed c
 cross join lateral (
-  select s.max_attempts, s.backoff, s.timeout_ms, s.source = 'enqueue' as is_kind
+  select s.max_attempts, s.backoff, s.timeout_ms, s.former_names, s.source = 'enqueue' as is_kind
   from {schema}.subscription s
   where s.id = c.id
   offset 0) policy

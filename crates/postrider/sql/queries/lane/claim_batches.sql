@@ -24,7 +24,7 @@ with {pick_lanes(
 
 claimed as materialized (
   select c.lease_token, c.next_turn_at, r.has_runs, s.max_attempts, s.backoff, s.timeout_ms,
-    s.lane_on_failure
+    s.lane_on_failure, s.former_names
   from {schema}.subscription s
   cross join lateral (select s.is_pipelined is true and s.id = any(:may_pipeline) as has_runs) r
   cross join {schema}.claim_batches(
@@ -43,7 +43,7 @@ select (p.with_turn > 1 and c.lease_token is not null or c.next_turn_at <= m.at)
     (extract(epoch from c.next_turn_at - m.at) * 1000000)::bigint,
     case when p.with_turn > 1 then 5000 end) as next_turn_us,
   c.lease_token, c.has_runs, c.max_attempts, c.backoff, c.timeout_ms, c.lane_on_failure,
-  true as is_batched
+  c.former_names, true as is_batched
 from moment m
 left join pick p on true
 left join claimed c on true

@@ -273,7 +273,7 @@ select exists (select from turn) as has_more, (select first_turn_at from pick) a
       then ({next_turn_us(subscriptions => :subscriptions, after => (select at from moment))})
   end as next_turn_us,
   h.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.lane_on_failure,
-  false as is_batched, false as has_runs
+  s.former_names, false as is_batched, false as has_runs
 from moment
 left join leased h on true
 left join {schema}.subscription s on s.id = (select id from pick)

@@ -9,13 +9,15 @@
 --
 -- Indexes: periodic_pkey, subscription_name_is_unique.
 -- Always one row: `fired`, `no_kind` (the kind is deleted and the ticks are skipped) or `taken`
--- (another process was faster, or the schedule is paused).
+-- (another process was faster, or the schedule is paused or has just been renamed).
 with due as materialized (
   select p.*
   from {schema}.periodic p
   where p.id = :id
     and p.next_due_at = :expected_due_at
     and p.paused_at is null
+    -- After waiting for a rename, `p` has a kind that the snapshot does not know yet.
+    and p.kind = (select was.kind from {schema}.periodic was where was.id = :id)
   for no key update
 ),
 
@@ -23,10 +25,12 @@ with due as materialized (
 kind as materialized (
   select s.id,
     coalesce(d.priority, s.priority) as priority,
-    {schema}.lane_of(s.id, s.lane_by, '', d.name, false) as lane_id,
+    named.key,
+    {schema}.lane_of(s.id, s.lane_by, '', named.key, false) as lane_id,
     s.lane_on_failure is not null as in_order
   from due d
   join {schema}.subscription s on s.name = d.kind and s.source = 'enqueue' and s.deleted_at is null
+  cross join lateral (select {key_of_periodic(periodic => d, kind => s)} as key) named
 ),
 
 -- Draws a job id for each tick, in the order of the ticks.
@@ -52,7 +56,7 @@ marked as (
   created_at => {now},
   arguments => d.arguments,
   idempotency_key => gen_random_uuid(),
-  key => d.name,
+  key => k.key,
   tick_at => t.tick_at,
   lane_id => k.lane_id,
   place => case when k.in_order then t.job_id end)},

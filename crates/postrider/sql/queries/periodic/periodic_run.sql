@@ -6,14 +6,15 @@
 -- Always one row: whether the periodic job exists, and the job's id, or null if its kind is not
 -- declared.
 with wanted as materialized (
-  select p.id, p.name, p.arguments, s.id as kind_id,
+  select p.id, named.key, p.arguments, s.id as kind_id,
     coalesce(p.priority, s.priority) as priority,
-    {schema}.lane_of(s.id, s.lane_by, '', p.name, false) as lane_id,
+    {schema}.lane_of(s.id, s.lane_by, '', named.key, false) as lane_id,
     case when s.id is not null then nextval('{schema_in_literal}.job_id_seq') end as job_id,
     s.lane_on_failure is not null as in_order
   from {schema}.periodic p
   left join {schema}.subscription s
     on s.name = p.kind and s.source = 'enqueue' and s.deleted_at is null
+  cross join lateral (select {key_of_periodic(periodic => p, kind => s)} as key) named
   where p.name = :name
 ),
 
@@ -27,7 +28,7 @@ with wanted as materialized (
   created_at => {now},
   arguments => w.arguments,
   idempotency_key => gen_random_uuid(),
-  key => w.name,
+  key => w.key,
   lane_id => w.lane_id,
   place => case when w.in_order then w.job_id end)},
 

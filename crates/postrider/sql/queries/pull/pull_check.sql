@@ -8,7 +8,7 @@
 -- Indexes: job_next, one probe per priority; with lanes, one probe each of lane_turn and
 -- lane_call_due; session_pkey.
 -- No row: not found.
-select s.id,
+select s.id, s.name,
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue,
   s.lane_by is not null as has_lanes,
@@ -50,4 +50,4 @@ select s.id,
     end as has_due
 from {schema}.subscription s
 left join {schema}.queue q on q.name = s.queue collate "C"
-where s.name = :name and s.deleted_at is null
+where s.name = (select {schema}.current_name(:name)) and s.deleted_at is null

@@ -10,7 +10,7 @@
 -- Indexes: the primary keys of job, lease and session; job_batches.
 -- No row for a job: its lease has ended, or belongs to another session.
 select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
-  s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms, j.subscription_id,
+  s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms, s.former_names, j.subscription_id,
   date_part('epoch', now() - j.started_at) as leased_s,
   j.cancel_requested_at is not null as is_cancelled,
   m.is_batched,

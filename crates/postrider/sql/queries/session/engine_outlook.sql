@@ -12,7 +12,7 @@ with {watermark_checkpoint},
 
 {due_work(
   sinks => :sinks,
-  is_registered => s.sink = 'handler' and s.name = any(:names),
+  is_registered => s.sink = 'handler' and (s.name = any(:names) or s.former_names && :names),
   relays => :relays,
   watermark => select seq from watermark,
   with_others => false)},

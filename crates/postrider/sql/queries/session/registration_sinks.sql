@@ -13,6 +13,8 @@ with closed as (
   using {schema}.subscription s
   where r.session_id = :session
     and r.subscription_id <> all(:subscription_ids)
+    -- One with globs belongs to the app that declares the subscription.
+    and r.globs = '{}'
     and s.id = r.subscription_id
     and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) not in (
       'handler', 'webhook', 'pull')

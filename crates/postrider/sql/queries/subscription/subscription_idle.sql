@@ -16,7 +16,7 @@ with own as materialized (
     clock_timestamp() + :clock_shift * interval '1 microsecond' as now
   from {schema}.subscription s
   left join {schema}.queue q on q.name = s.queue collate "C"
-  where s.name = any(:names) and s.deleted_at is null
+  where (s.name = any(:names) or s.former_names && :names) and s.deleted_at is null
 )
 
 select not (:counts_owed

@@ -5,7 +5,7 @@ select s.id, s.name, s.source, s.globs, s.declared_globs, s.tenant, s.filter::te
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.coalesces, s.queue, s.max_attempts, s.backoff, s.timeout_ms, s.priority, s.version, s.lane_by,
   s.lane_running_max, s.lane_on_failure, s.lane_rate_jobs, s.lane_rate_per_ms, s.settings,
-  s.batch_max, s.discard_event, s.cancel_event,
+  s.batch_max, s.discard_event, s.cancel_event, coalesce(s.former_names, '{}') as former_names,
   s.created_at, s.created_routing_version, s.filter_error,
   s.filter_error_at, s.is_pipelined is true as is_pipelined,
   case

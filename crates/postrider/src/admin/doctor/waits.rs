@@ -2,10 +2,13 @@
 //!
 //! These are warnings, because the deployment that runs the doctor may bring the missing engine.
 
-use super::{Finding, short_list};
+use std::collections::BTreeMap;
+
+use super::{Finding, NAMES_MAX, short_list};
 use crate::model::attention::ConcernKind;
 use crate::model::duration::duration;
 use crate::model::group::Stalls;
+use crate::model::unwatched::UnwatchedCondition;
 
 pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
     let run_engine = ConcernKind::StalledWaits.advice(&serde_json::Map::new());
@@ -43,4 +46,20 @@ pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
         findings.push(Finding::ok("groups", found));
     }
     findings
+}
+
+/// Returns a warning for each type on which conditions wait in vain.
+pub(super) fn unwatched(conditions: &[UnwatchedCondition]) -> Vec<Finding> {
+    let mut by_problem = BTreeMap::<_, Vec<String>>::new();
+    for condition in conditions {
+        let jobs = by_problem.entry((condition.problem(), condition.advice())).or_default();
+        jobs.push(format!("job {}", condition.job_id));
+    }
+
+    let finding = |((problem, advice), jobs): ((String, &str), Vec<String>)| {
+        let names = short_list(&jobs, ", ");
+        let found = format!("nothing may wake the condition of {names}: {problem}");
+        Finding::warning("conditions", found, advice).number("conditions", jobs.len())
+    };
+    by_problem.into_iter().take(NAMES_MAX).map(finding).collect()
 }

@@ -23,8 +23,11 @@ impl EngineBuilder {
     /// ```
     #[must_use]
     pub fn backfill(mut self, since: Since) -> Self {
-        match self.subscriptions.last() {
-            Some((subscription, _)) if subscription.source == Source::Events => {
+        let forward = self.app.forwards.last().filter(|it| it.handlers == self.subscriptions.len());
+        let handled = self.subscriptions.last().map(|(subscription, _)| subscription);
+
+        match forward.map(|forward| &forward.subscription).or(handled) {
+            Some(subscription) if subscription.source == Source::Events => {
                 self.backfills.push(NewReplay::new(subscription.name.clone(), since));
             }
             _ => {

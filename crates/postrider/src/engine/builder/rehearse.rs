@@ -63,7 +63,8 @@ impl EngineBuilder {
 
     async fn rehearse_database(mut self, report: &mut Rehearsal) -> Result<(), Error> {
         self.check_schema().await?;
-        let store = Store::new(&self.database, &self.schema).with_keys(self.keys.clone());
+        let mut store = Store::new(&self.database, &self.schema).with_keys(self.keys.clone());
+        store.rehearsed_renames = self.app.renames.as_slice().into();
         let handlers = self.rehearsed_handlers(&store).await?;
         let ids = Vec::from_iter(handlers.keys().copied());
         let at_once = self.rehearsed_at_once();
@@ -89,8 +90,10 @@ impl EngineBuilder {
         let recorder = Arc::new(Recorder::new(&self.schema));
         let mut handlers = Handlers::new();
 
+        let names = store.former_names().await?;
         for stored in store.subscriptions().await? {
-            let own = self.subscriptions.iter().find(|own| own.0.name == stored.declared.name);
+            let name = names.current(&stored.declared.name);
+            let own = self.subscriptions.iter().find(|own| names.current(&own.0.name) == name);
             if let Some((own, handler)) = own.filter(|(_, handler)| !handler.takes_batches) {
                 let mode = HandlerMode { version: own.version, is_strict, is_rehearsal: true };
                 let consumer = handler.clone().consumer(store, &recorder, mode);

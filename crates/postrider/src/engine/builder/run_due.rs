@@ -78,7 +78,7 @@ impl EngineBuilder {
         self.check_schema().await?;
         Testing::new(&self.database, &self.schema).require_test_database().await?;
 
-        self.sinks.clear();
+        self.idle_sinks = std::mem::take(&mut self.sinks);
         self.fleet = None;
         #[cfg(feature = "webhook")]
         drop(self.webhooks.take());

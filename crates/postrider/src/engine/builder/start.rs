@@ -85,20 +85,18 @@ impl EngineBuilder {
         let deliveries = self.add_webhooks(&store).await?;
         let has_deliveries = deliveries.is_some();
         let is_piped = self.subscriptions.iter().any(|own| own.1.is_piped());
-        let own = Vec::from_iter(self.subscriptions.into_iter().map(declare).chain(deliveries));
+        let handlers = std::mem::take(&mut self.subscriptions);
+        let own = Vec::from_iter(handlers.into_iter().map(declare).chain(deliveries));
         let subscriptions: Vec<_> = own.iter().map(|own| own.subscription.clone()).collect();
 
-        let declared =
-            store.declare_from(&self.types, &subscriptions, &self.backfills, None).await?;
-        for (name, glob) in &declared.unmatched {
-            tracing::warn!(subscription = name, glob, "a glob matches no declared type");
-        }
-        for periodic in &self.periodic {
-            admin::periodic::declare(&store, periodic).await?;
-        }
+        let is_in_fleet = main.is_some() || self.fleet.is_some();
+        let storing = self.store_declarations(&store, &subscriptions, is_strict, is_in_fleet);
+        let stored = Box::pin(storing).await?;
 
         let config = Config {
             declared: own,
+            app: stored.app,
+            forwards: stored.forwards,
             sinks: self.sinks,
             function_slots,
             queues: self.queues,
@@ -124,7 +122,7 @@ impl EngineBuilder {
             lease: self.lease,
             waiters_max: self.waiters_max,
             counters: Arc::default(),
-            delivery_kind: declared.subscription_ids.last().copied().filter(|_| has_deliveries),
+            delivery_kind: stored.last_id.filter(|_| has_deliveries),
         })
     }
 
@@ -201,7 +199,7 @@ impl EngineBuilder {
                 return Err(Error::new(ErrorKind::Configuration, message));
             }
         }
-        Ok(())
+        self.check_app()
     }
 
     /// Checks the schema version and detects a pooler.

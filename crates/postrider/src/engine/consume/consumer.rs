@@ -141,7 +141,7 @@ impl JobInput {
 
     /// Returns the key that a handler passes to other systems.
     pub(crate) fn idempotency_key(&self) -> Uuid {
-        self.payload.idempotency_key(&self.subscription, self.own_key)
+        self.payload.idempotency_key(self.policy.name_in_keys(&self.subscription), self.own_key)
     }
 
     /// The event as it leaves the process, with the id of its replay in a header.
@@ -149,12 +149,13 @@ impl JobInput {
     /// # Errors
     /// The reason to discard a job that has no event.
     pub(crate) fn into_outgoing(self) -> Result<Outgoing, String> {
-        let Self { payload, subscription, attempt, is_replay, replay_id, .. } = self;
+        let Self { payload, subscription, policy, attempt, is_replay, replay_id, .. } = self;
         let JobPayload::Event(mut event) = payload else {
             return Err("an enqueued job has no event to send".to_owned());
         };
 
         mark_replay(&mut event, replay_id);
+        let subscription = policy.first_name.as_deref().map_or(subscription, Arc::from);
         Ok(Outgoing { event, subscription, attempt, is_replay })
     }
 }

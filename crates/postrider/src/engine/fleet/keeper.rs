@@ -193,6 +193,7 @@ impl Keeper {
 
         let leave = async {
             store.close_session(lease.session).await?;
+            store.pause_dropped().await?;
             store.narrow_globs().await
         };
         // If closing the session fails, the lease expires by itself.

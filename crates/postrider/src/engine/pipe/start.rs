@@ -10,12 +10,13 @@ use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::value::RawValue;
 
-use crate::admin::Since;
+use crate::admin::{Since, Watch};
 use crate::engine::builder::EngineBuilder;
 use crate::engine::consume::Handler;
 use crate::engine::consume::pipe::{Link, OnDifference, PipedHandler};
 use crate::fields::Given;
 use crate::model::duration::bounded;
+use crate::model::rename::Rename;
 use crate::{Error, ErrorKind, PasswordSource, Periodic};
 
 /// The version of the protocol. It rises only with a change that older workers cannot ignore.
@@ -48,6 +49,22 @@ struct StartLine {
     completes_in_transaction: Vec<String>,
     kinds: Vec<Box<RawValue>>,
     periodic: Vec<Box<RawValue>>,
+    /// The subscriptions with sinks.
+    forwards: Vec<Box<RawValue>>,
+    watches: Vec<Watch>,
+    renames: Vec<Rename>,
+    /// Present if the line names all that its app declares.
+    app: Option<AppLine>,
+}
+
+/// The app of which a worker is a part.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct AppLine {
+    name: Option<String>,
+    other_handlers: Vec<String>,
+    disabled_periodic: Vec<String>,
+    pauses_dropped: Option<bool>,
 }
 
 impl Default for StartLine {
@@ -72,6 +89,10 @@ impl Default for StartLine {
             completes_in_transaction: Vec::new(),
             kinds: Vec::new(),
             periodic: Vec::new(),
+            forwards: Vec::new(),
+            watches: Vec::new(),
+            renames: Vec::new(),
+            app: None,
         }
     }
 }
@@ -92,6 +113,11 @@ pub(super) struct WorkerDeclarations {
     types: Vec<EventType>,
     handlers: Vec<WorkerHandler>,
     periodic: Vec<Periodic>,
+    /// Each subscription with a sink, and where it starts if it is new.
+    pub(super) forwards: Vec<(Subscription, Option<Since>)>,
+    watches: Vec<Watch>,
+    renames: Vec<Rename>,
+    app: Option<AppLine>,
 }
 
 /// A subscription or job kind that the worker handles.
@@ -107,7 +133,8 @@ impl WorkerDeclarations {
         check_protocol(text)?;
         let line: StartLine =
             from_json(text).map_err(|why| Error::new(ErrorKind::Invalid, why.to_string()))?;
-        let handlers = line.handlers()?;
+        let forwards = line.forwards()?;
+        let handlers = line.handlers(&forwards)?;
 
         let mut queues = BTreeMap::new();
         for handler in &handlers {
@@ -129,6 +156,10 @@ impl WorkerDeclarations {
             types: each("event type", &line.types, TypeDeclaration::declared)?,
             handlers,
             periodic: each("periodic job", &line.periodic, periodic)?,
+            forwards,
+            watches: line.watches,
+            renames: line.renames,
+            app: line.app,
         })
     }
 
@@ -169,16 +200,38 @@ impl WorkerDeclarations {
         }
         builder = self.types.iter().cloned().fold(builder, EngineBuilder::declare);
         builder = self.periodic.iter().cloned().fold(builder, EngineBuilder::periodic);
+        builder = self.configure_app(builder);
         self.name.iter().fold(builder, EngineBuilder::name).drain_limit(self.drain_limit)
+    }
+
+    fn configure_app(&self, mut builder: EngineBuilder) -> EngineBuilder {
+        for (subscription, since) in self.forwards.iter().cloned() {
+            builder =
+                since.into_iter().fold(builder.forward(subscription), EngineBuilder::backfill);
+        }
+        for Rename { former, name } in &self.renames {
+            builder = builder.rename(former, name);
+        }
+        builder = self.watches.iter().cloned().fold(builder, EngineBuilder::watch);
+
+        let Some(app) = &self.app else { return builder.without_app() };
+        builder.app.other_handlers.clone_from(&app.other_handlers);
+        builder.app.pauses_dropped = app.pauses_dropped;
+        builder = app.name.iter().fold(builder, EngineBuilder::app_name);
+        app.disabled_periodic.iter().fold(builder, EngineBuilder::without_periodic)
     }
 }
 
 impl StartLine {
     /// Reads the subscriptions and job kinds, each with what the line's other fields say about it.
-    fn handlers(&self) -> Result<Vec<WorkerHandler>, Error> {
-        let subscription = |given: Given<Subscription>| given.values.into_subscription();
+    fn handlers(
+        &self,
+        forwards: &[(Subscription, Option<Since>)],
+    ) -> Result<Vec<WorkerHandler>, Error> {
         let mut declared = each("subscription", &self.subscriptions, subscription)?;
-        check_names("backfills", self.backfills.keys(), &declared, "a subscription")?;
+        let is_handled = |name: &&String| forwards.iter().all(|(own, _)| own.name != **name);
+        let backfilled = self.backfills.keys().filter(is_handled);
+        check_names("backfills", backfilled, &declared, "a subscription")?;
         check_names("batch_handlers", &self.batch_handlers, &declared, "a subscription")?;
 
         let kind = |given: Given<Kind<()>>| given.values.into_kind().map(Kind::into_subscription);
@@ -188,9 +241,8 @@ impl StartLine {
 
         let handler = |subscription: Subscription| {
             let name = &subscription.name;
-            let backfill = self.backfills.get(name).map(|since| Since::parse("backfill", since));
             Ok(WorkerHandler {
-                backfill: backfill.transpose()?,
+                backfill: self.backfill_of(name)?,
                 takes_batches: self.batch_handlers.contains(name),
                 completes_in_transaction: self.completes_in_transaction.contains(name),
                 subscription,
@@ -198,6 +250,22 @@ impl StartLine {
         };
         declared.into_iter().map(handler).collect()
     }
+
+    fn forwards(&self) -> Result<Vec<(Subscription, Option<Since>)>, Error> {
+        let with_start = |forward: Subscription| {
+            let since = self.backfill_of(&forward.name)?;
+            Ok((forward, since))
+        };
+        each("subscription", &self.forwards, subscription)?.into_iter().map(with_start).collect()
+    }
+
+    fn backfill_of(&self, name: &str) -> Result<Option<Since>, Invalid> {
+        self.backfills.get(name).map(|since| Since::parse("backfill", since)).transpose()
+    }
+}
+
+fn subscription(given: Given<Subscription>) -> Result<Subscription, Invalid> {
+    given.values.into_subscription()
 }
 
 /// Rejects a name in `field` that is none of the `declared`, which `expected` describes.

@@ -87,7 +87,12 @@ mod tests {
         capacity.set_drained(is_drained);
         let unsettled = Arc::new(AtomicUsize::new(jobs));
 
-        let policy = ClaimPolicy { max_attempts: 1, backoff: Backoff::default(), timeout: GATHER };
+        let policy = ClaimPolicy {
+            max_attempts: 1,
+            backoff: Backoff::default(),
+            timeout: GATHER,
+            first_name: None,
+        };
         let budget = AttemptBudget { step: 1, left: 0 };
         let terms = ClaimTerms {
             subscription_id: 1,

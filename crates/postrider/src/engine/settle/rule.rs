@@ -153,7 +153,12 @@ mod tests {
         let terms = ClaimTerms {
             subscription_id: 1,
             budget: AttemptBudget { step: attempt, left: 3 - attempt },
-            policy: Arc::new(ClaimPolicy { max_attempts: 3, backoff, timeout: DAY }),
+            policy: Arc::new(ClaimPolicy {
+                max_attempts: 3,
+                backoff,
+                timeout: DAY,
+                first_name: None,
+            }),
             lane: order.map(|order| InLane { id: 1, on_failure: Some(order), run: None }),
             is_batched: false,
         };

@@ -80,6 +80,7 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
     Ok(StoredSubscription {
         id: row.try_get("id")?,
         declared: if is_pipelined { declared.pipelined() } else { declared },
+        former_names: row.try_get("former_names")?,
         globs: globs("globs")?,
         registered: globs("registered_globs")?,
         created_at: row.try_get("created_at")?,

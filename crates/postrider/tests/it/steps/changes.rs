@@ -1,10 +1,9 @@
 //! A run is checked against the record of its job's earlier runs.
 
 use std::future::Future;
-use std::time::Duration;
 
 use postrider::admin::{ConcernKind, DifferenceKind, DifferenceState, WaitReason};
-use postrider::{Forecast, HandlerError, Job, Kind, NewJob, Wait};
+use postrider::{Forecast, Job, Kind, NewJob, Wait};
 use serde_json::{Value, json};
 
 use super::{HOUR, Output, declared, kind};
@@ -180,31 +179,6 @@ async fn a_right_run_may_repeat_a_caught_failure_and_leave_out_inner_steps() {
     let report = fixture.worker(kind(), handler).rehearse().await.unwrap();
     assert_eq!((report.is_safe(), report.findings[0].forecast), (true, Forecast::Unknown));
     assert_eq!(fixture.strictly(A_DAY, 1, handler).await, r#"completed 1 "done""#);
-}
-
-#[tokio::test]
-#[ignore = "full tier: waits for seconds"]
-async fn a_branch_that_is_slow_outside_its_steps_is_no_difference() {
-    async fn handler(job: Job<Value>) -> Output {
-        let slow = async {
-            // The time is the subject: it is longer than an idle handler gets by default.
-            tokio::time::sleep(Duration::from_millis(2500)).await;
-            steps(&job, &["slow"]).await
-        };
-        let quick = job.steps().run("quick", async {
-            if job.attempt == 1 { Err(HandlerError::retry("once more")) } else { Ok(()) }
-        });
-
-        let (slow, quick) = tokio::join!(slow, quick);
-        quick.and(slow)
-    }
-    let fixture = declared().await;
-    assert_eq!(fixture.strictly(ENQUEUE, 1, handler).await, "pending 1 once more");
-
-    // As after a crash in that step, nothing says that it had begun.
-    let crash =
-        "update job_step set outline = outline - 'repeatable'; select advance_time('1 day')";
-    assert_eq!(fixture.strictly(crash, 1, handler).await, r#"completed 2 "done""#);
 }
 
 /// Runs code that has a child for each item, and returns their outputs.

@@ -14,6 +14,7 @@ use crate::model::children::NewChildren;
 use crate::model::difference::{
     Difference, DifferenceKind, DifferenceState, Outline, RecordChanges,
 };
+use crate::model::rename::FormerNames;
 use crate::store::StoredRecord;
 
 /// How long an idle handler has to ask for the unvisited steps, besides twice the outline's lag.
@@ -236,10 +237,19 @@ impl Record {
         self.digests.contains_key(name)
     }
 
+    /// Whether a step has started other children than it asks for, or these in another order.
+    pub(super) fn has_started_others(&self, name: &str, asked: &NewChildren) -> bool {
+        self.digests.get(name).is_some_and(|started| *started != asked.digests)
+    }
+
     /// Matches the children that a step asks for with those that it has started.
-    pub(super) fn match_children(&mut self, name: &str, asked: &NewChildren) -> Option<Difference> {
-        let started = self.digests.get(name).filter(|started| **started != asked.digests)?;
-        if let Some(places) = asked.places_among(started) {
+    pub(super) fn match_children(
+        &mut self,
+        name: &str,
+        asked: &NewChildren,
+        kind_names: &FormerNames,
+    ) -> Option<Difference> {
+        if let Some(places) = asked.places_among(self.digests.get(name)?, kind_names) {
             self.places.insert(name.to_owned(), places);
             return None;
         }
@@ -304,5 +314,34 @@ impl Record {
         self.changes = RecordChanges::default();
         self.is_outdated = false;
         self.is_held = false;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns how long the next run may be idle, if this one has made a call after `silence`.
+    fn patience_after(silence: Duration, is_alone: bool) -> Duration {
+        let began = Instant::now();
+        let new_run = || Record::new(1, true, began, Duration::from_secs(3600));
+
+        let mut first = new_run();
+        first.note_lag(began + silence, is_alone);
+        let outline = if first.news().is_some() { first.outline } else { Outline::default() };
+
+        let mut next = new_run();
+        next.load(StoredRecord { outline, ..StoredRecord::default() }, Vec::new());
+        next.deadline() - began
+    }
+
+    #[test]
+    fn code_that_is_slow_outside_its_steps_gets_longer_to_catch_up() {
+        let seconds = Duration::from_secs;
+        for is_alone in [true, false] {
+            assert_eq!(patience_after(PROMPT, is_alone), PATIENCE);
+            assert_eq!(patience_after(seconds(3), is_alone), PATIENCE + seconds(6));
+            assert_eq!(patience_after(seconds(600), is_alone), PATIENCE + LAG_MAX * 2);
+        }
     }
 }

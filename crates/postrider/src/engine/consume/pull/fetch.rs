@@ -114,8 +114,6 @@ pub(super) struct Puller {
 
 /// One claim of a pull.
 struct PullClaim<'a> {
-    /// The name of the subscription or job kind.
-    name: &'a str,
     found: &'a Pullable,
     request: &'a PullRequest,
     /// The session that gets the jobs: the worker's, or one that the claim opens.
@@ -200,8 +198,7 @@ impl Admin {
                 // share of the queue lasts as long as its session.
                 let reused = puller.worker.filter(|_| found.limited_queue.is_none());
                 let session = reused.unwrap_or_else(Uuid::new_v4);
-                let pull =
-                    PullClaim { name, found: &found, request, session, worker: puller.worker };
+                let pull = PullClaim { found: &found, request, session, worker: puller.worker };
                 let (jobs, more_due_in) = self.claim_for(pull).await?;
 
                 let leased = self.issue_receipts(name, source, session, jobs).await?;
@@ -249,11 +246,11 @@ impl Admin {
 
     /// Claims under the worker's session or a new one. Also returns when more jobs may be due.
     async fn claim_for(&self, pull: PullClaim<'_>) -> Result<(Vec<ClaimedJob>, Duration), Error> {
-        let PullClaim { name, found, request, session, worker } = pull;
+        let PullClaim { found, request, session, worker } = pull;
         let is_new = worker != Some(session);
 
         // A new session opens with the claim, to pay for only one synchronous commit.
-        let opening = is_new.then(|| PullOpening::new(session, name, found, worker, request.lease));
+        let opening = is_new.then(|| PullOpening::new(session, found, worker, request.lease));
         let mut first = opening.as_ref().map(PullOpening::query);
 
         let mut most = request.events_max;
@@ -338,7 +335,8 @@ impl Admin {
             match (job.payload, source) {
                 (Ok(JobPayload::Event(mut event)), Source::Events) => {
                     mark_replay(&mut event, job.replay_id);
-                    let idempotency_key = delivery_key(&event, name, job.own_key);
+                    let idempotency_key =
+                        delivery_key(&event, job.policy.name_in_keys(name), job.own_key);
                     let pulled = Pulled { receipt, attempt, is_replay, event };
                     let timeout = job.policy.timeout;
                     leased.events.push(PulledDelivery { pulled, idempotency_key, timeout });

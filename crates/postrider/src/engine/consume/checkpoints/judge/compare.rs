@@ -43,7 +43,13 @@ impl<C: Caller> Judge<'_, C> {
         name: &str,
         asked: &NewChildren,
     ) -> Result<(), StepHalt> {
-        match self.calls.record.match_children(name, asked) {
+        if !self.calls.record.has_started_others(name, asked) {
+            return Ok(());
+        }
+
+        let kind_names = self.run.store.former_names().await;
+        let kind_names = kind_names.map_err(|error| StepHalt::of(name, &error))?;
+        match self.calls.record.match_children(name, asked, &kind_names) {
             Some(difference) => self.differ(difference).await,
             None => Ok(()),
         }

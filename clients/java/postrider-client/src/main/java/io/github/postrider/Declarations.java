@@ -20,6 +20,22 @@ final class Declarations {
 
 	private final Map<String, Handled> handlers = new LinkedHashMap<>();
 
+	private final List<JsonObject> forwards = new ArrayList<>();
+
+	private final Map<String, String> forwardBackfills = new HashMap<>();
+
+	private final List<JsonObject> watches = new ArrayList<>();
+
+	private final List<JsonObject> renames = new ArrayList<>();
+
+	private final List<String> disabledPeriodic = new ArrayList<>();
+
+	private JsonObject app = JsonObject.EMPTY;
+
+	void nameApp(String name) {
+		app = app.with("name", name);
+	}
+
 	void addType(EventType<?> type) {
 		JsonObject earlier = types.putIfAbsent(type.name(), type.declaration);
 		if (earlier != null && !earlier.toString().equals(type.declaration.toString())) {
@@ -44,6 +60,30 @@ final class Declarations {
 		}
 	}
 
+	void addForward(Subscription<?> subscription, String sink, Map<String, String> settings) {
+		JsonObject declaration = subscription.policy.declare(subscription.name()).withAll(subscription.settings);
+		forwards.add(declaration.with("sink", sink).with("settings", Map.copyOf(settings)));
+
+		if (subscription.backfill != null) {
+			forwardBackfills.put(subscription.name(), subscription.backfill);
+		}
+		if (subscription.type != null) {
+			addType(subscription.type);
+		}
+	}
+
+	void addWatch(Watch watch) {
+		watches.add(watch.declaration);
+	}
+
+	void addRename(String former, String name) {
+		renames.add(JsonObject.EMPTY.with("former", former).with("name", name));
+	}
+
+	void disablePeriodic(String name) {
+		disabledPeriodic.add(name);
+	}
+
 	private void add(Handled handled) {
 		if (handlers.putIfAbsent(handled.name(), handled) != null) {
 			throw PostriderException.invalid(handled.name(), "has two handlers; give each its own name");
@@ -61,14 +101,14 @@ final class Declarations {
 	}
 
 	/** Returns the first line for the handlers of some queues, or of all. */
-	JsonObject startLine(Set<String> queues) {
+	JsonObject startLine(Set<String> queues, boolean isStrict) {
 		List<Handled> chosen = handlers.values()
 			.stream()
 			.filter((each) -> queues.isEmpty() || queues.contains(each.policy().queue))
 			.toList();
 		List<JsonObject> kinds = new ArrayList<>();
 		List<JsonObject> subscriptions = new ArrayList<>();
-		Map<String, String> backfills = new HashMap<>();
+		Map<String, String> backfills = new HashMap<>(forwardBackfills);
 
 		for (Handled each : chosen) {
 			JsonObject declaration = each.policy().declare(each.name());
@@ -84,15 +124,26 @@ final class Declarations {
 			}
 		}
 
-		// No release of this library has allowed what `strict` refuses.
+		List<String> others = new ArrayList<>(handlers.keySet());
+		others.removeAll(Set.copyOf(names(chosen, (each) -> true)));
+		JsonObject wholeApp = app.with("other_handlers", others)
+			.with("disabled_periodic", disabledPeriodic)
+			.with("pauses_dropped", isStrict);
+
+		// No release of this library has allowed the rest of what `strict` refuses.
 		return JsonObject.line("start")
 			.with("protocol", 1)
 			.with("probes", true)
 			.with("strict", true)
+			.with("on_difference", isStrict ? "stop" : "warn")
+			.with("app", wholeApp)
 			.with("types", types.values())
 			.with("kinds", kinds)
 			.with("subscriptions", subscriptions)
 			.with("periodic", periodic.values())
+			.with("forwards", forwards)
+			.with("watches", watches)
+			.with("renames", renames)
 			.with("backfills", backfills)
 			.with("batch_handlers", names(chosen, Handled::takesBatch))
 			.with("completes_in_transaction", names(chosen, (each) -> each.policy().completesInTransaction));

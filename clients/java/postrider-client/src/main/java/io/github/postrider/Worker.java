@@ -174,6 +174,49 @@ public final class Worker implements AutoCloseable {
 			return this;
 		}
 
+		/**
+		 * Turns off a periodic job: it is paused once no running worker declares it.
+		 * Declaring it again resumes it.
+		 */
+		public Builder withoutPeriodic(String name) {
+			declarations.disablePeriodic(name);
+			return this;
+		}
+
+		/**
+		 * Declares a subscription whose events go to a sink, such as {@code kafka}. This
+		 * worker delivers them. Only external types leave the database.
+		 */
+		public Builder forward(Subscription<?> subscription, String sink, Map<String, String> settings) {
+			declarations.addForward(subscription, sink, settings);
+			return this;
+		}
+
+		/** Watches a table, which must exist when the declarations are stored. */
+		public Builder watch(Watch watch) {
+			declarations.addWatch(watch);
+			return this;
+		}
+
+		/**
+		 * Renames a subscription or job kind, which keeps its jobs. Older code goes on
+		 * working. The call can stay, also for new databases.
+		 */
+		public Builder rename(String former, String name) {
+			declarations.addRename(former, name);
+			return this;
+		}
+
+		/**
+		 * Names the app. Programs with one name are versions of each other, so what one
+		 * has declared and the next lacks is reported as dropped. Without a name, that
+		 * holds for programs that share a handler.
+		 */
+		public Builder appName(String name) {
+			declarations.nameApp(name);
+			return this;
+		}
+
 		/** Adds an interceptor inside the earlier ones. */
 		public Builder interceptor(Interceptor interceptor) {
 			interceptors.add(interceptor);
@@ -268,9 +311,11 @@ public final class Worker implements AutoCloseable {
 		}
 
 		/**
-		 * Sets whether a job is held if its code differs from its stored steps, and
-		 * whether a step that was not committed fails the attempt. Otherwise the log
-		 * warns. Set it in every new worker. The default is {@code POSTRIDER_STRICT}.
+		 * Sets whether a job is held if its code differs from its stored steps, a step
+		 * that was not committed fails the attempt, and a periodic job that is no longer
+		 * declared is paused. Otherwise the log warns. It also keeps debounced jobs from
+		 * overlapping. Set it in every new worker. The default is
+		 * {@code POSTRIDER_STRICT}.
 		 */
 		public Builder strict(boolean isStrict) {
 			this.isStrict = isStrict;
@@ -388,10 +433,9 @@ public final class Worker implements AutoCloseable {
 			}
 			flags.addAll(arguments);
 
-			JsonObject start = declarations.startLine(chosenQueues)
+			JsonObject start = declarations.startLine(chosenQueues, isStrict)
 				.withAll(settings)
 				.with("queues", queues)
-				.with("on_difference", isStrict ? "stop" : "warn")
 				.with("grace_ms", grace.toMillis());
 			return new Session(setup(onEnd), flags, start);
 		}

@@ -98,7 +98,8 @@ final class HandlerRegistrar {
 		HandlerMethod handler = handler(source, false);
 
 		Subscription<Object> subscription = Subscription
-			.of(claimName(source, listener.value()), handler.payloadType(), types(source, listener, handler))
+			.of(claimName(source, listener.value(), listener.formerName()), handler.payloadType(),
+					types(source, listener, handler))
 			.policy(policy(listener, handler));
 		subscription = withText(subscription, listener.filter(), Subscription::filter);
 		subscription = withText(subscription, listener.backfill(), Subscription::backfill);
@@ -140,12 +141,15 @@ final class HandlerRegistrar {
 
 	private void addJob(BeanMethod source, PostriderJob job) {
 		HandlerMethod handler = handler(source, true);
-		JobKind<Object> kind = JobKind.of(claimName(source, job.value()), handler.payloadType())
+		JobKind<Object> kind = JobKind.of(claimName(source, job.value(), job.formerName()), handler.payloadType())
 			.policy(policy(job, handler));
 		this.worker.jobWithOutput(kind, handler::handle);
 
 		String cron = resolve(job.cron());
-		if (!cron.isEmpty() && !cron.equals(Scheduled.CRON_DISABLED)) {
+		if (cron.equals(Scheduled.CRON_DISABLED)) {
+			this.worker.withoutPeriodic(kind.name());
+		}
+		else if (!cron.isEmpty()) {
 			Periodic periodic = Periodic.of(kind.name(), kind, cron).timeZone(ZoneId.of(resolve(job.zone())));
 			this.worker.periodic(withNumber(periodic, job.version(), Periodic::version));
 		}
@@ -156,12 +160,17 @@ final class HandlerRegistrar {
 				this.connections);
 	}
 
-	private String claimName(BeanMethod source, String attribute) {
+	private String claimName(BeanMethod source, String attribute, String formerAttribute) {
 		String name = resolve(attribute);
 		BeanMethod other = this.handlersByName.putIfAbsent(name, source);
 		if (other != null) {
 			throw source.refusal("shares the name \"%s\" with %s() of the bean %s.".formatted(name,
 					other.method().getName(), other.beanName()), "Give each listener and job its own name.");
+		}
+
+		String former = resolve(formerAttribute);
+		if (!former.isEmpty()) {
+			this.worker.rename(former, name);
 		}
 		return name;
 	}

@@ -111,6 +111,11 @@ public final class PostriderAutoConfiguration {
 				.migrate(false)
 				.transactions(transactions)
 				.interceptor(observations);
+
+			String appName = context.getEnvironment().getProperty("spring.application.name", "");
+			if (!appName.isEmpty()) {
+				worker.appName(appName);
+			}
 			properties.worker().applyTo(worker, HikariPools.size(transactions.dataSource()));
 
 			if (context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false)

@@ -23,9 +23,12 @@ public @interface PostriderJob {
 	/** The job kind, such as {@code mail.receipt}. */
 	String value();
 
+	/** The name that it had before. It is renamed at startup, and keeps its jobs. */
+	String formerName() default "";
+
 	/**
 	 * A schedule whose every tick enqueues one job, however many instances run. The value
-	 * {@code -} declares none, but does not delete a stored one.
+	 * {@code -} pauses a stored schedule, once no running instance declares it.
 	 */
 	String cron() default "";
 

@@ -21,8 +21,11 @@ import io.github.postrider.Policy;
 @Documented
 public @interface PostriderListener {
 
-	/** The subscription's name. Another name is another subscription. */
+	/** The subscription's name. To change it, also set {@link #formerName}. */
 	String value();
+
+	/** The name that it had before. It is renamed at startup, and keeps its jobs. */
+	String formerName() default "";
 
 	/**
 	 * Event types or globs, by default the type of the {@link RecordedEvent} that the

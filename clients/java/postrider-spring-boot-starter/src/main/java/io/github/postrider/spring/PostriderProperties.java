@@ -66,11 +66,13 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 * @param name Name of the worker, by default the host and process id.
 	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
 	 * @param sinks Whether to also deliver to brokers and webhook endpoints.
+	 * @param strict Whether to hold jobs that differ from their stored steps, and to
+	 * pause schedules that are no longer declared. The default is POSTRIDER_STRICT.
 	 */
 	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @Nullable Integer concurrency,
 			@DefaultValue Map<String, Integer> queues, @DefaultValue List<String> onlyQueues,
 			@DefaultValue("20s") Duration grace, @DefaultValue("10m") Duration stuckAfter, @Nullable String name,
-			@DefaultValue("true") boolean relay, @DefaultValue("false") boolean sinks) {
+			@DefaultValue("true") boolean relay, @DefaultValue("false") boolean sinks, @Nullable Boolean strict) {
 
 		void applyTo(Worker.Builder worker, int poolSize) {
 			// The other half of the pool is left for requests and inner transactions.
@@ -81,6 +83,9 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 
 			if (!this.onlyQueues.isEmpty()) {
 				worker.onlyQueues(this.onlyQueues.toArray(String[]::new));
+			}
+			if (this.strict != null) {
+				worker.strict(this.strict);
 			}
 			if (this.name != null) {
 				worker.name(this.name);

@@ -1,0 +1,6 @@
+-- Lists what apps have declared and no longer do.
+--
+-- The tables are small. No row: nothing was dropped.
+select d.sort, d.name, d.app_id, d.app_name, d.is_running, d.is_paused
+from {schema}.dropped_declarations() d
+order by d.sort, d.name

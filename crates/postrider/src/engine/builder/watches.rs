@@ -1,0 +1,134 @@
+//! Makes the watches of a database match those that an app declares.
+//!
+//! A watch that is as declared is left alone, so a start usually locks no table.
+
+use std::collections::HashSet;
+
+use super::EngineBuilder;
+use crate::model::watch::{Watch, WatchReport, WatchState};
+use crate::store::{Store, missing_table};
+use crate::{Error, ErrorKind};
+
+const OWNER_HINT: &str = "store the declarations as the owner of the schema and the table, before \
+    the workers start";
+
+impl EngineBuilder {
+    pub(super) fn check_watches(&self) -> Result<(), Error> {
+        let mut seen = HashSet::new();
+        for watch in &self.app.watches {
+            if !seen.insert((&watch.table, &watch.event_type)) {
+                let message = format!("{} is declared twice", describe(watch));
+                return Err(Error::new(ErrorKind::Configuration, message));
+            }
+        }
+        Ok(())
+    }
+
+    /// Creates, changes and repairs the declared watches, and returns their ids.
+    pub(super) async fn store_watches(
+        &self,
+        store: &Store,
+        is_in_fleet: bool,
+    ) -> Result<Vec<i32>, Error> {
+        if self.app.watches.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let known = store.watches().await?;
+        let mut ids = Vec::new();
+        for watch in &self.app.watches {
+            match self.store_watch(store, watch, &known).await {
+                Ok(id) => ids.push(id),
+                // Not every database of a fleet needs to have the application's tables.
+                Err(error) if is_in_fleet && is_missing_table(&error) => {
+                    tracing::warn!("not watched in this database: {error}");
+                }
+                Err(error) => return Err(error.prefixed(&describe(watch))),
+            }
+        }
+        Ok(ids)
+    }
+
+    async fn store_watch(
+        &self,
+        store: &Store,
+        declared: &Watch,
+        known: &[WatchReport],
+    ) -> Result<i32, Error> {
+        let Some(table) = store.full_table_name(&declared.table).await? else {
+            return Err(missing_table(&declared.table));
+        };
+        let mut watch = Watch { table, ..declared.clone() };
+        let mut seen = HashSet::new();
+        if let Some(columns) = &mut watch.columns {
+            columns.retain(|column| seen.insert(column.clone()));
+        }
+
+        match known.iter().find(|report| report.is_for(&watch)) {
+            Some(report) => self.update_watch(store, &watch, report).await,
+            None => create(store, &watch).await,
+        }
+    }
+
+    async fn update_watch(
+        &self,
+        store: &Store,
+        watch: &Watch,
+        stored: &WatchReport,
+    ) -> Result<i32, Error> {
+        let has_changed = stored.comparable_with(watch) != *watch;
+        // A disabled trigger is an operator's doing, and stays.
+        let is_broken = matches!(stored.info.state, WatchState::Lost | WatchState::Partial);
+        if !(has_changed || is_broken) || self.has_older_type(store, &watch.event_type).await? {
+            return Ok(stored.info.id);
+        }
+
+        // A worker that restarts during a deployment must not fail because of the newer watch.
+        if !store.may_watch().await? {
+            tracing::warn!("{} is not as declared; {OWNER_HINT}", describe(watch));
+            return Ok(stored.info.id);
+        }
+
+        match replace(store, watch, stored).await {
+            Err(error) if !has_changed => {
+                tracing::warn!(%error, "{} misses changes, and was not repaired", describe(watch));
+                Ok(stored.info.id)
+            }
+            replaced => replaced,
+        }
+    }
+
+    /// Whether newer code has declared a higher version of a type than this engine does.
+    async fn has_older_type(&self, store: &Store, name: &str) -> Result<bool, Error> {
+        let Some(own) = self.types.iter().find(|own| own.name.as_str() == name) else {
+            return Ok(false);
+        };
+        let types = store.types().await?;
+        Ok(types.iter().any(|stored| stored.name == own.name && stored.version > own.version))
+    }
+}
+
+async fn create(store: &Store, watch: &Watch) -> Result<i32, Error> {
+    if !store.may_watch().await? {
+        let message = "it does not exist, and only the owner can create it";
+        return Err(Error::new(ErrorKind::Configuration, message).with_hint(OWNER_HINT));
+    }
+    store.watch(watch).await
+}
+
+async fn replace(store: &Store, watch: &Watch, stored: &WatchReport) -> Result<i32, Error> {
+    // The watch would otherwise stay on the table that was replaced, beside a second one.
+    if stored.is_replaced() {
+        store.rewatch(&watch.table, None).await?;
+    }
+    store.watch(watch).await
+}
+
+fn is_missing_table(error: &Error) -> bool {
+    // Errors about an existing table come from the SQL function, and so have a SQLSTATE.
+    error.field() == Some("table") && error.sqlstate().is_none()
+}
+
+fn describe(watch: &Watch) -> String {
+    format!("the watch on {} for {}", watch.table, watch.event_type)
+}
