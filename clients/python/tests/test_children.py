@@ -26,6 +26,7 @@ from postrider_client import (
     StepError,
 )
 from postrider_client._steps import requests
+from postrider_client.testing import Testing
 from test_steps import PARCEL, Parcel, declared
 
 HOUR = 3600
@@ -201,3 +202,27 @@ async def test_retries_and_cancellations_reach_the_children(project: Project) ->
     assert [run.output for run in await testing.run_due_async() if not run.error] == [2, [1, 2]]
     states = {job.arguments: job.state for job in testing.enqueued(db, part)}
     assert states == {1: "completed", 2: "completed", 3: "cancelled", 4: "pending", 5: "cancelled"}
+
+
+def test_an_erased_child_has_succeeded_whatever_its_type(project: Project) -> None:
+    app = App(schema=project.schema)
+
+    @app.job("children.count")
+    def count(job: Job[int]) -> int:
+        return job.arguments
+
+    @app.job("children.erased")
+    def parent(job: Job[None]) -> list[int]:
+        children = job.map("all", count, [1, 2])
+        job.sleep("rest", HOUR)
+        return children.outputs()
+
+    testing = Testing(app)
+    app.declare()
+    parent.enqueue(project.db, None)
+    testing.run_due()
+
+    project.db.execute("select clear_child_results('{2}')")
+    testing.advance(HOUR)
+    testing.run_due()
+    assert project.rows("select output from job_history where id = 1") == [([None, 2],)]

@@ -339,7 +339,7 @@ const FUNCTIONS_REVISION: i32 = 60;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x7999_3be0_83ad_97b2;
+const FUNCTIONS_HASH: u64 = 0x0509_85c2_7379_4831;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

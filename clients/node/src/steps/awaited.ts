@@ -68,8 +68,8 @@ export async function awaitedEvent(
 
     // `jobs retry` looks for the words "passes over event" and the id.
     const hint =
-      `a retry with --from-step \`${name}\` passes over event ${event.id}, and takes the next. ` +
-      "If the event is right, mend the code and retry without a step";
+      `a retry with --from-step \`${name}\` passes over event ${event.id} once a correct one ` +
+      "is recorded. If the event is right, mend the code and retry without a step";
     throw new InvalidError(error.message, { field: error.field, hint });
   }
 

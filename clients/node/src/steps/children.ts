@@ -97,7 +97,7 @@ interface Reader {
   track<T>(read: () => Promise<T>): Promise<T>;
 }
 
-type Entry = { job_id: number; output?: unknown; error?: string };
+type Entry = { job_id: number; output?: unknown; error?: string; erased?: boolean };
 
 export class ChildrenOf implements Children {
   readonly length: number;
@@ -153,9 +153,11 @@ export class ChildrenOf implements Children {
       throw new Error(`\`${name}\` has only ${from} results for its ${this.length} children`);
     }
 
-    const read = ({ job_id, output = null, error }: Entry) => {
+    const read = ({ job_id, output = null, error, erased }: Entry) => {
       if (typeof error === "string") return new ChildFailed(name, error, job_id);
-      return this.#schema ? validated(this.#schema, output, "output") : output;
+
+      // An erased child has succeeded, whatever the schema of its output allows.
+      return this.#schema && !erased ? validated(this.#schema, output, "output") : output;
     };
 
     return Promise.all(entries.map(read));

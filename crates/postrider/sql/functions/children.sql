@@ -256,6 +256,7 @@ begin
   loop
     result := case when child.error is null and child.has_completed
       then jsonb_build_object('job_id', child.job_id, 'output', child.output)
+        || case when child.output is null then '{"erased": true}' else '{}' end::jsonb
       else jsonb_build_object(
         'job_id', coalesce(child.job_id, 0), 'error', coalesce(child.error, '[erased]')) end;
     return next result;

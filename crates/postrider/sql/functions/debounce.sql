@@ -9,7 +9,8 @@
 -- That trigger makes the jobs behind it due. They also ask again by themselves, because it may find
 -- them locked or not settled yet.
 
--- Returns the other jobs that a debounced job's key lists. All unfinished ones are among them.
+-- Returns the other jobs that a debounced job's key lists. All unfinished ones are among them, except
+-- one that was retried after its end.
 create or replace function {schema}.jobs_of_same_key(j {schema}.job) returns bigint[]
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
@@ -53,6 +54,14 @@ begin
   select * into own from {schema}.job j where j.id = job_id;
   others := {schema}.jobs_of_same_key(own);
 
+  -- A job that is merely scheduled is no predecessor, and one behind this in its lane could not end.
+  others := array(
+    select j.id from {schema}.job j
+    where j.id = any(others) and (j.debounced_at is not null or j.state = 'running' or j.attempt > 0
+        or {schema}.unique_state(j.id, j.state) <> 'pending')
+      and (j.lane_id = own.lane_id and j.place > own.place) is not true
+      and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id));
+
   perform set_config('postrider.replacing', 'on', true);
   for replaced in
     select j.id from {schema}.job j
@@ -65,9 +74,7 @@ begin
   end loop;
   perform set_config('postrider.replacing', 'off', true);
 
-  select min(j.id) into predecessor from {schema}.job j
-    where j.id = any(others)
-      and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id);
+  select min(j.id) into predecessor from {schema}.job j where j.id = any(others);
   update {schema}.job j set behind_job_id = predecessor
     where j.id = job_id and j.lease_token = token and j.behind_job_id is distinct from predecessor;
 

@@ -77,8 +77,18 @@ begin
     union all
     select * from finished where source = 'job_history'
   ), lineage as (
-    select j.id, l.parent_id, case when hashtextextended(w ->> 'subject', 0) = any(l.owner_hashes)
-      then {schema}.link_mark(w) else l.selection ->> 'erasure' end as mark
+    select j.id, l.parent_id,
+      case
+        when (hashtextextended(w ->> 'subject', 0) = any(l.owner_hashes)) is not true
+          then l.selection ->> 'erasure'
+        -- The hash may be that of an event that is too new. Then the parent is there to tell.
+        when exists (
+          select from {schema}.event e
+          where e.seq > (w ->> 'last_seq')::bigint and e.occurred_at <= l.began_at
+            and w ->> 'subject' in (e.subject, e.key))
+          then l.selection ->> 'erasure'
+        else {schema}.link_mark(w)
+      end as mark
     from scanned j, lateral ({step_of_child(child => j.id)}) l
     where j.event_seq is null and not needs_no_event and coalesce(j.tenant = w ->> 'tenant', true)
     union

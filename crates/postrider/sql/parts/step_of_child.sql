@@ -8,7 +8,8 @@
 --
 -- Indexes: group_member_of_job, job_group_pkey and job_step_of_children, one probe each.
 select starter.job_id as parent_id, starter.finished_at, starter.is_handled, starter.selection,
-  siblings.is_detached, siblings.cancel_from, siblings.owner_hashes
+  siblings.is_detached, siblings.cancel_from, siblings.owner_hashes,
+  siblings.created_at as began_at
 from (
   select listed.group_id from {schema}.group_member listed
   where listed.job_id = {child} and listed.job_id > 0 and (listed.place is not null) is true

@@ -16,7 +16,8 @@ impl Admin {
     /// before it, so that they run again. If the job cannot be retried, it keeps its steps.
     ///
     /// Waits get their events again. The exception is `step` itself, if the job's last attempt has
-    /// failed because a client library could not read its event: that is passed over.
+    /// failed because a client library could not read its event, and a newer one has been
+    /// recorded: the first is then passed over.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the job has no such step; nothing is changed then.
@@ -65,7 +66,12 @@ impl Admin {
 
         let error = self.job(id).await?.and_then(|mut job| job.attempts.pop()?.error);
         let words = format!("passes over event {}", event.id);
-        Ok(error.is_some_and(|error| error.contains(&words)).then_some(event.id))
+        if !error.is_some_and(|error| error.contains(&words)) {
+            return Ok(None);
+        }
+
+        // Without a corrected event, it is the code that has been mended.
+        Ok(self.store.has_next_event(&event).await?.then_some(event.id))
     }
 
     /// Like [`Admin::preview_retry`], for [`Admin::retry_job_past_event`].

@@ -148,6 +148,9 @@ pub(crate) struct ChildResult {
     #[serde(default)]
     pub(crate) output: Box<RawValue>,
     pub(crate) error: Option<String>,
+    /// Whether the child has completed, and null stands in for its erased output.
+    #[serde(default)]
+    pub(crate) erased: bool,
 }
 
 #[cfg(test)]

@@ -5,9 +5,16 @@ use uuid::Uuid;
 use super::Store;
 use crate::model::job::Retried;
 use crate::sql::{self, Named as _};
-use crate::{Error, ErrorKind, JobState};
+use crate::{Error, ErrorKind, Event, JobState};
 
 impl Store {
+    /// Whether a later event has the tenant, type and subject of this one.
+    pub(crate) async fn has_next_event(&self, event: &Event) -> Result<bool, Error> {
+        let Event { seq, tenant, event_type, subject, .. } = event;
+        let query = sql::StepHasNextEvent { seq, tenant, event_type, subject };
+        Ok(self.only_row(query).await?.try_get("has_next")?)
+    }
+
     /// Retries a job, and in the same transaction deletes `step` and the later ones. If that step
     /// has taken `passed_event`, the job does not get it again.
     pub(crate) async fn retry_job_from(

@@ -541,6 +541,7 @@ const NOT_HOT: &[&str] = &[
     "subscription_lanes_left",
     "subscription_list",
     "subscription_pause",
+    "step_has_next_event",
     "subscription_former_names",
     "subscription_rename",
     "subscription_reseal",

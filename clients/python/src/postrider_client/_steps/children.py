@@ -71,6 +71,9 @@ class Children(Generic[R]):
         for row in page:
             if row.get("error") is not None:
                 yield ChildFailed(self._name, row["error"], row["job_id"])
+            elif row.get("erased"):
+                # The child has succeeded, whatever the type of its output allows.
+                yield row["output"]
             else:
                 place = f"step `{self._name}`: job {row['job_id']}: output"
                 yield self._parse(row.get("output"), place)

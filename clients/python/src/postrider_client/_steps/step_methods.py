@@ -412,8 +412,8 @@ def awaited(name: str, output: Any, types: Types) -> Event | None:
         except InvalidError as error:
             # `jobs retry` looks for the words "passes over event" and the id.
             hint = (
-                f"a retry with --from-step `{name}` passes over event {event.id}, and takes the"
-                " next. If the event is right, mend the code and retry without a step"
+                f"a retry with --from-step `{name}` passes over event {event.id} once a correct one"
+                " is recorded. If the event is right, mend the code and retry without a step"
             )
             raise InvalidError(str(error), field=error.field, hint=hint) from None
     return event

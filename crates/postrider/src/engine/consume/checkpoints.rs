@@ -171,7 +171,11 @@ impl Checkpoints {
 
         // Without an answer, the predecessor may be running.
         let delay = Box::pin(self.store.await_predecessors(lease)).await;
-        Some(AttemptEnd::Outcome(Outcome::Snooze(delay.unwrap_or(Some(UNSTORED_HOLD))?)))
+        let delay = delay.unwrap_or_else(|error| {
+            tracing::warn!(%error, job = lease.job_id, "a debounced job is put off unchecked");
+            Some(UNSTORED_HOLD)
+        });
+        Some(AttemptEnd::Outcome(Outcome::Snooze(delay?)))
     }
 
     /// Returns the end of a job that a higher version has run.

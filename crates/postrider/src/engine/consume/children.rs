@@ -148,13 +148,17 @@ impl<T: DeserializeOwned> Children<T> {
             self.fetched += self.page.len();
         }
 
-        let Some(ChildResult { job_id, output, error }) = self.page.pop_front() else {
+        let Some(ChildResult { job_id, output, error, erased }) = self.page.pop_front() else {
             return Ok(None);
         };
         Ok(Some(match error {
             Some(error) => {
                 Err(StepFailed { step: name.clone(), error, attempts: 0, child: Some(job_id) })
             }
+            None if erased => Ok(serde_json::from_str(output.get()).map_err(|_| {
+                let problem = format!("job {job_id} has completed, but its output was erased");
+                StepHalt::retry(name, format!("{problem}; read it as an `Option`"))
+            })?),
             None => Ok(read(name, &output)?),
         }))
     }

@@ -374,3 +374,16 @@ async fn the_child_of_a_delivery_is_erased_after_the_event_has_expired() {
     erase(&fixture, None, Some("customer"), false).await;
     assert_eq!(fixture.count(&format!("select count(*) from ({FAILED_CHILD}) c")).await, 0);
 }
+
+#[tokio::test]
+async fn the_child_of_a_delivery_that_began_after_the_erasure_is_not_selected() {
+    let fixture = with_failed_child().await;
+    for (last_seq, selected) in [(0, 0), (1_000, 1)] {
+        let selection = json!({ "subject": "customer", "delete": false, "last_seq": last_seq });
+        let count = format!(
+            "select coalesce(cardinality(ids), 0)::bigint
+            from postrider.selected_jobs('{selection}', 'job_history', 2000)"
+        );
+        assert_eq!(fixture.count(&count).await, selected, "{last_seq}");
+    }
+}

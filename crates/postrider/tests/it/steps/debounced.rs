@@ -154,3 +154,29 @@ async fn the_job_with_the_newest_arguments_survives_even_if_it_is_the_older_one(
     run_due(&fixture, true).await;
     assert_eq!(fixture.texts(JOBS).await, ["3 completed", "2 completed"]);
 }
+
+#[tokio::test]
+async fn a_job_waits_for_none_that_is_only_scheduled_or_behind_it_in_its_lane() {
+    let scheduled = r#"select enqueue('k', '{"doc": 1, "version": 1}', unique_by => '{doc}',
+        delay => '1 day'); update unique_key set enqueued_at = enqueued_at - interval '1 hour';
+        select enqueue('k', '{"doc": 1, "version": 2}', unique_by => '{doc}', unique_for => '1 s',
+          debounce => '0')"#;
+    let fixture = declared().await;
+    fixture.sql(scheduled).await;
+    run_due(&fixture, true).await;
+    assert_eq!(fixture.texts(JOBS).await, ["1 pending", "2 completed"]);
+
+    // As after a retry of the first job, whose arguments a later call has replaced.
+    let fixture = declared().await;
+    let ordered = kind().lanes(postrider::Lanes::in_order(postrider::OnFailure::Skip)).version(2);
+    let worker = || fixture.worker(ordered.clone(), async |_| Ok(json!(null))).strict(true);
+    worker().declare_only().await.unwrap();
+    let both = r#"select enqueue('k', '{"doc": 1, "version": 1}', key => 'a', unique_by => '{doc}',
+        debounce => '0'); update unique_key set enqueued_at = enqueued_at - interval '1 hour';
+        select enqueue('k', '{"doc": 1, "version": 2}', key => 'a', unique_by => '{doc}',
+          unique_for => '1 s', debounce => '0');
+        update job set debounced_at = debounced_at - interval '1 hour' where id = 2"#;
+    fixture.sql(both).await;
+    worker().run_due().await.unwrap();
+    assert_eq!(fixture.texts(JOBS).await, ["1 completed", "2 completed"]);
+}

@@ -320,3 +320,21 @@ async fn an_event_that_a_later_attempt_has_read_is_not_passed_over() {
     admin.retry_job_from(1, "second").await.unwrap();
     assert_eq!(fixture.after("", data_of_both_waits).await, [r#"completed 2 [1, "bad"]"#]);
 }
+
+#[tokio::test]
+async fn an_unreadable_event_comes_again_unless_a_newer_one_has_been_recorded() {
+    async fn handler(job: Job<Value>) -> Output {
+        let event = job.steps().wait("w", Wait::new("b", "x", HOUR)).await?.unwrap();
+        Err(HandlerError::permanent(format!("a retry passes over event {}", event.id)))
+    }
+
+    for (newer, expected) in [("y", "completed 2 1"), ("x", "completed 2 2")] {
+        let fixture = declared().await;
+        fixture.after("select enqueue('k'), record('b', 'x', '1')", handler).await;
+        fixture.after("", handler).await;
+
+        fixture.sql(&format!("select record('b', '{newer}', '2')")).await;
+        fixture.admin().await.retry_job_from(1, "w").await.unwrap();
+        assert_eq!(fixture.after("", super::waits_for_x).await, [expected]);
+    }
+}

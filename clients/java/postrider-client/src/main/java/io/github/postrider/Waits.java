@@ -43,7 +43,7 @@ final class Waits {
 		catch (PostriderException error) {
 			// `jobs retry` looks for the words "passes over event" and the id.
 			String hint = "a retry with --from-step `" + name + "` passes over event " + event.text("id")
-					+ ", and takes the next. If the event is right, mend the code and retry without a step";
+					+ " once a correct one is recorded. If the event is right, mend the code and retry without a step";
 			throw new PostriderException(error.kind(), error.getMessage() + "\nhint: " + hint, error.getCause());
 		}
 	}
@@ -136,6 +136,9 @@ final class Waits {
 		long id = row.number("job_id");
 		if (row.has("error")) {
 			return new Children.Result<>(id, null, new ChildFailedException(step.name, row.text("error"), id));
+		}
+		if (row.has("erased")) {
+			return new Children.Result<>(id, null, null);
 		}
 		return new Children.Result<>(id, lease.readResult(step.name, row.json("output"), step.output), null);
 	}
