@@ -53,7 +53,7 @@ for (const [name, options] of [
       const { subject } = each.event;
       if (batch.isHeldBack(each)) batch.fail(each, new Discard("has no effect"));
       else if (subject === "a:2" && each.attempt === 1) batch.fail(each, new Retry("once"));
-      else await tx.query("insert into applied values ($1, $2)", [name, subject]);
+      else await tx.query("insert into public.applied values ($1, $2)", [name, subject]);
     }
 
     await batch.complete(tx);
@@ -118,8 +118,8 @@ test("each delivery of a batch is listed", async () => {
  * `[TENANT/]KEY:N`. The handlers fail `a:2` once, and the payload of `c:2` does not fit.
  */
 async function applyRuns(subjects: string) {
-  await pool.query(`drop table if exists applied;
-    create table applied (name text, subject text, n serial)`);
+  await pool.query(`drop table if exists public.applied;
+    create table public.applied (name text, subject text, n serial)`);
   for (const subject of subjects.split(" ")) {
     const [, tenant = "", key = ""] = /(?:(\w)\/)?(\w):/.exec(subject) ?? [];
     await posted.record(pool, subject, subject === "c:2" ? "text" : 1, { tenant, key });
@@ -129,7 +129,7 @@ async function applyRuns(subjects: string) {
   await postrider.advance(7_200_000);
   runs.push(...(await postrider.runDue({ throwErrors: false })));
 
-  const applied = "select name, string_agg(subject, ' ' order by n) from applied group by 1";
+  const applied = "select name, string_agg(subject, ' ' order by n) from public.applied group by 1";
   const { rows } = await pool.query<[string, string]>({ text: applied, rowMode: "array" });
   const ends = runs.flatMap(({ name, message, error }) =>
     name === "pipelined" && "event" in message ? [message.event.subject + (error ? "!" : "")] : [],

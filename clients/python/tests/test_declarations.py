@@ -2,7 +2,7 @@
 
 import pytest
 from conftest import Project
-from postrider_client import App, EngineError, InvalidError
+from postrider_client import App, EngineError, InvalidError, JobKind
 from postrider_client.testing import Testing
 
 PAUSED = "select name from periodic where paused_at is not null"
@@ -11,7 +11,7 @@ PAUSED = "select name from periodic where paused_at is not null"
 def shop(project: Project, *, has_schedule: bool, name: str | None = None) -> App:
     app = App(name=name, schema=project.schema, strict=True)
     app.job("declared.mail", queue="mail")(lambda job: None)
-    purge = app.job("declared.purge")(lambda job: None)
+    purge: JobKind[object, None] = app.job("declared.purge")(lambda job: None)
     if has_schedule:
         app.periodic(purge, "0 3 * * *", {})
     return app
@@ -33,7 +33,7 @@ def test_a_schedule_pauses_when_its_own_app_drops_it(project: Project) -> None:
 
 def test_a_renamed_kind_gets_the_jobs_of_its_former_name(project: Project) -> None:
     before = App(schema=project.schema)
-    former = before.job("declared.former")(lambda job: "old")
+    former: JobKind[int, str] = before.job("declared.former")(lambda job: "old")
     before.declare()
     former.enqueue(project.db, 1)
 

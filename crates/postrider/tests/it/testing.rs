@@ -110,6 +110,7 @@ async fn clearing_leaves_only_declarations_and_sessions() {
           and not relispartition
           and query_to_xml(format('table %s', c.oid::regclass), true, true, '')::text <> ''
           and relname !~ '^(access_key|audit|event_type|function_set|migration|registration)$'
+          and relname !~ '^(app_declaration|app_session)$'
           and relname !~ '^(route|routing|routing_history|session|setting|subscription)$'";
     assert_eq!(fixture.texts(filled).await, [""; 0]);
 }

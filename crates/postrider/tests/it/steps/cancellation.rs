@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use super::children::tree;
 use super::{HOUR, Output, declared, kind, policy};
 
-/// Moves the engine's clock on.
-async fn pass(span: Duration) {
+/// Moves the engine's clock on. It does not yield, so no other task finds the clock paused.
+fn pass(span: Duration) {
     tokio::time::pause();
-    tokio::time::advance(span).await;
+    futures_util::FutureExt::now_or_never(tokio::time::advance(span));
     tokio::time::resume();
 }
 
@@ -45,7 +45,7 @@ async fn cancels_itself(job: Job<Value>, url: String, begun: Arc<AtomicUsize>) -
         _ => {
             steps.run("first", async { Ok(()) }).await?;
             cancel.await?;
-            pass(Duration::from_millis(10)).await;
+            pass(Duration::from_millis(10));
         }
     }
 
@@ -110,7 +110,7 @@ async fn only_under_strict_does_a_run_outlast_its_timeout_by_storing_steps() {
     async fn handler(job: Job<Value>) -> Output {
         for turn in 0..35 {
             let work = async {
-                pass(Duration::from_millis(100)).await;
+                pass(Duration::from_millis(100));
                 Ok(())
             };
             job.steps().run(&format!("turn:{turn}"), work).await?;

@@ -45,14 +45,14 @@ class DeclarationsTest extends DatabaseTest {
 
 	@Test
 	void theChangesOfAWatchedTableAreForwarded() throws Exception {
-		db.createStatement().execute("create table watched (id int primary key, state text)");
+		db.createStatement().execute("create table public.watched (id int primary key, state text)");
 		EventType<Object> changed = EventType.of("declared.changed", Object.class).external();
 		Map<String, String> settings = Map.of("url", "nats://127.0.0.1:9", "subject", "orders");
 		worker.forward(Subscription.of("declared.out", changed), "nats", settings)
 			.watch(Watch.of("watched", changed.name(), "row:{id}").include(Watch.Include.NEW))
 			.declare();
 
-		db.createStatement().execute("insert into watched values (7, 'paid')");
+		db.createStatement().execute("insert into public.watched values (7, 'paid')");
 		testing.runDue();
 		assertThat(column("""
 				select concat_ws(' ', s.sink, e.subject, e.data #>> '{new,state}')

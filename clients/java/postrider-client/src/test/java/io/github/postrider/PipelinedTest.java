@@ -47,7 +47,7 @@ class PipelinedTest extends DatabaseTest {
 
 	/** Returns the runs for subjects of the form {@code [TENANT/]KEY:N}. */
 	private List<String> run(Subscription<Integer> subscription, String subjects) throws SQLException {
-		column("select 1; drop table if exists applied; create table applied (n serial, subject text)");
+		column("select 1; drop table if exists public.applied; create table public.applied (n serial, subject text)");
 		worker.batchSubscription(subscription, this::apply).declare();
 		for (String subject : subjects.split(" ", -1)) {
 			NewEvent event = NewEvent.of(POSTED.name(), subject, subject.equals("c:2") ? "text" : 1)
@@ -88,14 +88,14 @@ class PipelinedTest extends DatabaseTest {
 	}
 
 	private static void insert(Connection tx, String subject) throws SQLException {
-		try (PreparedStatement insert = tx.prepareStatement("insert into applied (subject) values (?)")) {
+		try (PreparedStatement insert = tx.prepareStatement("insert into public.applied (subject) values (?)")) {
 			insert.setString(1, subject);
 			insert.executeUpdate();
 		}
 	}
 
 	private List<String> applied() throws SQLException {
-		return column("select subject from applied order by n");
+		return column("select subject from public.applied order by n");
 	}
 
 }
