@@ -22,6 +22,7 @@ use postrider::{Fleet, SinkKind, Uuid};
 use super::delegate::Identity;
 use super::fleet::{Scope, is_shared};
 use super::hashing::Purpose;
+use super::tenant::Limited;
 use super::{Idempotency, Problem, RedactedAdmin, RedactedEndpoints, Web, cookie};
 
 /// The caller's name until the first token is created.
@@ -79,6 +80,8 @@ pub struct As<R: RequiredRole> {
     via: Via,
     /// The database of a fleet that the request names.
     scope: Option<Scope>,
+    /// The tenant that the request is limited to.
+    tenant: Option<String>,
     required: PhantomData<R>,
 }
 
@@ -164,9 +167,19 @@ impl<R: RequiredRole> As<R> {
         }
     }
 
-    /// Returns a handle to the endpoints and deliveries of all tenants, redacted for the caller.
+    /// Returns a handle to the endpoints and deliveries, redacted for the caller. They are those of
+    /// all tenants, unless a request of the API names one.
     pub fn redacted_endpoints(&self) -> RedactedEndpoints {
-        self.admin.endpoints(self.web.webhooks())
+        let endpoints = self.admin.endpoints(self.web.webhooks());
+        match &self.tenant {
+            Some(tenant) => endpoints.of_tenant(tenant),
+            None => endpoints,
+        }
+    }
+
+    /// Returns the tenant that the request is limited to.
+    pub(crate) fn tenant(&self) -> Option<&str> {
+        self.tenant.as_deref()
     }
 
     /// Returns a handle to the sources of incoming webhooks.
@@ -295,6 +308,12 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
             None => main,
         };
 
+        let limited = Limited::of(&parts.uri, &parts.extensions)?;
+        if let Some(limited) = &limited {
+            Box::pin(limited.check_owner(parts, &admin, &admin.sources(web.webhooks()))).await?;
+        }
+        let tenant = limited.map(|limited| limited.tenant);
+
         let admin = match R::ROLE {
             Role::Viewer => admin.read_only(),
             // Producers and consumers are not audited: events and jobs record what they do.
@@ -313,7 +332,7 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
         let Caller { name, role, credential, via } = caller;
         let web = web.clone();
         let required = PhantomData;
-        Ok(Self { admin, web, name, role, credential, form_proof, via, scope, required })
+        Ok(Self { admin, web, name, role, credential, form_proof, via, scope, tenant, required })
     }
 }
 

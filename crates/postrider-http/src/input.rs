@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use axum::body::{Bytes, to_bytes};
 use axum::extract::{FromRequest, FromRequestParts, RawPathParams, Request};
-use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::request::Parts;
+use axum::http::{StatusCode, Uri};
 use postrider::input;
 use serde::de::DeserializeOwned;
 use time::{OffsetDateTime, UtcOffset};
@@ -23,6 +23,7 @@ use self::declared::Refusal;
 #[cfg(feature = "openapi")]
 pub(crate) use self::declared::{UNLESS_STORED, WORD_BYTES_MAX};
 use super::fleet::Scope;
+use super::tenant::{Limited, Rule, TENANT};
 use super::{Problem, Web};
 
 /// The maximum body size, which stops one caller from exhausting memory. A schema's payload limit
@@ -43,7 +44,7 @@ impl<T: DeserializeOwned> FromRequest<Web> for Body<T> {
     }
 }
 
-/// Reads a body, rejecting content types other than JSON.
+/// Reads a body, rejecting content types other than JSON, and another tenant than the query's.
 pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
     let kind = request.headers().get(CONTENT_TYPE).map(|kind| kind.to_str().unwrap_or("?"));
     let is_json = kind.is_none_or(|kind| {
@@ -56,6 +57,7 @@ pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
         return Err(Problem::new(status, "unsupported_media_type", detail));
     }
 
+    let limited = Limited::of(request.uri(), request.extensions())?;
     let scope = request.extensions().get::<Scope>().cloned();
     let body = tokio::time::timeout(BODY_TIME_MAX, to_bytes(request.into_body(), BODY_BYTES_MAX));
     let body = match scope {
@@ -64,7 +66,7 @@ pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
     };
 
     match body {
-        Ok(Ok(body)) => Ok(body),
+        Ok(Ok(body)) => limited.map_or(Ok(()), |limited| limited.check_body(&body)).map(|()| body),
         Ok(Err(_)) => {
             let detail = format!("the body is incomplete or longer than {BODY_BYTES_MAX} bytes");
             Err(Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", detail))
@@ -122,19 +124,31 @@ impl<T: DeserializeOwned> FromRequestParts<Web> for Query<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &Web) -> Result<Self, Problem> {
+        let mut uri = parts.uri.clone();
         if let Some(operation) = Operation::of(&parts.extensions) {
             let query = parts.uri.query().unwrap_or_default();
             form_urlencoded::parse(query.as_bytes())
                 .try_for_each(|(name, value)| operation.check_parameter(&name, &value))?;
+
+            if operation.tenant_rule() != Rule::Filter {
+                uri = without_tenant(query).unwrap_or(uri);
+            }
         }
 
-        axum::extract::Query::try_from_uri(&parts.uri)
+        axum::extract::Query::try_from_uri(&uri)
             .map(|axum::extract::Query(query)| Self(query))
             .map_err(|rejection| {
                 let cause = rejection.source().map(ToString::to_string).unwrap_or_default();
                 query_problem(parts.uri.query().unwrap_or_default(), &cause)
             })
     }
+}
+
+/// Returns a URI with the handler's own parameters. The caller's extractor obeys `tenant`.
+fn without_tenant(query: &str) -> Option<Uri> {
+    let own = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != TENANT);
+    let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(own).finish();
+    format!("/?{query}").parse().ok()
 }
 
 /// Builds a problem that names the invalid parameter, which axum puts at the start of `cause`.

@@ -42,6 +42,7 @@ mod search;
 mod session;
 mod settings;
 mod state;
+mod tenant;
 mod throttle;
 mod time_limit;
 mod write_timeout;

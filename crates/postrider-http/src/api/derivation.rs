@@ -14,6 +14,7 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement
 use utoipa::openapi::{Content, OpenApi, PathItem, Ref, RefOr, ResponseBuilder};
 
 use crate::problem::ProblemBody;
+use crate::tenant::{Rule, TENANT};
 
 /// The released names of schemas that have since been renamed, for generated clients.
 const ALIASES: [(&str, &str); 4] = [
@@ -58,6 +59,7 @@ pub fn derive_document() -> String {
 
     let mut document = serde_json::to_value(&document).expect(SERIALIZABLE);
     complete_schemas(&mut document);
+    describe_tenants(&mut document);
     strip_rustdoc(&mut document);
     open_enums::open(&mut document);
     limits::declare(&mut document);
@@ -107,6 +109,28 @@ fn complete_schemas(document: &mut Value) {
     for (alias, name) in ALIASES {
         let reference = format!("#/components/schemas/{name}");
         document["components"]["schemas"][alias] = json!({ "$ref": reference, "deprecated": true });
+    }
+}
+
+/// Adds the parameter `tenant` to the operations that name an object. The others have it as a
+/// filter, or in their body.
+fn describe_tenants(document: &mut Value) {
+    let parameter = json!({
+        "name": TENANT,
+        "in": "query",
+        "description": "Return 404 unless it belongs to this tenant.",
+        "required": false,
+        "schema": { "type": "string" },
+    });
+
+    for (path, methods) in entries_mut(&mut document["paths"]) {
+        for (method, operation) in entries_mut(methods) {
+            let rule = Rule::of(&method.to_uppercase(), path.trim_start_matches("/v1"));
+            if matches!(rule, Rule::Endpoints | Rule::Owner(_)) {
+                let declared = operation["parameters"].as_array().into_iter().flatten();
+                operation["parameters"] = declared.chain([&parameter]).cloned().collect();
+            }
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use axum::Json;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use postrider::Uuid;
-use postrider::admin::Page;
+use postrider::admin::{EventRef, Page};
 use postrider::fields::Given;
 use postrider::webhook::{
     Endpoint, EndpointHealth, EndpointMade, EndpointSettings, TestSent, WhyNot,
@@ -295,5 +295,12 @@ async fn why(
     caller: As<Viewer>,
     Path((id, event)): Path<(i64, Uuid)>,
 ) -> Result<Json<WhyNot>, Problem> {
+    if let Some(tenant) = caller.tenant() {
+        let found = caller.redacted().event(EventRef::Id(event)).await?;
+        if found.and_then(|detail| detail.event).is_none_or(|event| event.tenant != tenant) {
+            return Err(Problem::not_found(format!("the tenant `{tenant}` has no such event")));
+        }
+    }
+
     Ok(Json(caller.redacted_endpoints().why_not(id, event).await?))
 }

@@ -39,5 +39,10 @@ async fn search(
     caller: As<Viewer>,
     Query(search): Query<FleetSearch>,
 ) -> Result<Json<FleetMatches>, Problem> {
+    // The search takes an empty field for a missing one, and would cover all tenants.
+    if search.tenant.as_deref().is_some_and(|tenant| tenant.trim().is_empty()) {
+        return Err(Problem::invalid("tenant", "tenant: is empty; name one, or leave it out"));
+    }
+
     Ok(Json(caller.search_fleet(&search).await?))
 }

@@ -17,6 +17,7 @@ use serde_json::value::RawValue;
 
 use crate::Problem;
 use crate::api::DOCUMENT;
+use crate::tenant::Rule;
 
 /// The limit of a string that has a fixed form or fixed values, such as a time or a state.
 pub(crate) const WORD_BYTES_MAX: usize = 255;
@@ -69,6 +70,10 @@ impl Operation {
     /// Returns the operation of a request, or `None` for a page.
     pub(crate) fn of(request: &Extensions) -> Option<&'static Self> {
         request.get().copied()
+    }
+
+    pub(crate) fn tenant_rule(&self) -> Rule {
+        Rule::of(self.method, self.path)
     }
 
     fn input(&self) -> &Input {

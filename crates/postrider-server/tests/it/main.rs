@@ -81,6 +81,7 @@ mod steps;
 mod tail;
 mod telemetry;
 mod tenant_moves;
+mod tenant_parameter;
 mod timeline;
 #[cfg(feature = "torture")]
 mod torture;
