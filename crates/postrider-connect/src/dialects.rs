@@ -73,15 +73,22 @@ pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
         ("sslaccept", "accept_invalid_certs")
         | ("sslfactory", "org.postgresql.ssl.nonvalidatingfactory")
         | ("sslfactory", "org.postgresql.ssl.libpqfactory") => Irrelevant,
-        ("ssl" | "requiressl" | "sslaccept" | "sslfactory" | "sslhostnameverifier", _) => {
+        ("ssl" | "requiressl" | "sslaccept" | "sslhostnameverifier", _)
+        | ("sslfactory" | "sslfactoryarg", _) => {
             Refused("configure TLS with sslmode and sslrootcert")
         }
+        ("sslpasswordcallback", _) => Refused("give sslkey a key that is not encrypted"),
         ("sslidentity", _) => {
             Refused("run `openssl pkcs12 -in FILE -nodes -out NEW.pem`, and set sslcert and sslkey")
         }
-        ("socketfactory" | "cloudsqlinstance", _) => {
+        ("socketfactory" | "socketfactoryarg" | "cloudsqlinstance", _) => {
             Refused("run the provider's proxy, and connect to its port or socket")
         }
+        ("enableiamauth", "false") => Irrelevant,
+        ("authenticationpluginclassname" | "wrapperplugins" | "enableiamauth", _) => Refused(
+            "the driver's plugins cannot run here; leave it out, and for a cloud's login set \
+             POSTRIDER_PASSWORD_COMMAND or a password callback",
+        ),
         ("targetservertype", "primary" | "master") => Setting("target_session_attrs", "read-write"),
         ("targetservertype", "secondary" | "slave") => Setting("target_session_attrs", "read-only"),
         ("targetservertype", _) | ("schema" | "currentschema" | "searchpath", "public") => {
@@ -99,6 +106,8 @@ pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
         ) => Ignored("pass server settings as options=-cNAME%3DVALUE"),
         ("gssencmode", "allow") => Setting("gssencmode", "prefer"),
         ("readonly", "false") => Irrelevant,
+        ("readonly", _) => Refused("the engine must write; leave it out"),
+        ("localsocketaddress", _) => Refused("the engine cannot choose its address; leave it out"),
         ("username", _) => Alias("user"),
         ("database", _) => Alias("dbname"),
         ("sslca", _) => Alias("sslrootcert"),
@@ -112,7 +121,8 @@ pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
 
 /// Translates `ssl=true` of a JDBC URL without `sslmode` to `verify-full`, because JDBC then
 /// verifies the server, whereas libpq would only encrypt.
-pub(crate) fn with_jdbc_tls(mut pairs: Vec<Pair>) -> Vec<Pair> {
+pub(crate) fn with_jdbc_tls(pairs: Vec<Pair>) -> Vec<Pair> {
+    let mut pairs = with_java_authorities(pairs);
     let is_decided = pairs.iter().any(|(name, value)| {
         normalize(name) == "sslmode"
             || (name == "sslfactory" && value.ends_with(b".NonValidatingFactory"))
@@ -121,6 +131,34 @@ pub(crate) fn with_jdbc_tls(mut pairs: Vec<Pair>) -> Vec<Pair> {
         if !is_decided && name == "ssl" && value.eq_ignore_ascii_case(b"true") {
             *value = b"verify-full".to_vec();
         }
+    }
+    pairs
+}
+
+/// Replaces the factory that trusts Java's authorities by those of the system.
+///
+/// That factory checks the certificate in every mode, so a mode that insists on TLS becomes
+/// `verify-full`. Any other mode also accepts plain text, and so promises nothing.
+fn with_java_authorities(mut pairs: Vec<Pair>) -> Vec<Pair> {
+    let is_factory = |(name, value): &Pair| {
+        name == "sslfactory" && value == b"org.postgresql.ssl.DefaultJavaSSLFactory"
+    };
+    let Some(index) = pairs.iter().position(is_factory) else { return pairs };
+    pairs.remove(index);
+
+    let given = |wanted: &str| {
+        let (_, value) = pairs.iter().rfind(|(name, _)| normalize(name) == wanted)?;
+        Some(String::from_utf8_lossy(value).to_ascii_lowercase())
+    };
+    let insists = match given("sslmode") {
+        Some(mode) => keywords::strictness(&mode) >= keywords::strictness("require"),
+        None => given("ssl").is_some_and(|value| value != "false"),
+    };
+    let has_authorities = given("sslrootcert").is_some();
+
+    if insists {
+        pairs.push(("ssl".to_owned(), b"verify-full".to_vec()));
+        pairs.extend((!has_authorities).then(|| ("sslrootcert".to_owned(), b"system".to_vec())));
     }
     pairs
 }

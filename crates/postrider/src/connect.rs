@@ -4,6 +4,7 @@
 //! `postrider-connect` reads the URL and opens them.
 
 mod fleet;
+mod identity;
 mod mark;
 mod pooling;
 mod settings;
@@ -19,6 +20,7 @@ use tokio::time::Instant;
 use tokio_postgres::{CancelToken, Client, GenericClient, SimpleQueryMessage};
 
 pub use self::fleet::{Fleet, FleetDatabase, FleetList};
+use self::identity::ExpectedIdentity;
 pub(crate) use self::mark::Mark;
 pub(crate) use self::pooling::Pooling;
 pub(crate) use self::settings::{Planning, Settings, for_work, send};
@@ -56,6 +58,7 @@ pub struct Database {
     full_wait: Duration,
     /// The session settings, once they have been queried.
     settings: Arc<OnceCell<Settings>>,
+    expected_identity: Option<Arc<ExpectedIdentity>>,
 }
 
 impl std::fmt::Debug for Database {
@@ -106,7 +109,17 @@ impl Database {
             mark: Mark::new(),
             full_wait: FULL_WAIT,
             settings: Arc::default(),
+            expected_identity: None,
         }
+    }
+
+    /// Refuses to connect until the database has been seen to have this identity. The variable
+    /// `POSTRIDER_DATABASE_IDENTITY` in `docs/reference/worker-protocol.md` has its form.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn expecting_identity(mut self, identity: &str) -> Self {
+        self.expected_identity = Some(Arc::new(ExpectedIdentity::new(identity)));
+        self
     }
 
     /// Gets the passwords of new connections from `source`, also for the databases of its fleet.
@@ -302,7 +315,19 @@ impl Database {
         listener: F,
     ) -> Result<(Client, impl Future<Output = ()> + Send + use<F>), Error> {
         let (client, connection) = self.server.connect(&self.application_name).await?;
-        Ok((client, drive(connection, listener)))
+        let mut driver = Box::pin(drive(connection, listener));
+        if let Some(expected) = &self.expected_identity {
+            let place = self.place();
+            tokio::select! {
+                biased;
+                checked = Box::pin(self.in_time(expected.check(&client, &place))) => checked?,
+                () = &mut driver => {
+                    let message = format!("{place} closed the connection");
+                    return Err(Error::new(ErrorKind::Unreachable, message));
+                }
+            }
+        }
+        Ok((client, driver))
     }
 
     /// Asks the server to cancel a connection's current statement. There is no confirmation.

@@ -13,7 +13,7 @@ use super::config::Config;
 use super::failure::{Failure, may_contain_password};
 use super::global::Global;
 use super::output::Output;
-use super::webhooks;
+use super::{variables, webhooks};
 use crate::database_url::DatabaseUrl;
 
 /// Parses a glob argument.
@@ -48,6 +48,8 @@ pub(super) fn misplaced_url(error: &clap::Error, config: &Config) -> Option<Fail
 pub(super) struct Context {
     url: DatabaseUrl,
     password_command: Option<PasswordSource>,
+    /// The identity that a client library has read from the database at `url`.
+    identity: Option<String>,
     databases: Databases,
     pub(super) schema: Schema,
     pub(super) output: Output,
@@ -75,6 +77,7 @@ impl Context {
             databases: global.fleet().map_or(Databases::Only, Databases::Fleet),
             url: config.development.url().cloned().or(global.database_url).unwrap_or_default(),
             password_command: global.password_command,
+            identity: variables::get("POSTRIDER_DATABASE_IDENTITY"),
             schema: global.schema,
             output,
             config,
@@ -84,7 +87,7 @@ impl Context {
 
     /// Returns a copy of this context for another database, outside any fleet.
     pub(super) fn with_url(&self, url: DatabaseUrl) -> Self {
-        Self { url, ..self.without_fleet() }
+        Self { url, identity: None, ..self.without_fleet() }
     }
 
     /// Returns a copy of this context that knows of no fleet.
@@ -131,13 +134,18 @@ impl Context {
             return Ok(listed.database().clone());
         }
 
-        match self.database_at(&self.url) {
-            Err(error) if error.field() == Some("url") => Err(Failure::usage(error).hint(
+        let database = match self.database_at(&self.url) {
+            Err(error) if error.field() == Some("url") => return Err(Failure::usage(error).hint(
                 "set DATABASE_URL or pass --database-url postgres://user:password@host/database; \
                  PGHOST, PGDATABASE and PGSERVICE work too",
             ).hint(self.config.development.hint())),
-            database => Ok(database.map_err(Failure::of_setting("database_url"))?.pool_size(2)),
-        }
+            database => database.map_err(Failure::of_setting("database_url"))?.pool_size(2),
+        };
+
+        Ok(match &self.identity {
+            Some(identity) => database.expecting_identity(identity),
+            None => database,
+        })
     }
 
     /// Returns the database at `url`, with the password command.

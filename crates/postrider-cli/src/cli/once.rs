@@ -27,17 +27,21 @@ impl OnceArgs {
     }
 }
 
-/// Describes a run in two lines.
+/// Describes what a run has done, and what is left.
 pub(super) fn describe(report: &RunReport) -> String {
     let end = if report.is_finished { "finished" } else { "stopped early" };
     let events = counted(report.fanned_out, "event");
     let jobs = counted(report.completed, "job");
     let failures = counted(report.failed, "attempt");
+    let done = format!("{end}: {events} fanned out, {jobs} completed, {failures} failed");
 
+    let untaken = "work is due that this run cannot take; the warning names it";
+    let untaken = report.has_untaken_work.then(|| untaken.to_owned());
     let next = match report.next_due_at {
-        None => "no work is scheduled".to_owned(),
-        Some(at) if at <= OffsetDateTime::now_utc() => "more work is due now".to_owned(),
-        Some(at) => format!("the next work is due at {}", output::time(at)),
+        None if report.has_untaken_work => None,
+        None => Some("no work is scheduled".to_owned()),
+        Some(at) if at <= OffsetDateTime::now_utc() => Some("more work is due now".to_owned()),
+        Some(at) => Some(format!("the next work is due at {}", output::time(at))),
     };
-    format!("{end}: {events} fanned out, {jobs} completed, {failures} failed\n{next}")
+    Vec::from_iter([Some(done), untaken, next].into_iter().flatten()).join("\n")
 }

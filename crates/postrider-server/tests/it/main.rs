@@ -18,6 +18,7 @@ mod citus;
 mod concurrent_starts;
 mod connecting;
 mod counts;
+mod database_identity;
 mod database_roles;
 mod doctor;
 mod endpoint_import;

@@ -30,13 +30,13 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 /// The key that [`crate::http::Served`] uses.
 const MASTER_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
-fn page(path: &str) -> String {
+pub(crate) fn page(path: &str) -> String {
     std::fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
 }
 
 /// Returns all code blocks in one language. Their number is fixed, so none goes untested.
 #[track_caller]
-fn blocks<const N: usize>(text: &str, language: &str) -> [String; N] {
+pub(crate) fn blocks<const N: usize>(text: &str, language: &str) -> [String; N] {
     let fenced = text.split("```").skip(1).step_by(2);
     let code = fenced.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'));
     code.map(str::to_owned).collect::<Vec<_>>().try_into().unwrap()

@@ -25,10 +25,33 @@ async fn a_single_run_sends_webhooks_and_leaves_the_jobs_of_workers() {
     let report = run(&["serve", "--once", "--json"]).await.json();
     let expected = json!({
         "is_finished": true, "next_due_at": null, "fanned_out": 1, "completed": 1, "failed": 0,
+        "has_untaken_work": true,
     });
     assert_eq!(report, expected);
     receiver.wait_for("order.placed").await;
     assert_eq!(program.count("select count(*) from postrider.job").await, 1);
 
     program.run(&["serve", "--deadline", "1m"]).await.code(2).complains("--once");
+}
+
+#[tokio::test]
+async fn a_single_run_names_the_due_work_that_it_cannot_take() {
+    let program = Program::migrated().await;
+    let endpoint = ["endpoints", "create", "http://127.0.0.1:8787/", "--type", "**"];
+    let settings = ["--master-key", KEY, "--webhook-allow", "127.0.0.1"];
+    program.ok(&["types", "declare", "order.placed", "--external"]).await;
+    program.ok(&[&endpoint[..], &settings].concat()).await;
+    for kind in ["mail", "later", "paused"] {
+        program.ok(&["jobs", "declare", kind]).await;
+    }
+    program.ok(&["jobs", "enqueue", "later", "--delay", "1h"]).await;
+    program.ok(&["subscriptions", "pause", "paused"]).await;
+    program.ok(&["jobs", "enqueue", "paused"]).await;
+    program.ok(&["serve", "--once"]).await.says("no work is scheduled");
+
+    program.ok(&["jobs", "enqueue", "mail"]).await;
+    program.ok(&["record", "order.placed", "order:1"]).await;
+    let run = program.ok(&["serve", "--once"]).await.says("work is due that this run cannot take");
+    assert!(!run.out.contains("no work is scheduled"), "{}", run.out);
+    run.complains("due work: mail (handler), webhook.");
 }

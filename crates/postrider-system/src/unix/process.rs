@@ -5,7 +5,7 @@ use std::process::{Command, ExitCode, ExitStatus};
 
 use nix::errno::Errno;
 use nix::sys::signal::{self, Signal};
-use nix::unistd::{Pid, getppid};
+use nix::unistd::{Pid, getpgid, getppid};
 
 /// Runs a program's main function, with limits that suit a server.
 pub fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
@@ -78,8 +78,71 @@ impl Parent {
         getppid() != self.0
     }
 
-    /// Ends the parent at once.
+    /// Ends the parent at once. On Linux, so do the programs that it has started in its process
+    /// group since it started this one.
     pub fn kill(&self) {
-        let _ = signal::kill(self.0, Signal::SIGKILL);
+        // They are found first, because the parent's end gives them another.
+        let programs = descendants(self.0);
+        for process in [self.0].into_iter().chain(programs) {
+            let _ = signal::kill(process, Signal::SIGKILL);
+        }
+    }
+}
+
+/// Returns a process's parent, and its start in clock ticks. Needs `/proc`.
+fn parent_and_start(process: Pid) -> Option<(Pid, u64)> {
+    let status = std::fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    // The fields follow the program's name, which may have spaces.
+    let fields = Vec::from_iter(status.rsplit_once(')')?.1.split_whitespace());
+    Some((Pid::from_raw(fields.get(1)?.parse().ok()?), fields.get(19)?.parse().ok()?))
+}
+
+/// Lists the descendants of a process that are in its group, and not older than this process. An
+/// older one is a helper of the application, such as a proxy, and no handler has started it.
+fn descendants(ancestor: Pid) -> Vec<Pid> {
+    let Some((_, own_start)) = parent_and_start(Pid::this()) else { return Vec::new() };
+    let group = getpgid(Some(ancestor)).ok();
+
+    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    let members = entries.filter_map(|entry| {
+        let process = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?);
+        let (parent, start) = parent_and_start(process)?;
+
+        let is_in_group = process != Pid::this() && getpgid(Some(process)).ok() == group;
+        (is_in_group && start >= own_start).then_some((process, parent))
+    });
+    let mut members = Vec::from_iter(members);
+
+    let mut found = Vec::new();
+    let is_child = |found: &[Pid], parent| parent == ancestor || found.contains(&parent);
+    while let Some(index) = members.iter().position(|(_, parent)| is_child(&found, *parent)) {
+        found.push(members.swap_remove(index).0);
+    }
+    found
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::io::{BufRead as _, BufReader, Read as _};
+    use std::process::Stdio;
+
+    use super::*;
+
+    #[test]
+    fn a_killed_parent_takes_its_programs_along() {
+        let script = "(sleep 600 & echo started; wait) & wait";
+        let mut shell = Command::new("sh");
+        shell.args(["-c", script]).stdout(Stdio::piped()).process_group(0);
+        let mut shell = shell.spawn().unwrap();
+        let mut output = BufReader::new(shell.stdout.take().unwrap());
+        output.read_line(&mut String::new()).unwrap();
+
+        let parent = Pid::from_raw(shell.id().cast_signed());
+        assert_eq!(descendants(parent).len(), 2);
+        Parent(parent).kill();
+
+        // The output ends only when all three have.
+        assert_eq!(output.read_to_end(&mut Vec::new()).unwrap(), 0);
+        assert_eq!(shell.wait().unwrap().signal(), Some(9));
     }
 }

@@ -1,5 +1,7 @@
 //! An engine whose handlers run in another process, connected by two streams of JSON lines.
 
+mod backlog;
+mod health;
 mod start;
 
 use std::future::Future;
@@ -12,6 +14,7 @@ use tokio::task::JoinHandle;
 use self::start::WorkerDeclarations;
 use super::builder::EngineBuilder;
 use super::consume::pipe::{CloseReason, Link, ToWorker, read_line};
+use crate::admin::Admin;
 use crate::{Error, ErrorKind, Rehearsal, SinkKind};
 
 /// How long a worker may take to read the engine's last lines.
@@ -93,7 +96,17 @@ impl Pipe {
             engine = Box::pin(self.configure(builder).start()) => {
                 let engine = engine?;
                 link.send(&ToWorker::Ready { version: env!("CARGO_PKG_VERSION") });
-                engine.run_until(stop).await
+
+                let admin = Admin::of_engine(engine.observer().store.clone());
+                let WorkerDeclarations { types, backlog_pause, .. } = &self.declarations;
+                let reports = Box::pin(backlog::report(admin, &link, types, *backlog_pause));
+                let health_pause = self.declarations.health_pause;
+                let checks = Box::pin(health::report(engine.observer(), &link, health_pause));
+                tokio::select! {
+                    ended = engine.run_until(stop) => ended,
+                    never = reports => match never {},
+                    never = checks => match never {},
+                }
             }
         };
         self.finish(ended).await

@@ -64,6 +64,15 @@ impl Store {
         Ok(Outlook { is_idle: row.try_get("is_idle")?, next_due_at: row.try_get("next_due_at")? })
     }
 
+    /// Names work that is due, but that the process cannot take.
+    pub(crate) async fn untaken(&self, request: OutlookRequest<'_>) -> Result<Vec<String>, Error> {
+        let OutlookRequest { names, sinks, relays, .. } = request;
+        let query = sql::EngineUntaken { names: &names, sinks: &sinks, relays: &relays };
+
+        let rows = self.query(query).await?;
+        rows.iter().map(|row| Ok(row.try_get("work")?)).collect()
+    }
+
     pub(crate) async fn poll(&self, request: PollRequest<'_>) -> Result<Polled, Error> {
         let query = sql::EnginePoll {
             subscriptions: &request.subscriptions,

@@ -331,6 +331,7 @@ const NOT_HOT: &[&str] = &[
     "fleet_take",
     "fleet_visit",
     "engine_outlook",
+    "engine_untaken",
     "alert_limits_set",
     "alert_list",
     "alert_move",

@@ -69,5 +69,8 @@ select
   not exists (
     select from work w where w.at <= m.at + w.is_paced::integer * interval '1 second'
   ) as is_idle,
-  (select min(greatest(w.at, m.at)) from work w where w.at < '9999-01-01') as next_due_at
+  -- Jobs that a wait or a tenant's move holds are due only centuries from now.
+  (
+    select min(greatest(w.at, m.at)) from work w where w.at < m.at + interval '500 years'
+  ) as next_due_at
 from moment m

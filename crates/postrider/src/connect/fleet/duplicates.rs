@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use tokio::time::{Instant, sleep};
-use tokio_postgres::SimpleQueryMessage;
 
 use crate::Database;
+use crate::connect::identity::identity_of;
 
 /// How long the answers stay valid. They change when a server restarts, so all are renewed
 /// together.
@@ -104,12 +104,7 @@ fn sharing_an_address(databases: Vec<Database>) -> BTreeMap<Login, Database> {
 
 async fn ask(database: Database) -> Option<(Login, String)> {
     let client = database.connect().await.ok()?;
-    let query = include_str!("../../../sql/session/identity.sql");
-    let identity =
-        client.simple_query(query).await.ok()?.iter().find_map(|message| match message {
-            SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
-            _ => None,
-        })?;
+    let identity = identity_of(&client).await.ok()??;
     Some((login(&database), identity))
 }
 

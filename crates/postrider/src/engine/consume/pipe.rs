@@ -16,8 +16,8 @@ use postrider_core::{BoxFuture, DATA_BYTES_MAX, Outcome};
 
 pub(crate) use self::link::{CloseReason, Link, read_line};
 use self::link::{SendRefusal, WorkerLines};
-pub(crate) use self::message::ToWorker;
 use self::message::{FromWorker, MessageType, StepFields};
+pub(crate) use self::message::{ToWorker, WaitingJobs};
 use self::origin::{Origin, PipeJobId};
 use super::call::{CallContext, CallExit, CallResult, StopReason};
 use super::checkpoints::{Checkpoints, StepTerms};

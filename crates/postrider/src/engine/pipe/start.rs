@@ -39,6 +39,8 @@ struct StartLine {
     queues: BTreeMap<String, usize>,
     grace_ms: u64,
     stuck_after_ms: u64,
+    backlog_every_ms: Option<u64>,
+    health_every_ms: Option<u64>,
     types: Vec<Box<RawValue>>,
     subscriptions: Vec<Box<RawValue>>,
     /// Where new subscriptions start, by name.
@@ -82,6 +84,8 @@ impl Default for StartLine {
             queues: BTreeMap::new(),
             grace_ms: 20_000,
             stuck_after_ms: 600_000,
+            backlog_every_ms: None,
+            health_every_ms: None,
             types: Vec::new(),
             subscriptions: Vec::new(),
             backfills: BTreeMap::new(),
@@ -110,7 +114,11 @@ pub(super) struct WorkerDeclarations {
     queues: BTreeMap<String, usize>,
     drain_limit: Duration,
     stuck_after: Duration,
-    types: Vec<EventType>,
+    /// The pause between two reports of the backlog, if the worker wants them.
+    pub(super) backlog_pause: Option<Duration>,
+    /// The same for the engine's health.
+    pub(super) health_pause: Option<Duration>,
+    pub(super) types: Vec<EventType>,
     handlers: Vec<WorkerHandler>,
     periodic: Vec<Periodic>,
     /// Each subscription with a sink, and where it starts if it is new.
@@ -153,6 +161,8 @@ impl WorkerDeclarations {
             queues,
             drain_limit: bounded(Duration::from_millis(line.grace_ms)),
             stuck_after: bounded(Duration::from_millis(line.stuck_after_ms)),
+            backlog_pause: line.backlog_every_ms.map(Duration::from_millis).map(bounded),
+            health_pause: line.health_every_ms.map(Duration::from_millis).map(bounded),
             types: each("event type", &line.types, TypeDeclaration::declared)?,
             handlers,
             periodic: each("periodic job", &line.periodic, periodic)?,

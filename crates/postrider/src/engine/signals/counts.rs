@@ -51,6 +51,9 @@ pub struct RunReport {
     pub completed: u64,
     /// Attempts that failed, whether or not the job is retried.
     pub failed: u64,
+    /// Whether work is due that this engine cannot take, as for want of a handler, a sink or the
+    /// master key. A warning names it.
+    pub has_untaken_work: bool,
 }
 
 /// The live counters behind [`Counts`].

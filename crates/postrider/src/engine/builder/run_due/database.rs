@@ -67,27 +67,34 @@ impl Cutoff {
 pub(super) struct RunEnd {
     is_finished: bool,
     next_due_at: Option<OffsetDateTime>,
+    has_untaken_work: bool,
 }
 
 impl RunEnd {
-    pub(super) const NOTHING_DUE: Self = Self { is_finished: true, next_due_at: None };
+    pub(super) const NOTHING_DUE: Self =
+        Self { is_finished: true, next_due_at: None, has_untaken_work: false };
 
     /// The end in a database whose work is unknown.
     pub(super) fn unfinished() -> Self {
-        Self { is_finished: false, next_due_at: Some(OffsetDateTime::now_utc()) }
+        Self {
+            is_finished: false,
+            next_due_at: Some(OffsetDateTime::now_utc()),
+            ..Self::NOTHING_DUE
+        }
     }
 
     pub(super) fn and(self, other: Self) -> Self {
         Self {
             is_finished: self.is_finished && other.is_finished,
             next_due_at: self.next_due_at.into_iter().chain(other.next_due_at).min(),
+            has_untaken_work: self.has_untaken_work || other.has_untaken_work,
         }
     }
 
     pub(super) fn report(self, counts: Counts) -> RunReport {
-        let Self { is_finished, next_due_at } = self;
+        let Self { is_finished, next_due_at, has_untaken_work } = self;
         let Counts { fanned_out, completed, failed, .. } = counts;
-        RunReport { is_finished, next_due_at, fanned_out, completed, failed }
+        RunReport { is_finished, next_due_at, fanned_out, completed, failed, has_untaken_work }
     }
 }
 
@@ -107,11 +114,11 @@ pub(super) async fn run(parts: EngineParts, cutoff: &Cutoff) -> Result<RunEnd, E
     let concluding = async {
         let session = *work.engine.signals.session.borrow();
         parts.store.mark_single_run(session).await?;
-        work.outlook().await
+
+        let next_due_at = work.outlook().await?.next_due_at;
+        Ok(RunEnd { is_finished, next_due_at, has_untaken_work: work.report_untaken().await? })
     };
-    let outlook = timeout(OUTLOOK_WITHIN, concluding.boxed()).await;
-    let next_due_at = outlook.map_err(|_| parts.direct.silent())??.next_due_at;
-    Ok(RunEnd { is_finished, next_due_at })
+    timeout(OUTLOOK_WITHIN, concluding.boxed()).await.map_err(|_| parts.direct.silent())?
 }
 
 async fn finish(work: &Work, maintains: bool) -> Result<(), Error> {

@@ -56,9 +56,26 @@ impl Work {
     }
 
     pub(super) async fn outlook(&self) -> Result<Outlook, Error> {
+        self.engine.store.outlook(self.request()).await
+    }
+
+    /// Warns of due work that the run cannot take, and returns whether there is any.
+    pub(super) async fn report_untaken(&self) -> Result<bool, Error> {
+        let untaken = self.engine.store.untaken(self.request()).await?;
+        if untaken.is_empty() {
+            return Ok(false);
+        }
+
+        tracing::warn!(
+            "this run cannot take some due work: {}. A handler needs its worker, a pull its \
+             client, a webhook the master key, and a broker a process that delivers to sinks",
+            untaken.join(", "),
+        );
+        Ok(true)
+    }
+
+    fn request(&self) -> OutlookRequest<'_> {
         let session = *self.engine.signals.session.borrow();
-        let request =
-            OutlookRequest { session, names: &self.names, sinks: &self.sinks, relays: self.relays };
-        self.engine.store.outlook(request).await
+        OutlookRequest { session, names: &self.names, sinks: &self.sinks, relays: self.relays }
     }
 }

@@ -92,6 +92,17 @@ pub(crate) enum ToWorker<'a> {
         port: u16,
         user: &'a str,
     },
+    Backlog {
+        owed: i64,
+        owed_age_ms: i64,
+        failing: i64,
+        poisoned: i64,
+        subscriptions: Vec<WaitingJobs<'a>>,
+        types_without_subscription: Vec<&'a str>,
+    },
+    Health {
+        troubles: Vec<&'static str>,
+    },
     Report(RunReport),
     Rehearsal {
         #[serde(flatten)]
@@ -99,6 +110,15 @@ pub(crate) enum ToWorker<'a> {
         /// The report for people.
         text: String,
     },
+}
+
+/// The backlog of a subscription or job kind.
+#[derive(Serialize)]
+pub(crate) struct WaitingJobs<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) waiting: i64,
+    pub(crate) is_capped: bool,
+    pub(crate) oldest_age_ms: i64,
 }
 
 /// The fields that a job has only in a fleet.

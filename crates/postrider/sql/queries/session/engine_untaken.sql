@@ -1,0 +1,29 @@
+-- Names up to 20 kinds of work that is due, but that a single run cannot take.
+--
+-- Parameters:
+--   :names   text[]   the subscriptions and kinds that it has handlers for
+--   :sinks   text[]   the sinks that it delivers to
+--   :relays  boolean  whether it runs a relay
+--
+-- Indexes: those of the part `due_work`; subscription_pkey.
+with {watermark_checkpoint},
+
+{due_work(
+  sinks => :sinks,
+  is_registered => s.sink = 'handler' and (s.name = any(:names) or s.former_names && :names),
+  relays => not :relays,
+  watermark => select seq from watermark,
+  with_others => true)}
+
+select format('%s (%s)', s.name, coalesce(s.custom_sink, s.sink)) as work
+from next_job j
+join {schema}.subscription s on s.id = j.id
+where j.is_own is not true and j.at <= {now}
+
+union all
+
+select case w.condition when 'owed_event' then 'events (relay)' else 'periodic jobs (relay)' end
+from due_work w
+where w.condition in ('owed_event', 'periodic_tick') and w.at <= {now}
+
+order by 1 limit 20
