@@ -8,6 +8,7 @@ mod alerts;
 mod backpressure;
 mod check;
 mod citus;
+mod cloud_password;
 mod completions;
 mod config;
 mod context;
@@ -213,6 +214,8 @@ enum Command {
     Testing(testing::Command),
     /// Verify a webhook signature, and explain any failure.
     Verify(verify::Args),
+    /// Print a short-lived database password for Amazon RDS, Cloud SQL or Azure.
+    CloudPassword(cloud_password::Args),
     /// Print shell completions.
     Completions(completions::Args),
     /// Benchmark against hand-written SQL on the same server and report ratios. Uses a private
@@ -436,6 +439,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Tenants(command) => Box::pin(tenants::run(command, context)).await,
         Command::Testing(command) => Box::pin(testing::run(command, context)).await,
         Command::Verify(args) => verify::run(args, context).await,
+        Command::CloudPassword(args) => Box::pin(cloud_password::run(args, context)).await,
     }
 }
 

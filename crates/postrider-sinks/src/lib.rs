@@ -23,6 +23,7 @@ mod certificates;
 mod client_certificate;
 #[cfg(feature = "_cloud")]
 mod cloud;
+pub mod cloud_password;
 #[cfg(feature = "kafka")]
 mod kafka;
 #[cfg(feature = "_login")]

@@ -8,6 +8,8 @@
 pub(crate) mod aws;
 mod client;
 mod crypto;
+#[cfg(any(feature = "kafka", all(feature = "_aws", feature = "pubsub")))]
+pub(crate) mod presign;
 
 use std::process::Stdio;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
@@ -25,7 +27,7 @@ pub(crate) use crypto::rsa_key;
 pub(crate) use crypto::sha256_hex;
 
 /// The timeout for loading credentials, which may take several requests or run a program.
-const LOAD_TIMEOUT: Duration = Duration::from_secs(15);
+pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long credentials must still last to be used when they cannot be renewed.
 const REMAINING_MIN: Duration = Duration::from_secs(15);
 /// The maximum length of a service's error message, in characters.
@@ -50,16 +52,9 @@ impl<C: SigningCredential> Login<C> {
         Self { context: OnceLock::new(), cached: Mutex::new(None) }
     }
 
-    /// Returns the access to the environment, files, programs and network that `reqsign` needs.
+    /// Returns this sink's [`context`].
     pub(crate) fn context(&self) -> &Context {
-        self.context.get_or_init(|| {
-            Context::new()
-                .with_env(OsEnv)
-                .with_file_read(TokioFileRead)
-                .with_command_execute(Programs)
-                .with_http_send(Client::new(postrider_tls::client_config(Vec::new())))
-                .with_crypto(Ring)
-        })
+        self.context.get_or_init(context)
     }
 
     fn cached(&self) -> MutexGuard<'_, Option<Found<C>>> {
@@ -91,6 +86,16 @@ impl<C: SigningCredential> Login<C> {
     pub(crate) fn forget(&self) {
         *self.cached() = None;
     }
+}
+
+/// Returns the access to the environment, files, programs and network that `reqsign` needs.
+pub(crate) fn context() -> Context {
+    Context::new()
+        .with_env(OsEnv)
+        .with_file_read(TokioFileRead)
+        .with_command_execute(Programs)
+        .with_http_send(Client::new(postrider_tls::client_config(Vec::new())))
+        .with_crypto(Ring)
 }
 
 /// Describes why a source gave no credentials. It leaves out the errors of parsers, which may

@@ -3,7 +3,7 @@
 //! A request is accepted or refused as a whole, and all its messages must have the same ordering
 //! key. Pub/Sub does not deduplicate what is published.
 
-mod credentials;
+pub(crate) mod credentials;
 mod message;
 mod service;
 mod topic;

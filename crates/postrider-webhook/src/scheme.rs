@@ -106,6 +106,10 @@ impl Scheme {
     }
 }
 
+fn in_seconds(timestamp: u64) -> u64 {
+    if timestamp > SECONDS_MAX { timestamp / 1000 } else { timestamp }
+}
+
 fn signatures(header: Option<&str>) -> Result<&str, Refusal> {
     let text = header.ok_or(Refusal::NoSignature)?;
     if text.len() > SIGNATURES_BYTES_MAX { Err(Refusal::Mismatch) } else { Ok(text) }
@@ -125,7 +129,7 @@ fn standard(secrets: &[&str], header: &Header<'_>, body: &[u8]) -> Result<u64, R
 fn stripe(secrets: &[&str], header: &str, body: &[u8]) -> Result<u64, Refusal> {
     let items = |prefix| header.split(',').filter_map(move |item| item.trim().strip_prefix(prefix));
     let timestamp = items("t=").next().unwrap_or_default();
-    let at = seconds(timestamp)?;
+    let at = in_seconds(seconds(timestamp)?);
     let given = Vec::from_iter(items("v1=").flat_map(hex::decode));
     Algorithm::Sha256.check(secrets, &[timestamp.as_bytes(), b".", body], &given).map(|()| at)
 }
@@ -175,7 +179,7 @@ impl HmacScheme {
 
         let [before, after] = self.around_body(timestamp.unwrap_or_default());
         self.algorithm.check(secrets, &[before.as_bytes(), body, after.as_bytes()], &given)?;
-        Ok(at.map(|at| if at > SECONDS_MAX { at / 1000 } else { at }))
+        Ok(at.map(in_seconds))
     }
 }
 

@@ -1163,6 +1163,14 @@ CREATE TABLE app_session (
   CONSTRAINT app_session_session_id_fkey FOREIGN KEY (session_id) REFERENCES session(id) ON DELETE CASCADE
 );
 
+CREATE TABLE former_endpoint (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  tenant text,
+  hash bytea NOT NULL,
+  CONSTRAINT former_endpoint_pkey PRIMARY KEY (id),
+  CONSTRAINT a_former_endpoint_is_noted_once UNIQUE (hash)
+);
+
 -- ALTER TABLE job_completed ADD CONSTRAINT a_completed_job_was_started CHECK (started_at IS NOT NULL) NOT VALID;
 
 -- ALTER TABLE job_discarded ADD CONSTRAINT a_discarded_job_has_a_reason CHECK (state <> 'discarded'::job_state OR last_error IS NOT NULL) NOT VALID;

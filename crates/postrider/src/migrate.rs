@@ -226,6 +226,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     },
     migration!(75, "long_runs", "0075_long_runs"),
     migration!(76, "app_declarations", "0076_app_declarations"),
+    migration!(77, "former_endpoints", "0077_former_endpoints"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -310,6 +311,7 @@ const FUNCTIONS: &[&str] = &[
     function!("adopt_parts"),
     function!("rename"),
     function!("apps"),
+    function!("former_endpoints"),
     function!("inbox"),
     function!("incoming"),
     function!("citus"),
@@ -335,11 +337,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 60;
+const FUNCTIONS_REVISION: i32 = 61;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x0509_85c2_7379_4831;
+const FUNCTIONS_HASH: u64 = 0x39df_5b6a_720e_3af6;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! A declaration that passes its check always has a computable schedule.
 
 mod dialect;
+mod month_end;
 pub(crate) mod schedule;
 
 use postrider_core::{Invalid, NewJob, Priority, has_large_exponents};
@@ -89,7 +90,7 @@ impl Periodic {
         let periodic = Self {
             name: name.into(),
             kind: job.kind,
-            cron: dialect::canonical(&cron.into()).to_owned(),
+            cron: dialect::canonical(&cron.into()),
             time_zone: "UTC".to_owned(),
             arguments: job.arguments,
             priority: None,

@@ -25,6 +25,7 @@ mod secret;
 mod send;
 pub(crate) mod style;
 pub(crate) mod verdict;
+mod verifier;
 
 use std::time::Duration;
 
@@ -33,6 +34,8 @@ pub use health::EndpointHealth;
 #[doc(hidden)]
 pub use incoming::{Reply, RequestBody, RequestOutcome};
 pub use postrider_http_client::{CertificateFileError, Client, Guard, Proxy};
+#[doc(hidden)]
+pub use verifier::{SignedHeaders, Verifier};
 
 pub(crate) use change::{SealedSettings, SecretAccess};
 pub(crate) use consent::{Consent, allowed_rate};

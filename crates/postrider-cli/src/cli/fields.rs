@@ -18,8 +18,13 @@ use super::output::{Output, safe};
 const RESET: &str = "reset";
 
 /// The settings of a `T` as arguments, for `#[command(flatten)]`.
-#[derive(Debug)]
 pub(super) struct Flags<T>(ArgMatches, PhantomData<fn() -> T>);
+
+impl<T> std::fmt::Debug for Flags<T> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Flags").finish_non_exhaustive()
+    }
+}
 
 impl<T: Described> Flags<T> {
     /// Returns the values on the command line, without defaults.

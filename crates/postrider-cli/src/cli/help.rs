@@ -32,6 +32,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
             "retention",
             "erase",
             "tokens",
+            "cloud-password",
             "roles",
         ],
     ),

@@ -17,14 +17,17 @@ use hyper::{HeaderMap, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use postrider::fields::parse_duration;
 use postrider::text::json_for_terminal;
-use postrider_webhook::{Now, VerifyingSecret, verify};
+use postrider::webhook::{SignedHeaders, Verifier};
+use postrider_webhook::Now;
 use serde::Serialize;
 use tokio::net::TcpListener;
 
 use super::context::Context;
 use super::failure::Failure;
+use super::fields::Flags;
 use super::output::{Output, safe, short};
 use super::signals::Signals;
+use super::verify::verifier;
 
 /// The largest body that is read.
 const BODY_BYTES_MAX: usize = 16 << 20;
@@ -33,9 +36,11 @@ const AFTER_HELP: &str = "\
 Prints each request and whether its signature is valid. Requests that fail
 verification get a 401 response. To reach endpoints on this machine, the sender
 needs --webhook-allow 127.0.0.1; `postrider up` allows them by default.
+With --preset and the endpoint's other style flags, it verifies that signature.
 
 Examples:
   postrider listen --secret whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw
+  postrider listen --secret s3cr3t --preset github
   postrider listen --answer 500 --times 3          fail three times, then accept
   postrider listen --answer 429 --retry-after 30
   postrider listen --delay 20s                     exceed the sender's timeout";
@@ -63,12 +68,14 @@ pub(super) struct Args {
     /// How long to wait before responding.
     #[arg(long, value_name = "SPAN", default_value = "0s", value_parser = parse_duration)]
     delay: Duration,
+    #[command(flatten)]
+    style: Flags<Verifier>,
 }
 
 /// The state shared by all connections.
 struct Receiver {
     args: Args,
-    secret: Option<VerifyingSecret>,
+    verifier: Verifier,
     output: Output,
     seen: AtomicU64,
 }
@@ -99,8 +106,7 @@ impl RequestLog<'_> {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let secret = args.secret.as_deref().map(VerifyingSecret::read);
-    let secret = secret.transpose().map_err(Failure::usage)?;
+    let verifier = verifier(&args.style, args.secret.as_deref())?;
 
     let listener = TcpListener::bind(args.address).await.map_err(|error| {
         Failure::usage(format!("cannot listen on {}: {error}", args.address))
@@ -109,7 +115,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let address = listener.local_addr().unwrap_or(args.address);
     eprintln!("listening on http://{address}/; stop with Ctrl-C");
 
-    let receiver = Receiver { args, secret, output: context.output, seen: AtomicU64::new(0) };
+    let receiver = Receiver { args, verifier, output: context.output, seen: AtomicU64::new(0) };
     let receiver = Arc::new(receiver);
 
     tokio::select! {
@@ -146,7 +152,7 @@ impl Receiver {
         };
         let body = body.to_bytes();
 
-        let checked = self.secret.as_ref().map(|secret| check(secret, &parts.headers, &body));
+        let checked = check(&self.verifier, &parts.headers, &body);
         tokio::time::sleep(self.args.delay).await;
 
         let nth = self.seen.fetch_add(1, Ordering::Relaxed);
@@ -157,7 +163,7 @@ impl Receiver {
             _ => self.args.answer,
         };
 
-        let id = header(&parts.headers, "webhook-id");
+        let id = header(&parts.headers, &self.verifier.names().id);
         let body = String::from_utf8_lossy(&body);
         let entry = RequestLog {
             id,
@@ -189,15 +195,18 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
     headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
-/// Verifies a request's signature, returning the reason on failure.
-fn check(secret: &VerifyingSecret, headers: &HeaderMap, body: &[u8]) -> Result<(), String> {
+/// Verifies a request's signature if there is a secret, returning the reason on failure.
+fn check(verifier: &Verifier, headers: &HeaderMap, body: &[u8]) -> Option<Result<(), String>> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    let id = header(headers, "webhook-id");
-    let at = header(headers, "webhook-timestamp");
-    let signatures = header(headers, "webhook-signature");
+    let names = verifier.names();
+    let signed = SignedHeaders {
+        id: header(headers, &names.id),
+        timestamp: header(headers, &names.timestamp),
+        signature: header(headers, &names.signature),
+    };
 
-    let verified = verify(std::slice::from_ref(secret), id, at, signatures, body, Now::At(now));
-    verified.map(|_| ()).map_err(|refusal| refusal.to_string())
+    let verified = verifier.verify(signed, body, Now::At(now))?;
+    Some(verified.map(drop).map_err(|refusal| refusal.to_string()))
 }
 
 fn response(status: StatusCode, retry_after: Option<&str>) -> Response<Full<Bytes>> {

@@ -25,6 +25,7 @@ fires whenever the local time matches.
 
 Weekday 1 is Monday, 0 and 7 are Sunday; Quartz counts differently, so prefer
 names. If both day fields are restricted, either may match; +MON requires both.
+5/15 is every 15th from 5. L is a month's last day, and L-3 three days earlier.
 @hourly, @daily, @midnight, @weekly, @monthly and @yearly work too. The next
 three ticks (scheduled times) are printed.
 

@@ -59,6 +59,7 @@ pub(super) struct Args {
     #[arg(long)]
     pub(super) sinks: bool,
     /// Kill the parent process if a handler ignores its interruption and the parent does not exit.
+    /// On Linux, its subprocesses are killed too.
     #[arg(long)]
     kill_stuck_parent: bool,
     #[command(flatten)]

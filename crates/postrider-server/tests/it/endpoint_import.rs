@@ -47,6 +47,29 @@ async fn an_import_can_be_tried_repeated_and_run_twice_at_once() {
 }
 
 #[tokio::test]
+async fn an_import_brings_back_what_was_removed_only_when_asked() {
+    let program = Program::migrated().await;
+    let of_tenant = |tenant: &str| line(1).replacen('{', &format!(r#"{{"tenant":"{tenant}","#), 1);
+    let file = line(1) + &line(2) + &line(3) + &of_tenant("acme");
+    import(&program, &file, &[]).await.code(0).says("created 4 of 4");
+
+    let settings = ["--master-key", MASTER_KEY, "--webhook-allow", "127.0.0.1"];
+    let moved = ["update", "2", "--url", "http://127.0.0.1:8787/new", "--header", "X-Key: k"];
+    program.ok(&[&["endpoints"], &moved[..], &settings].concat()).await;
+    program.ok(&["endpoints", "delete", "1"]).await;
+    program.ok(&["erase", "--tenant", "acme", "--delete", "--yes"]).await;
+    program.ok(&["erase", "--tenant", "acme", "--delete", "--check"]).await;
+
+    let file = file + &of_tenant("globex");
+    let repeated = import(&program, &file, &[]).await.code(0);
+    repeated.says("created 1 of 5").says("was removed").says("left out 3");
+    assert_eq!(program.count(COUNT).await, 3);
+
+    import(&program, &file, &["--recreate"]).await.code(0).says("created 3 of 5");
+    assert_eq!(program.count(COUNT).await, 6);
+}
+
+#[tokio::test]
 async fn one_bad_line_is_named_and_nothing_is_imported() {
     let program = Program::migrated().await;
     for (right, wrong, expected) in [

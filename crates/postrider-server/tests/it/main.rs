@@ -15,6 +15,7 @@ mod browser;
 mod certificate_files;
 mod check;
 mod citus;
+mod cloud_password;
 mod concurrent_starts;
 mod connecting;
 mod counts;

@@ -4,7 +4,8 @@ use std::process::Stdio;
 
 use tokio::io::AsyncWriteExt as _;
 
-use crate::program::{Ended, command, ended};
+use crate::http::MASTER_KEY;
+use crate::program::{Ended, Program, command, ended};
 
 const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 const PUBLIC: &str = "whpk_1SiA4o9hyqTCpIqC5V9HUakiiaeACeqfZTInDBbOir4=";
@@ -62,4 +63,66 @@ async fn verify_reads_no_endless_body() {
     let body = vec![b' '; (16 << 20) + 1];
     verify(SECRET, V1, &["--any-time"], &body).await.code(2).complains("larger than 16 MiB");
     verify(SECRET, V1, &["--any-time"], &body[1..]).await.code(1).complains("wrong secret");
+}
+
+/// The example is from GitHub's documentation.
+#[tokio::test]
+async fn verify_takes_the_style_of_another_sender() {
+    let program = Program::empty().await;
+    let secret = "It's a Secret to Everybody";
+    let signature = "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17";
+    let verify = async |more: &str, body: &str| {
+        let arguments = ["verify", "--secret", secret, "--signature", signature];
+        program.feed(&Vec::from_iter(arguments.into_iter().chain(more.split(' '))), body).await
+    };
+
+    verify("--preset github", "Hello, World!").await.code(0).says("is valid (github)");
+    verify("--preset github", "Hello, World!\n").await.code(1).complains("trailing newline");
+    verify("--preset github", "Hello").await.code(1).complains("wrong secret");
+    verify("--id 1 --timestamp 1", "").await.code(2).complains("--preset");
+    verify("--preset hmac", "").await.code(2).complains("is required with the preset hmac");
+    verify("--preset github --algorithm sha1", "").await.code(2).complains("only for the preset");
+
+    let timed = "--preset hmac --signature-header s --timestamp-header t --signed-content {timestamp}{body}";
+    verify(timed, "").await.code(2).complains("--timestamp is required");
+}
+
+#[tokio::test]
+async fn listen_verifies_what_an_endpoint_sends_in_every_style() {
+    let program = Program::migrated().await;
+    let long = format!("whsec_{}", "QUJD".repeat(30));
+    let hmac = "--preset hmac --signature-header x-signature";
+    let timed = "--timestamp-header x-time --signed-content {timestamp}:{body}";
+    let styles = [
+        (long.as_str(), "--preset svix".to_owned()),
+        ("whsec_not base64", "--preset stripe".to_owned()),
+        ("s3cr3t", "--preset stripe --signature-header x-signed --timestamp-unit ms".to_owned()),
+        ("s3cr3t", "--preset github --envelope none".to_owned()),
+        ("s3cr3t", format!("{hmac} --algorithm sha1 --signature-encoding base64")),
+        ("s3cr3t", format!("{hmac} {timed} --timestamp-unit ms --signature-prefix v0=")),
+    ];
+
+    let endpoints = async |arguments: &[&str]| {
+        let settings = ["--master-key", MASTER_KEY, "--webhook-allow", "127.0.0.1", "--json"];
+        program.run(&[&["endpoints"], arguments, &settings].concat()).await
+    };
+    for (secret, style) in &styles {
+        let style = Vec::from_iter(style.split(' '));
+        let other = format!("{secret}QUJD");
+
+        for (known, verdict) in
+            [(*secret, "  verified  "), (&other, "REJECTED: signature mismatch")]
+        {
+            let listen = ["listen", "--address", "127.0.0.1:0", "--secret", known];
+            let receiver = program.start(&[&listen[..], &style].concat());
+            let line = receiver.wait_for("listening on http://").await;
+            let url = line.split_whitespace().nth(2).unwrap().trim_end_matches(';');
+
+            let create = ["create", url, "--type", "**", "--secret", secret];
+            let created = endpoints(&[&create[..], &style].concat()).await.code(0).json();
+            endpoints(&["test", &created["id"].to_string()]).await;
+            let seen = receiver.wait_for("responded").await;
+            assert!(seen.contains(verdict), "{style:?}: {seen}");
+        }
+    }
 }

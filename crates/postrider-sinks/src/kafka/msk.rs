@@ -3,19 +3,16 @@
 //! A token names no cluster, so its receiver could log in to any other in the region. The machine's
 //! credentials therefore sign only for the hosts of MSK, and for those in [`HOSTS_VARIABLE`].
 
-use std::time::Duration;
-
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use postrider_core::{Invalid, Setting, SettingKind, Settings};
-use reqsign_aws_v4::{Credential, EMPTY_STRING_SHA256};
-use reqsign_core::hash::{hex_hmac_sha256, hex_sha256, hmac_sha256};
+use reqsign_aws_v4::Credential;
 use reqsign_core::time::Timestamp;
 
 use super::token::Token;
 use crate::broker_url::BrokerUrl;
 use crate::login::aws::{ACCESS_KEY_ID, ACCESS_KEY_SECRET, PROFILE, Source, is_region};
-use crate::login::{Found, Login, Ring};
+use crate::login::presign::{LIFETIME, Request};
+use crate::login::{Found, Login};
 
 pub(super) const MECHANISM: &str = "AWS_MSK_IAM";
 pub(super) const SETTINGS: [Setting; 4] = [REGION, ACCESS_KEY_ID, ACCESS_KEY_SECRET, PROFILE];
@@ -28,11 +25,6 @@ const REGION: Setting = Setting::optional(
 
 /// The variable that lists further hosts, separated by commas, for the machine's credentials.
 const HOSTS_VARIABLE: &str = "POSTRIDER_MSK_HOSTS";
-/// The life of a token, as in AWS's own signers.
-const LIFETIME: Duration = Duration::from_mins(15);
-const ALGORITHM: &str = "AWS4-HMAC-SHA256";
-/// The characters that are escaped in a signed query.
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// Makes tokens from AWS credentials.
 pub(super) struct Signer {
@@ -107,40 +99,21 @@ fn sign(credential: &Credential, region: &str, now: Timestamp) -> Option<Token> 
     Token::new(&BASE64_URL_SAFE_NO_PAD.encode(url), now, left.min(LIFETIME))
 }
 
-/// Presigns the request to connect. The signer of `reqsign` cannot: it signs `UNSIGNED-PAYLOAD` as
-/// S3 expects, where the signers for MSK have the hash of an empty body.
+/// Presigns the request to connect.
 fn presign(credential: &Credential, region: &str, now: Timestamp) -> reqsign_core::Result<String> {
-    let host = format!("kafka.{region}.amazonaws.com");
-    let time = now.format_iso8601();
-    let scope = format!("{}/{region}/kafka-cluster/aws4_request", now.format_date());
-
-    let sorted = [
-        ("Action", "kafka-cluster:Connect"),
-        ("X-Amz-Algorithm", ALGORITHM),
-        ("X-Amz-Credential", &format!("{}/{scope}", credential.access_key_id)),
-        ("X-Amz-Date", &time),
-        ("X-Amz-Expires", &LIFETIME.as_secs().to_string()),
-        ("X-Amz-Security-Token", credential.session_token.as_deref().unwrap_or_default()),
-        ("X-Amz-SignedHeaders", "host"),
-    ];
-
-    let pairs = sorted.iter().filter(|(_, value)| !value.is_empty());
-    let pairs = pairs.map(|(name, text)| format!("{name}={}", utf8_percent_encode(text, RESERVED)));
-    let query = pairs.collect::<Vec<_>>().join("&");
-
-    let request = format!("GET\n/\n{query}\nhost:{host}\n\nhost\n{EMPTY_STRING_SHA256}");
-    let text = format!("{ALGORITHM}\n{time}\n{scope}\n{}", hex_sha256(&Ring, request.as_bytes())?);
-
-    let mut key = format!("AWS4{}", credential.secret_access_key).into_bytes();
-    for part in scope.split('/') {
-        key = hmac_sha256(&Ring, &key, part.as_bytes())?.into();
-    }
-    let signature = hex_hmac_sha256(&Ring, &key, text.as_bytes())?;
-    Ok(format!("https://{host}/?{query}&X-Amz-Signature={signature}"))
+    let request = Request {
+        host: &format!("kafka.{region}.amazonaws.com"),
+        region,
+        service: "kafka-cluster",
+        parameters: &[("Action", "kafka-cluster:Connect")],
+    };
+    Ok(format!("https://{}", request.presign(credential, now)?))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     /// The signatures are from aws-msk-iam-sasl-signer-python 1.0.2, with its clock fixed.

@@ -65,6 +65,16 @@ impl Source {
         context: &Context,
         region: &str,
     ) -> Result<Found<Credential>, String> {
+        self.load_or_advise(context, region, ADVICE).await
+    }
+
+    /// Loads the credentials, or gives `advice` if the machine has none.
+    pub(crate) async fn load_or_advise(
+        &self,
+        context: &Context,
+        region: &str,
+        advice: &str,
+    ) -> Result<Found<Credential>, String> {
         let chosen = context.env_var("AWS_PROFILE").filter(|name| !name.is_empty());
         let providers = match self {
             Self::Keys(keys) => {
@@ -86,7 +96,7 @@ impl Source {
                 }
                 Ok(_) => {}
                 Err(error) if source == INSTANCE => {
-                    return Err(format!("{}; {ADVICE}", explain(source, &error)));
+                    return Err(format!("{}; {advice}", explain(source, &error)));
                 }
                 Err(error) => return Err(explain(source, &error)),
             }
@@ -98,7 +108,7 @@ impl Source {
                 "the AWS profile `{name}` has no credentials here; correct AWS_PROFILE, or unset \
                  it to use the machine's role"
             ),
-            _ => format!("this machine has no AWS credentials; {ADVICE}"),
+            _ => format!("this machine has no AWS credentials; {advice}"),
         })
     }
 }

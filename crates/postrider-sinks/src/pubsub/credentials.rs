@@ -40,33 +40,40 @@ impl Source {
         match settings.text(CREDENTIALS.name).trim() {
             "" => Ok(Self::Machine),
             text => check_token_uri(text, settings.text("url").trim())
-                .and_then(|()| key(text))
+                .and_then(|()| key(text, SCOPE))
                 .map(Self::Key)
                 .map_err(|why| Invalid::new(CREDENTIALS.name, why)),
         }
     }
 
     pub(super) async fn load(&self, context: &Context) -> Result<Found<Token>, String> {
-        if let Self::Key(key) = self {
-            return token("`credentials`", key.provide_credential(context).await);
+        match self {
+            Self::Key(key) => token("`credentials`", key.provide_credential(context).await),
+            Self::Machine => machine_token(context, SCOPE, "`credentials`").await,
         }
-
-        if let Some((source, text)) = machine_file(context).await? {
-            if file_type(&text).is_some_and(|kind| kind == "service_account") {
-                let key = key(&text).map_err(|why| format!("the file from {source} {why}"))?;
-                return token(source, key.provide_credential(context).await);
-            }
-            return token(
-                source,
-                StaticCredentialProvider::new(text).provide_credential(context).await,
-            );
-        }
-
-        let metadata = VmMetadataCredentialProvider::new().with_scope(SCOPE);
-        token("the metadata server", metadata.provide_credential(context).await).map_err(|error| {
-            format!("{error}; give the machine a service account, or set `credentials`")
-        })
     }
+}
+
+/// Gets a token of the machine. `setting` is what to set on a machine without a service account.
+pub(crate) async fn machine_token(
+    context: &Context,
+    scope: &str,
+    setting: &str,
+) -> Result<Found<Token>, String> {
+    if let Some((source, text)) = machine_file(context).await? {
+        if file_type(&text).is_some_and(|kind| kind == "service_account") {
+            let key = key(&text, scope).map_err(|why| format!("the file from {source} {why}"))?;
+            return token(source, key.provide_credential(context).await);
+        }
+        return token(
+            source,
+            StaticCredentialProvider::new(text).provide_credential(context).await,
+        );
+    }
+
+    let metadata = VmMetadataCredentialProvider::new().with_scope(scope);
+    token("the metadata server", metadata.provide_credential(context).await)
+        .map_err(|error| format!("{error}; give the machine a service account, or set {setting}"))
 }
 
 /// Rejects a key whose tokens would come from a third host. Otherwise whoever writes the settings
@@ -88,7 +95,7 @@ fn file_type(text: &str) -> Option<String> {
 }
 
 /// Reads a service account's key file. The errors never quote it.
-fn key(text: &str) -> Result<ServiceAccountTokenCredentialProvider, &'static str> {
+fn key(text: &str, scope: &str) -> Result<ServiceAccountTokenCredentialProvider, &'static str> {
     let json: Value = serde_json::from_str(text)
         .map_err(|_| "is not JSON; give the contents of the key file, not its path")?;
     if json["type"] != "service_account" {
@@ -102,7 +109,7 @@ fn key(text: &str) -> Result<ServiceAccountTokenCredentialProvider, &'static str
     let private_key = private_key.ok_or("has no RSA key in `private_key`")?.to_owned();
 
     let account = ServiceAccount { private_key, client_email };
-    let provider = ServiceAccountTokenCredentialProvider::new(account).with_scope(SCOPE);
+    let provider = ServiceAccountTokenCredentialProvider::new(account).with_scope(scope);
     match field("token_uri") {
         Some(uri) => provider.with_token_uri(uri).map_err(|_| "has an invalid `token_uri`"),
         None => Ok(provider),

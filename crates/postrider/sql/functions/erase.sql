@@ -47,6 +47,8 @@ create or replace function {schema}.erasure_rules()
   -- Triggers have just saved the old settings of the endpoints and subscriptions.
   ('routing_history',
     $if$ $3 and (settings ->> 'tenant' = $1 or source = 'subscription' and key = any($5::text[]))$if$, null),
+  -- The hashes stay, or an import would bring an erased tenant's endpoints back.
+  ('former_endpoint', '$3 and tenant = $1', 'tenant = null'),
   -- Lanes are reset, not deleted, because they may have other jobs. Engines delete empty lanes.
   ('lane', 'id = any($6)', 'tenant = null, key = null, next_due_at = now(), version = version + 1,
     held = null, held_reason = null, held_until = null, held_at = null, held_job_id = null,

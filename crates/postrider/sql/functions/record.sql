@@ -52,16 +52,20 @@ $$;
 create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
+declare
+  -- Client libraries let the commit after a caught refusal pass only if it loses nothing.
+  writes text := case when pg_current_xact_id_if_assigned() is null then 'no_writes' else '' end;
 begin
   -- Negative positions refer to jobs, positive ones to events.
   problem := coalesce(case when batch_position < 0 then 'job ' || -batch_position
     when batch_position > 0 then 'event ' || batch_position end || ' of the batch: ', '')
       || problem;
   if hint is null then
-    raise exception using errcode = code, message = problem, column = field, constraint = code;
+    raise exception using errcode = code, message = problem, column = field, constraint = code,
+      datatype = writes;
   end if;
   raise exception using errcode = code, message = problem, column = field, constraint = code,
-    hint = hint;
+    datatype = writes, hint = hint;
 end
 $$;
 

@@ -104,6 +104,8 @@ begin
         order by s.id),
       'planned', (select array[a.file, a.name] from {schema}.applied a where a.endpoint_id = n.id))
     from {schema}.endpoint n where n.id = wanted);
+  when 'former_endpoint' then return (
+    select to_jsonb(f) from {schema}.former_endpoint f where f.id = wanted);
   when 'lane' then return (
     select to_jsonb(l) || jsonb_build_object('name', s.name,
       'held_reason', {schema}.tenant_error(l.held_job_id, l.held_reason))
@@ -244,8 +246,8 @@ $$;
 create or replace function {schema}.tenant_export_next(place jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
-  tables constant text[] :=
-    '{source,endpoint,event,job,job_history,job_group,group_member,unique_key,lane,backlog_limit,copied}';
+  tables constant text[] := '{source,endpoint,former_endpoint,event,job,job_history,job_group,
+    group_member,unique_key,lane,backlog_limit,copied}';
   m {schema}.tenant_move := {schema}.tenant_moving();
   page record;
 begin

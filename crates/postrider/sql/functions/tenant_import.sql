@@ -389,6 +389,9 @@ begin
   when 'lane' then return {schema}.tenant_import_lane(copy);
   when 'source' then perform {schema}.tenant_import_source(copy);
   when 'unique_key' then perform {schema}.tenant_import_unique_key(copy);
+  when 'former_endpoint' then
+    insert into {schema}.former_endpoint (tenant, hash)
+      values (copy ->> 'tenant', (copy ->> 'hash')::bytea) on conflict do nothing;
   when 'backlog_limit' then
     perform {schema}.limit_backlog('tenant', copy ->> 'name', (copy ->> 'backlog_max')::integer);
   when 'group_member' then

@@ -52,6 +52,17 @@ begin
 end
 $$;
 
+create or replace function {schema}.tenant_pass_delete_former_endpoints(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.tenant_window(m, 'former_endpoint');
+  delete from {schema}.former_endpoint f where f.id = any(ids);
+end
+$$;
+
 create or replace function {schema}.tenant_pass_delete_members(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -198,7 +209,8 @@ declare
 begin
   perform set_config('postrider.moving', 'on', true);
   if plan ? 'in_steps' then
-    return {schema}.tenant_advance(plan, '{delete_unique_keys,delete_limits}'::text[] || passes);
+    return {schema}.tenant_advance(plan,
+      '{delete_unique_keys,delete_limits,delete_former_endpoints}'::text[] || passes);
   end if;
 
   -- Programs before schema 63 pass the `jobs` to end here. They copy no unique keys, limits or

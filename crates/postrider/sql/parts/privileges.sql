@@ -207,6 +207,7 @@ listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'relay_watermark', 'execute'),
   ('operator', 'table', 'access_key', 'select'),
   ('operator', 'table', 'access_token', 'select, insert, update'),
+  ('operator', 'table', 'former_endpoint', 'select'),
   ('operator', 'table', 'adoption', 'select'),
   ('operator', 'table', 'adoption_row', 'select'),
   ('operator', 'table', 'applied', 'select, insert, update, delete'),

@@ -3,9 +3,42 @@
 //! An ambiguous expression gets a warning and keeps its meaning: Spring writes Quartz's syntax with
 //! cron's weekday numbers, and services declare their stored schedules again at every start.
 
-/// Replaces `@midnight` by its synonym, which the parser and earlier releases know.
-pub(super) fn canonical(cron: &str) -> &str {
-    if cron.trim().eq_ignore_ascii_case("@midnight") { "@daily" } else { cron }
+/// The highest value of each field, from the seconds to the year.
+const HIGHEST: [u16; 7] = [59, 59, 23, 31, 12, 7, 5000];
+
+/// Rewrites `@midnight`, and steps such as `0/5`, in a form that the parser and earlier releases
+/// know.
+pub(super) fn canonical(cron: &str) -> String {
+    if cron.trim().eq_ignore_ascii_case("@midnight") {
+        return "@daily".to_owned();
+    }
+
+    let fields: Vec<&str> = cron.split_whitespace().collect();
+    let highest = &HIGHEST[usize::from(fields.len() == 5)..];
+    let closed = fields.iter().zip(highest).map(|(field, highest)| {
+        Vec::from_iter(field.split(',').map(|item| with_range(item, *highest))).join(",")
+    });
+    let closed = Vec::from_iter(closed);
+
+    // Any other expression keeps its spaces, or it would differ from its stored declaration.
+    if closed == fields || fields.len() > HIGHEST.len() {
+        cron.to_owned()
+    } else {
+        closed.join(" ")
+    }
+}
+
+/// Ends the range of a step that names only its start: `0/5` becomes `0-59/5`.
+fn with_range(item: &str, highest: u16) -> String {
+    let is_value = |start: &str| {
+        let start = start.trim_start_matches('+');
+        !start.is_empty() && start.chars().all(|c| c.is_ascii_alphanumeric())
+    };
+
+    match item.split_once('/') {
+        Some((start, step)) if is_value(start) => format!("{start}-{highest}/{step}"),
+        _ => item.to_owned(),
+    }
 }
 
 /// Returns advice for an expression that cannot be parsed, if it is in a known dialect.
@@ -95,6 +128,12 @@ mod tests {
             ("*/90 0 * * *", [2, 3], Some("once in each hour")),
             ("0 */24 * * *", [2, 3], None),
             ("@Midnight", [2, 3], None),
+            ("0 0 12 2/10 * ?", [2, 12], None),
+            ("0 12 * JAN/3 MON/3", [3, 4], None),
+            ("0 0 12 L-3 * ?", [28, 25], None),
+            ("0 12 5,L-1 * *", [5, 30], None),
+            ("0 12 L-3 * +THU", [28, 25], None),
+            ("0 12 L,LW * *", [29, 31], None),
         ] {
             let schedule = Schedule::parse(cron, "UTC").expect(cron);
             let ticks = schedule.upcoming(datetime!(2027-01-01 13:00 UTC));
@@ -105,12 +144,19 @@ mod tests {
     }
 
     #[test]
+    fn an_open_step_is_stored_as_a_range() {
+        assert_eq!(canonical("0  0/5,7 1/2 * * ?"), "0 0-59/5,7 1-23/2 * * ?");
+        assert_eq!(canonical(" */5  1-9/2 * * *"), " */5  1-9/2 * * *");
+    }
+
+    #[test]
     fn other_dialects_are_refused_with_advice() {
         for (cron, advice) in [
             ("@reboot", "@hourly"),
             ("CRON_TZ=UTC 0 0 * * *", "time zone"),
             ("0 12 * * ? *", "EventBridge"),
-            ("0 0/5 * * * ?", "*/"),
+            ("0/5 * * * ? *", "EventBridge"),
+            ("0 0 L-28 * *", "L-27"),
         ] {
             let message = Schedule::parse(cron, "UTC").unwrap_err().to_string();
             assert!(message.contains(advice), "{message}");

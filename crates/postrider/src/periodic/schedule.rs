@@ -5,13 +5,14 @@
 
 use std::collections::VecDeque;
 
-use croner::Cron;
 use croner::parser::CronParser;
+use croner::{Cron, Weekday};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use postrider_core::Invalid;
 use time::{Duration, OffsetDateTime, UtcOffset};
 
+use super::month_end::{LENGTHS, MonthEnd};
 use super::{CatchUp, dialect};
 
 /// A tick that is overdue by more than this counts as missed.
@@ -20,11 +21,15 @@ const LATE: Duration = Duration::minutes(1);
 /// run for a year need not be iterated in full.
 const WINDOWS: [Duration; 4] =
     [Duration::hours(1), Duration::days(1), Duration::days(32), Duration::days(400)];
+/// How many days that suit only months of another length are passed over in search of a tick.
+const OTHER_DAYS_MAX: usize = 1000;
 
 /// A cron expression in a time zone.
 #[derive(Debug)]
 pub(crate) struct Schedule {
     cron: Cron,
+    /// If the days depend on the month's length, those for each length. `cron` then has them all.
+    by_length: Vec<(i8, Cron)>,
     zone: TimeZone,
 }
 
@@ -40,29 +45,63 @@ pub(crate) struct Plan {
 impl Schedule {
     /// Parses an expression and the IANA name of a time zone.
     pub(crate) fn parse(cron: &str, zone: &str) -> Result<Self, Invalid> {
-        if cron.len() > 255 {
+        let canonical = dialect::canonical(cron);
+        if canonical.len() > 255 {
             return Err(Invalid::new("cron", "is over 255 bytes long"));
         }
 
-        let parsed = CronParser::new().parse(dialect::canonical(cron)).map_err(|error| {
-            let error = dialect::advice(cron).map_or_else(|| error.to_string(), str::to_owned);
+        let invalid = |problem: &str| {
+            let problem = dialect::advice(cron).unwrap_or(problem);
             Invalid::new(
                 "cron",
-                format!("`{cron}` is not a cron expression such as `30 2 * * *`: {error}"),
+                format!("`{cron}` is not a cron expression such as `30 2 * * *`: {problem}"),
             )
-        })?;
+        };
+        let parse =
+            |text: &str| CronParser::new().parse(text).map_err(|error| invalid(&error.to_string()));
+
+        let mut by_length = Vec::new();
+        let parsed = match MonthEnd::find(&canonical).map_err(invalid)? {
+            None => parse(&canonical)?,
+            Some(month_end) => {
+                for length in LENGTHS {
+                    by_length.push((length, parse(&month_end.in_months_of(length..=length))?));
+                }
+                parse(&month_end.in_months_of(LENGTHS))?
+            }
+        };
 
         let zone = TimeZone::get(zone).map_err(|_| {
             let problem = format!("`{zone}` is not a time zone such as Europe/Berlin or UTC");
             Invalid::new("time_zone", problem)
         })?;
-        Ok(Self { cron: parsed, zone })
+        Ok(Self { cron: parsed, by_length, zone })
     }
 
     /// Returns the first tick after `at`.
     pub(crate) fn next_after(&self, at: OffsetDateTime) -> Option<OffsetDateTime> {
-        let next = self.cron.find_next_occurrence(&self.local(at)?, false).ok()?;
-        OffsetDateTime::from_unix_timestamp_nanos(next.timestamp().as_nanosecond()).ok()
+        let mut from = self.local(at)?;
+        for _ in 0..OTHER_DAYS_MAX {
+            let next = self.cron.find_next_occurrence(&from, false).ok()?;
+            if self.suits_its_month(&next) {
+                let nanoseconds = next.timestamp().as_nanosecond();
+                return OffsetDateTime::from_unix_timestamp_nanos(nanoseconds).ok();
+            }
+            from = next.end_of_day().ok()?;
+        }
+        None
+    }
+
+    /// Returns whether a tick's day is one of those for the length of its month.
+    fn suits_its_month(&self, tick: &Zoned) -> bool {
+        let own = self.by_length.iter().find(|(length, _)| *length == tick.days_in_month());
+        let Some((_, cron)) = own else { return true };
+
+        let [month, day, weekday] =
+            [tick.month(), tick.day(), tick.weekday().to_sunday_zero_offset()]
+                .map(|number| u32::from(number.unsigned_abs()));
+        let weekday = Weekday::from_days_from_sunday(weekday);
+        cron.pattern.day_match(tick.year().into(), month, day, weekday).unwrap_or(false)
     }
 
     /// Returns the ticks after `at`, each with the time zone's offset at that moment.
@@ -266,8 +305,14 @@ mod tests {
 
     #[test]
     fn fuzzed_schedules_only_move_forward() {
-        let examples =
-            ["30 2 * * *", "*/15 1-5 1,L * MON-FRI", "0 0 12 ? JAN 5#2", "0 0 15W * 5L", "@daily"];
+        let examples = [
+            "30 2 * * *",
+            "*/15 1-5 1,L * MON-FRI",
+            "0 0 12 ? JAN 5#2",
+            "0 0 15W * 5L",
+            "@daily",
+            "0 0/5 * L-3 * ?",
+        ];
         postrider_fuzz::text(&examples, &|text| {
             if let Ok(schedule) = Schedule::parse(text, "Europe/Berlin") {
                 // Just before the clocks go forward, and in the hour that repeats.

@@ -93,6 +93,11 @@ impl Store {
         Ok(rows.first().map(|row| row.try_get("id")).transpose()?)
     }
 
+    /// Returns whether a tenant has deleted an endpoint with this URL, or given it another.
+    pub(crate) async fn is_former_endpoint(&self, tenant: &str, url: &str) -> Result<bool, Error> {
+        Ok(!self.query(sql::EndpointIsFormer { tenant: &tenant, url: &url }).await?.is_empty())
+    }
+
     /// The endpoints whose client certificate is about to expire, with the milliseconds left.
     pub(crate) async fn expiring_certificates(&self) -> Result<Vec<(String, i64)>, Error> {
         let rows = self.query(sql::EndpointExpiring).await?;

@@ -60,7 +60,7 @@ impl StyleSettings {
         self.0.is_empty()
     }
 
-    fn with_defaults(&self) -> Values {
+    pub(super) fn with_defaults(&self) -> Values {
         let mut values = Values::new(&STYLE);
         self.write_to(&mut values);
         for (preset, key, default) in DEFAULTS {
@@ -191,16 +191,21 @@ pub(crate) fn check(values: &mut Values) -> Result<(), Error> {
     let settings = StyleSettings::of(values);
     settings.write_to(values);
 
+    check_preset(values)?;
+    match problem(values) {
+        Some((key, problem)) => Err(refused(key, problem)),
+        None => check_header_names(&Style::new(&settings)?, values),
+    }
+}
+
+/// Rejects a setting of the signature that the preset does not take.
+pub(super) fn check_preset(values: &Values) -> Result<(), Error> {
     for (key, presets) in OF_SIGNATURE {
         if !values.get(key).is_null() && !presets.contains(&values.text("preset")) {
             return Err(refused(key, &format!("is only for the preset {}", presets.join(" or "))));
         }
     }
-
-    match problem(values) {
-        Some((key, problem)) => Err(refused(key, problem)),
-        None => check_header_names(&Style::new(&settings)?, values),
-    }
+    Ok(())
 }
 
 /// Returns the first setting that does not fit the others, and what is wrong with it.

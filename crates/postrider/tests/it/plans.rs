@@ -397,6 +397,7 @@ const NOT_HOT: &[&str] = &[
     "doctor_vacuum",
     "drain_left",
     "endpoint_at_url",
+    "endpoint_is_former",
     "endpoint_delete",
     "endpoint_disable",
     "endpoint_enable",

@@ -19,6 +19,17 @@ pub(crate) const OF_ENDPOINTS: &[(&str, &str, &str)] = &[
         "insert into postrider.source select 'a', '', '{}', '', '' from generate_series(1, 2)",
     ),
     (
+        "former_endpoint",
+        "former_endpoint_pkey",
+        "insert into postrider.former_endpoint (id, hash) overriding system value
+         values (1, 'a'), (1, 'b')",
+    ),
+    (
+        "former_endpoint",
+        "a_former_endpoint_is_noted_once",
+        "insert into postrider.former_endpoint (hash) values ('a'), ('a')",
+    ),
+    (
         "source_outcome",
         "source_outcome_pkey",
         "insert into postrider.source_outcome select 'a', 'b', 1, now(), now()

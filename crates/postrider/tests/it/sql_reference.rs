@@ -35,6 +35,7 @@ The schema's owner can call them all. Each function names the other
 const ERRORS: &str = "\
 The code is the error's SQLSTATE, and also its constraint name, for drivers that show only that.
 The error's column names the argument at fault, and its hint often says what to do.
+Its data type is `no_writes` if the transaction had written nothing.
 
 PostgreSQL itself rejects JSON with NUL or a lone surrogate (`22P05`, `22P02`), and JSON that is
 nested thousands of levels deep (`54001`). Rust reports both as `Invalid`.";

@@ -30,8 +30,8 @@ an endpoint, named as in the HTTP API:
 
 A secret that is not whsec_ and base64 needs the preset of its sender.
 If a line is invalid, nothing is imported. An endpoint whose tenant and URL
-exist stays as it is, so you can repeat an import. That also creates those again
-that were deleted or got another URL since, so look at a dry run first.
+exist stays as it is, so you can repeat an import. One that was deleted or got
+another URL is not created again, unless you pass --recreate.
 
 Examples:
   postrider endpoints import endpoints.ndjson --dry-run
@@ -46,6 +46,9 @@ pub(super) struct Args {
     /// Check the file and show what would be created, without changing anything.
     #[arg(long)]
     dry_run: bool,
+    /// Also create the endpoints that were deleted, or got another URL.
+    #[arg(long)]
+    recreate: bool,
 }
 
 #[derive(Serialize)]
@@ -59,6 +62,7 @@ struct ReportedLine {
     line: usize,
     #[serde(flatten)]
     outcome: ImportOutcome,
+    was_removed: bool,
 }
 
 pub(super) async fn run(
@@ -80,9 +84,11 @@ pub(super) async fn run(
         }
     }
 
-    let items = imports
-        .into_iter()
-        .map(|(position, import)| ReportedLine { line: position.line, outcome: import.outcome });
+    let items = imports.into_iter().map(|(position, import)| ReportedLine {
+        line: position.line,
+        was_removed: import.was_removed(),
+        outcome: import.outcome,
+    });
     let report = Report { dry_run: args.dry_run, items: items.collect() };
     Ok(context.output.print(&report, |report| render(report, context.output))?)
 }
@@ -101,7 +107,7 @@ async fn check(
         }
 
         warn_about_texts(position, &values);
-        let import = match endpoints.check_import(values).await {
+        let mut import = match endpoints.check_import(values).await {
             Ok(import) => import,
             Err(error) if error.kind() == ErrorKind::Invalid => {
                 problems.push(at(position, error.into()));
@@ -109,6 +115,10 @@ async fn check(
             }
             Err(error) => return Err(at(position, error.into())),
         };
+
+        if args.recreate {
+            import.recreate();
+        }
 
         let ImportOutcome { tenant, url, .. } = &import.outcome;
         if let Some(first) = seen.insert((tenant.clone(), url.clone()), position) {
@@ -189,9 +199,10 @@ async fn warn_about_types(
 fn render(report: &Report, output: Output) -> String {
     let created = if report.dry_run { "would create" } else { "created" };
     let mut table = Table::new(output, &["LINE", "ID", "TENANT", "URL", "RESULT"]);
-    for ReportedLine { line, outcome } in &report.items {
+    for ReportedLine { line, outcome, was_removed } in &report.items {
         let result = match outcome.differences.as_slice() {
             _ if outcome.is_new => created.to_owned(),
+            _ if outcome.id.is_none() && *was_removed => "was removed".to_owned(),
             [] => "exists".to_owned(),
             keys => format!("differs in {}", keys.join(", ")),
         };
@@ -209,6 +220,13 @@ fn render(report: &Report, output: Output) -> String {
         text += &format!(
             "kept {differing} with other settings than the file's; change those with `postrider \
              endpoints update` or `rotate --secret`\n"
+        );
+    }
+
+    let removed = outcomes().filter(|outcome| !outcome.is_new && outcome.id.is_none()).count();
+    if removed > 0 {
+        text += &format!(
+            "left out {removed}, deleted or given another URL since; --recreate includes those\n"
         );
     }
     text

@@ -49,7 +49,7 @@ impl Reach {
             | ["endpoints", "rewrap" | "portal"] => Self::All,
             ["serve" | "tokens" | "fleet" | "citus" | "tenants", ..] => Self::Main,
             ["up" | "testing" | "demo" | "bench" | "torture", ..] => Self::Apart,
-            ["verify" | "listen" | "completions"] => Self::Nothing,
+            ["verify" | "listen" | "cloud-password" | "completions"] => Self::Nothing,
             _ => Self::One,
         }
     }

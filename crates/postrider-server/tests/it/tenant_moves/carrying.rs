@@ -21,7 +21,8 @@ async fn old_unique_keys_limits_finished_groups_and_inbox_rows_move_with_their_t
     let history = format!(
         "{}; update postrider.unique_key set portable_hash = null, tenant_hash = null;
          {}; delete from postrider.job where id = 2;
-         {RECORD}; {first_time}; select postrider.limit_backlog('tenant', 'acme', 50)",
+         {RECORD}; {first_time}; select postrider.limit_backlog('tenant', 'acme', 50);
+         insert into postrider.former_endpoint (tenant, hash) values ('acme', 'a'), ('other', 'b')",
         enqueue(1),
         enqueue(2)
     );
@@ -40,6 +41,9 @@ async fn old_unique_keys_limits_finished_groups_and_inbox_rows_move_with_their_t
     assert!(!client.query_one(first_time, &[]).await.unwrap().get::<_, bool>(0));
     assert_eq!(pair.new.count("select backlog_max::bigint from postrider.backlog_limit").await, 50);
     assert_eq!(pair.new.count("select count(finished_at) from postrider.job_group").await, 1);
+    let former = "select count(*) from postrider.former_endpoint where hash = 'a'";
+    assert_eq!((pair.main.count(former).await, pair.new.count(former).await), (0, 1));
+    assert_eq!(pair.main.count("select count(*) from postrider.former_endpoint").await, 1);
     let left =
         "select count(*) from postrider.unique_key full join postrider.backlog_limit on false";
     assert_eq!(pair.main.count(left).await, 0);

@@ -2,8 +2,9 @@
 //! them before it stores the first.
 //!
 //! An endpoint is known by its tenant and URL. One that exists is never changed, because its tenant
-//! may have edited it or rotated its secret since. Each is stored in a transaction of its own: a
-//! long one would hold the routing lock, and a declaration that waits for that stops the fan-out.
+//! may have edited it or rotated its secret since. One that is gone stays so, because its tenant
+//! may have left. Each is stored in a transaction of its own: a long one would hold the routing
+//! lock, and a declaration that waits for that stops the fan-out.
 
 use std::time::Duration;
 
@@ -21,9 +22,24 @@ pub struct EndpointImport {
     pub types: Globs,
     /// What the import has found or done so far.
     pub outcome: ImportOutcome,
+    was_removed: bool,
     values: Values,
     secret: NewSecret,
     consent: Option<Consent>,
+}
+
+#[doc(hidden)]
+impl EndpointImport {
+    /// Returns whether the endpoint has existed, and was deleted or got another URL.
+    #[must_use]
+    pub fn was_removed(&self) -> bool {
+        self.was_removed
+    }
+
+    /// Lets the import create the endpoint even if it was removed.
+    pub fn recreate(&mut self) {
+        self.outcome.is_new |= self.was_removed;
+    }
 }
 
 /// What an import does with one endpoint.
@@ -67,8 +83,12 @@ impl Endpoints {
             None => Vec::new(),
         };
 
-        let outcome = ImportOutcome { id, tenant, url, is_new: id.is_none(), differences };
-        Ok(EndpointImport { types: values.typed("types")?, outcome, values, secret, consent: None })
+        let was_removed = id.is_none() && store.is_former_endpoint(&tenant, &url).await?;
+        let is_new = id.is_none() && !was_removed;
+
+        let outcome = ImportOutcome { id, tenant, url, is_new, differences };
+        let types = values.typed("types")?;
+        Ok(EndpointImport { types, outcome, was_removed, values, secret, consent: None })
     }
 
     /// Checks that this process has the master key that is in use.
@@ -84,9 +104,9 @@ impl Endpoints {
         Ok(())
     }
 
-    /// Creates the endpoint, unless it exists.
+    /// Creates the endpoint, if it is new.
     pub async fn store_import(&self, import: &mut EndpointImport) -> Result<(), Error> {
-        if import.outcome.id.is_some() {
+        if import.outcome.id.is_some() || !import.outcome.is_new {
             return Ok(());
         }
         self.master_keys().await?;

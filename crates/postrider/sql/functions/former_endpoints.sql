@@ -1,0 +1,13 @@
+-- Notes the tenant and URL of an endpoint that is deleted, or that gets another URL. A move deletes
+-- only copies, and carries the notes along.
+create or replace function {schema}.note_former_endpoint() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  if current_setting('postrider.moving', true) is distinct from 'on' then
+    insert into {schema}.former_endpoint (tenant, hash)
+      values (old.tenant, {former_endpoint_hash(tenant => old.tenant, url => old.url)})
+      on conflict do nothing;
+  end if;
+  return null;
+end
+$$;

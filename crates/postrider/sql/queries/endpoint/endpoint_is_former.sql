@@ -1,0 +1,10 @@
+-- Finds the note that a tenant has had an endpoint with a URL.
+--
+-- Parameters:
+--   :tenant  text
+--   :url     text
+--
+-- Index: a_former_endpoint_is_noted_once. No row: there is none.
+select f.id
+from {schema}.former_endpoint f
+where f.hash = {former_endpoint_hash(tenant => :tenant, url => :url)}
