@@ -1,5 +1,6 @@
 package io.github.postrider;
 
+import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,9 +18,13 @@ final class Call {
 
 	private final JsonFields line;
 
+	private final Interceptor observer;
+
 	private final List<Interceptor> interceptors;
 
 	private boolean hasBegun;
+
+	private @Nullable String observedAnswer;
 
 	@Nullable RunningAttempt attempt;
 
@@ -27,9 +32,10 @@ final class Call {
 
 	@Nullable Throwable error;
 
-	Call(JsonFields line, Lease lease, List<Interceptor> interceptors) {
+	Call(JsonFields line, Lease lease, Interceptor observer, List<Interceptor> interceptors) {
 		this.line = line;
 		this.lease = lease;
+		this.observer = observer;
 		this.interceptors = interceptors;
 	}
 
@@ -38,7 +44,27 @@ final class Call {
 		try {
 			M given = route.reader().apply(line, lease);
 			attempt = given;
-			intercept(0, given, () -> handle(given, route.handler()));
+			observer.intercept(given, () -> runObserved(given, route.handler()));
+			if (observedAnswer == null) {
+				throw PostriderException.invalid("observer", "must call `next`, or throw");
+			}
+		}
+		catch (Throwable thrown) {
+			if (observedAnswer == null) {
+				error = Failures.unwrap(thrown);
+			}
+		}
+		return (observedAnswer != null) ? observedAnswer : conclude();
+	}
+
+	/** Finds the answer, which logs a failure, and then shows the observer the error. */
+	private <M extends RunningAttempt> void runObserved(M given, OutputHandler<? super M> handler) throws Exception {
+		if (observedAnswer != null) {
+			throw PostriderException.invalid("observer", "may call `next` only once");
+		}
+
+		try {
+			intercept(0, given, () -> handle(given, handler));
 			if (!hasBegun && error == null) {
 				throw PostriderException.invalid("interceptor", "must call `next`, or throw");
 			}
@@ -46,7 +72,17 @@ final class Call {
 		catch (Throwable thrown) {
 			error = Failures.unwrap(thrown);
 		}
+		observedAnswer = conclude();
 
+		if (error instanceof Error unchecked) {
+			throw unchecked;
+		}
+		if (error != null) {
+			throw (error instanceof Exception exception) ? exception : new UndeclaredThrowableException(error);
+		}
+	}
+
+	private String conclude() {
 		try {
 			Throwable late = (error == null && !lease.channel.isSuspended()) ? lease.flow.lateFailure() : null;
 			lease.channel.close(Flow.ENDED);

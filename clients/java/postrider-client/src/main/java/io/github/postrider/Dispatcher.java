@@ -46,8 +46,20 @@ final class Dispatcher {
 			case "reply" -> ifRunning(line, (call) -> call.lease.channel.take(line));
 			case "probe" -> ifRunning(line, (call) -> call.lease.flow.answerProbe(line.flag("linger")));
 			case "warning" -> Failures.LOG.log(Level.WARNING, line.text("message"));
+			case "backlog" -> report(Backlog.of(line));
 			case "interrupt" -> ifRunning(line, (call) -> interrupt(call, line.text("reason")));
 			default -> Failures.LOG.log(Level.DEBUG, "ignoring a line of the type " + line.text("type"));
+		}
+	}
+
+	private void report(Backlog backlog) {
+		for (Consumer<Backlog> listener : setup.backlogListeners()) {
+			try {
+				listener.accept(backlog);
+			}
+			catch (RuntimeException error) {
+				Failures.LOG.log(Level.WARNING, "a listener of the backlog has failed", error);
+			}
 		}
 	}
 
@@ -61,7 +73,7 @@ final class Dispatcher {
 	private void begin(JsonFields line) {
 		Route<?> route = Objects.requireNonNull(setup.routes().get(RunningAttempt.nameIn(line)), "handler");
 		Lease lease = new Lease(line, setup.postrider(), setup.transactions(), engine);
-		Call call = new Call(line, lease, setup.interceptors());
+		Call call = new Call(line, lease, setup.observer(), setup.interceptors());
 		running.put(lease.id, call);
 
 		try {
@@ -132,8 +144,9 @@ final class Dispatcher {
 	}
 
 	/** What the calls of a worker need. {@code onEnd} lets tests see each. */
-	record Setup(Postrider postrider, Map<String, Route<?>> routes, List<Interceptor> interceptors,
-			@Nullable Transactions transactions, ThreadFactory threadFactory, Consumer<Call> onEnd) {
+	record Setup(Postrider postrider, Map<String, Route<?>> routes, Interceptor observer,
+			List<Interceptor> interceptors, @Nullable Transactions transactions, ThreadFactory threadFactory,
+			List<Consumer<Backlog>> backlogListeners, Consumer<Call> onEnd) {
 	}
 
 }

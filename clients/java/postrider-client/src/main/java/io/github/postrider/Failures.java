@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
 /** What an exception means for a job or step, and its text for the job's history. */
 final class Failures {
 
-	static final System.Logger LOG = System.getLogger("io.github.postrider");
+	static final System.Logger LOG = Log.named("io.github.postrider");
 
 	/** The engine stores 4,096 bytes, and may put a sentence in front. */
 	static final int BYTES_MAX = 3900;

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,10 @@ final class JsonFields {
 	/** Returns the text of a value. That of a missing one is {@code null} in JSON. */
 	String json(String name) {
 		return values.getOrDefault(name, "null");
+	}
+
+	Set<String> names() {
+		return values.keySet();
 	}
 
 	boolean has(String name) {

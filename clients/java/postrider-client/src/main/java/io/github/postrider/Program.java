@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+
+import javax.sql.DataSource;
 
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
@@ -29,21 +32,30 @@ public final class Program {
 	/** How the versions of Java report ENOENT from the start of a process. */
 	private static final Pattern NO_SUCH_FILE = Pattern.compile("error(=|: )2\\b");
 
+	private static final String COMES_FROM = "the database URL comes from ";
+
 	private final @Nullable Path path;
 
 	private final Map<String, String> environment;
 
 	final @Nullable PasswordCallback passwordCallback;
 
-	private Program(@Nullable Path path, Map<String, String> environment, @Nullable PasswordCallback passwordCallback) {
+	private final @Nullable String origin;
+
+	private final @Nullable DataSource application;
+
+	private Program(@Nullable Path path, Map<String, String> environment, @Nullable PasswordCallback passwordCallback,
+			@Nullable String origin, @Nullable DataSource application) {
 		this.path = path;
 		this.environment = environment;
 		this.passwordCallback = passwordCallback;
+		this.origin = origin;
+		this.application = application;
 	}
 
 	/** Passes on this process's environment, such as {@code DATABASE_URL}. */
 	public static Program create() {
-		return new Program(null, Map.of(), null);
+		return new Program(null, Map.of(), null, null, null);
 	}
 
 	/** Sets the database, by a JDBC URL or any other that the program reads. */
@@ -54,12 +66,29 @@ public final class Program {
 	/** Sets the database and its login. As in JDBC, parameters of the URL win. */
 	public Program database(String url, @Nullable String user, @Nullable String password) {
 		String withUser = Urls.withParameter(Urls.forProgram(url), "user", user);
-		return environment("DATABASE_URL", Urls.withParameter(withUser, "password", password));
+		return environment("DATABASE_URL", Urls.withParameter(withUser, "password", password))
+			.origin("Program.database()");
+	}
+
+	/**
+	 * Says where the user has set the database, such as a framework's property. Errors
+	 * about the connection name it. Call this after {@link #database}.
+	 */
+	public Program origin(String setting) {
+		return new Program(path, environment, passwordCallback, setting, application);
+	}
+
+	/**
+	 * Makes each start prove that the program reaches the database of this data source,
+	 * before it writes anything. That borrows a connection for one query.
+	 */
+	public Program sameDatabaseAs(DataSource dataSource) {
+		return new Program(path, environment, passwordCallback, origin, dataSource);
 	}
 
 	/** Gives workers and migrations their passwords, if the database's login has none. */
 	public Program password(PasswordCallback callback) {
-		return new Program(path, environment, callback);
+		return new Program(path, environment, callback, origin, application);
 	}
 
 	/** Returns the engine's database as a URL for JDBC, with the user and password. */
@@ -72,7 +101,7 @@ public final class Program {
 	}
 
 	public Program path(Path executable) {
-		return new Program(executable, environment, passwordCallback);
+		return new Program(executable, environment, passwordCallback, origin, application);
 	}
 
 	/** Sets one of the program's variables, such as {@code POSTRIDER_POOL_SIZE}. */
@@ -84,7 +113,7 @@ public final class Program {
 
 		Map<String, String> copy = new HashMap<>(environment);
 		copy.put(name, value);
-		return new Program(path, copy, passwordCallback);
+		return new Program(path, copy, passwordCallback, origin, application);
 	}
 
 	/**
@@ -105,20 +134,45 @@ public final class Program {
 		return (bundled != null) ? bundled.toString() : Platform.PROGRAM_FILE;
 	}
 
-	/** Starts a command that logs to this process's standard error. */
+	/** Starts a command. The caller lets an {@link EngineLog} follow it. */
 	Process start(List<String> arguments) {
-		return start(arguments, ProcessBuilder.Redirect.INHERIT);
+		ProcessBuilder builder = command(arguments);
+		EngineLog.configure(builder.environment());
+
+		boolean connects = !arguments.contains("--print");
+		if (application != null && connects) {
+			builder.environment().put(DatabaseIdentity.VARIABLE, identityOf(application));
+		}
+		return start(builder);
 	}
 
-	private Process start(List<String> arguments, ProcessBuilder.Redirect log) {
-		ProcessBuilder builder = new ProcessBuilder(locate()).redirectError(log);
+	private String identityOf(DataSource dataSource) {
+		try {
+			return DatabaseIdentity.of(dataSource);
+		}
+		catch (SQLException error) {
+			throw new PostriderException(Kind.ENGINE, "the application's own data source does not reach its database: "
+					+ error.getMessage() + originHint(), error);
+		}
+	}
+
+	/** Starts the command that lends a new database. It may outlive this process. */
+	Process startLender() {
+		return start(command(List.of("testing", "database")).redirectError(ProcessBuilder.Redirect.INHERIT));
+	}
+
+	private ProcessBuilder command(List<String> arguments) {
+		ProcessBuilder builder = new ProcessBuilder(locate());
 		builder.command().addAll(arguments);
 		if (url().startsWith("jdbc:")) {
 			builder.environment().keySet().removeAll(LIBPQ_TARGET);
 		}
 		builder.environment().putAll(environment);
 		builder.environment().computeIfPresent("DATABASE_URL", (name, url) -> Urls.forProgram(url));
+		return builder;
+	}
 
+	private static Process start(ProcessBuilder builder) {
 		try {
 			return builder.start();
 		}
@@ -155,18 +209,18 @@ public final class Program {
 
 	/** Runs a command to its end. Returns its output, or throws what it has said. */
 	String run(String... arguments) {
-		Process process = start(List.of(arguments), ProcessBuilder.Redirect.PIPE);
+		Process process = start(List.of(arguments));
 		try {
 			CompletableFuture<String> output = readAll(process.getInputStream());
-			CompletableFuture<String> log = readAll(process.getErrorStream());
+			EngineLog log = EngineLog.follow(process, false);
 
 			int code = process.waitFor();
+			String said = log.awaitEnd();
 			if (code == 0) {
 				return output.join();
 			}
 
-			String said = log.join().strip().replaceFirst("^error: ", "");
-			throw said.isEmpty() ? exited(code) : new PostriderException(Kind.ENGINE, said);
+			throw said.isEmpty() ? exited(code, "") : new PostriderException(Kind.ENGINE, withOrigin(said));
 		}
 		catch (InterruptedException error) {
 			throw interrupted(error);
@@ -187,9 +241,21 @@ public final class Program {
 		}, (reading) -> Threads.daemon("output", reading).start());
 	}
 
-	static PostriderException exited(int code) {
-		return new PostriderException(Kind.ENGINE,
-				"the engine exited with code " + code + "\nhint: Its standard error may say why.");
+	/** The program blames its variable, which the user has then not set. */
+	String withOrigin(String error) {
+		if (origin != null && error.contains(COMES_FROM + "DATABASE_URL")) {
+			return error.replace(COMES_FROM + "DATABASE_URL", COMES_FROM + origin);
+		}
+		return error.contains("another database than the application") ? error + originHint() : error;
+	}
+
+	private String originHint() {
+		return (origin != null) ? "\nhint: " + COMES_FROM + origin : "";
+	}
+
+	static PostriderException exited(int code, String said) {
+		return new PostriderException(Kind.ENGINE, "the engine exited with code " + code
+				+ (said.isEmpty() ? "\nhint: Its log may say why." : ": " + said));
 	}
 
 	static PostriderException interrupted(InterruptedException error) {

@@ -23,7 +23,11 @@ final class Session {
 	/** How long handlers get to end after the engine has failed. */
 	private static final Duration CLEANUP = Duration.ofSeconds(5);
 
+	private final Program program;
+
 	private final Process process;
+
+	private final EngineLog log;
 
 	private final LineWriter writer;
 
@@ -47,11 +51,13 @@ final class Session {
 	private volatile @Nullable PostriderException failure;
 
 	Session(Dispatcher.Setup setup, List<String> flags, JsonObject start) {
-		this.process = setup.postrider().program.start(Stream.concat(Stream.of("pipe"), flags.stream()).toList());
+		this.program = setup.postrider().program;
+		this.process = program.start(Stream.concat(Stream.of("pipe"), flags.stream()).toList());
+		this.log = EngineLog.follow(process, true);
 		this.writer = new LineWriter(process);
 		this.dispatcher = new Dispatcher(setup, writer::send);
 
-		PasswordCallback callback = setup.postrider().program.passwordCallback;
+		PasswordCallback callback = program.passwordCallback;
 		this.passwords = new Passwords(callback, writer::send);
 		writer.send(((callback != null) ? start.with("password_callback", true) : start).toString());
 	}
@@ -124,7 +130,8 @@ final class Session {
 			case "rehearsal" -> rehearsal = Rehearsal.of(line);
 			case "error" -> {
 				String hint = line.has("hint") ? "\nhint: " + line.text("hint") : "";
-				failure = new PostriderException(Kind.ENGINE, line.text("message") + hint, passwords.lastError);
+				failure = new PostriderException(Kind.ENGINE, program.withOrigin(line.text("message") + hint),
+						passwords.lastError);
 			}
 			default -> dispatcher.take(line);
 		}
@@ -132,8 +139,9 @@ final class Session {
 
 	private void checkExit(boolean needsStop) throws InterruptedException {
 		int code = process.waitFor();
+		String said = log.awaitEnd();
 		if (code != 0 && !(needsStop && Platform.STOPPED_CODES.contains(code))) {
-			failure = Program.exited(code);
+			failure = Program.exited(code, said);
 			return;
 		}
 

@@ -3,7 +3,6 @@ package io.github.postrider;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** A new, migrated database. It is dropped when it is closed, or this process ends. */
@@ -29,11 +28,11 @@ public final class TestDatabase implements AutoCloseable {
 	}
 
 	private static TestDatabase create(Program program) {
-		Process lender = program.start(List.of("testing", "database"));
+		Process lender = program.startLender();
 		try {
 			String url = lender.inputReader(StandardCharsets.UTF_8).readLine();
 			if (url == null) {
-				throw Program.exited(lender.waitFor());
+				throw Program.exited(lender.waitFor(), "");
 			}
 			return new TestDatabase(lender, url);
 		}

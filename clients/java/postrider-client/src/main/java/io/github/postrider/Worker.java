@@ -103,6 +103,12 @@ public final class Worker implements AutoCloseable {
 
 		private final List<String> arguments = new ArrayList<>();
 
+		private final List<Consumer<Backlog>> backlogListeners = new ArrayList<>();
+
+		private long backlogEveryMillis = Long.MAX_VALUE;
+
+		private Interceptor observer = (attempt, next) -> next.run();
+
 		private Set<String> onlyQueues = Set.of();
 
 		private JsonObject settings = JsonObject.EMPTY;
@@ -221,6 +227,26 @@ public final class Worker implements AutoCloseable {
 		public Builder interceptor(Interceptor interceptor) {
 			interceptors.add(interceptor);
 			return this;
+		}
+
+		/**
+		 * Sets what surrounds the interceptors and also the log line of a failure, which
+		 * so gets its trace id. It sees the attempt's error, but cannot replace it.
+		 */
+		public Builder observer(Interceptor observer) {
+			this.observer = observer;
+			return this;
+		}
+
+		/**
+		 * Adds a listener that gets the backlog when a worker has started, and then at
+		 * least this often, except in an outage. Jobs wait while it runs, so keep it
+		 * short.
+		 */
+		public Builder onBacklog(Duration interval, Consumer<Backlog> listener) {
+			backlogEveryMillis = Math.min(backlogEveryMillis, Limits.millis("interval", interval, 1000, Limits.DAY));
+			backlogListeners.add(listener);
+			return with("backlog_every_ms", backlogEveryMillis);
 		}
 
 		/**
@@ -441,8 +467,8 @@ public final class Worker implements AutoCloseable {
 		}
 
 		Dispatcher.Setup setup(Consumer<Call> onEnd) {
-			return new Dispatcher.Setup(postrider, declarations.routes(), List.copyOf(interceptors), transactions,
-					threadFactory, onEnd);
+			return new Dispatcher.Setup(postrider, declarations.routes(), observer, List.copyOf(interceptors),
+					transactions, threadFactory, List.copyOf(backlogListeners), onEnd);
 		}
 
 		private Builder with(String name, Object value) {
