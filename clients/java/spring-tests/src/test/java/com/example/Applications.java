@@ -57,7 +57,7 @@ public final class Applications {
 		return new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(classes))
 			.withPropertyValues("spring.datasource.url=" + DATABASE.jdbcUrl(),
 					"spring.datasource.hikari.minimum-idle=1", "postrider.migrations=none",
-					"postrider.worker.auto-startup=false", "postrider.environment.POSTRIDER_LOG=off");
+					"postrider.worker.auto-startup=false");
 	}
 
 	static void clear() {

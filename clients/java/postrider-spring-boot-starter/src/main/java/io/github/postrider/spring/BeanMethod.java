@@ -4,11 +4,14 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
 
 import org.aopalliance.intercept.MethodInterceptor;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.framework.Advised;
@@ -24,6 +27,7 @@ import org.springframework.transaction.annotation.AnnotationTransactionAttribute
 import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -35,12 +39,34 @@ import org.springframework.util.ReflectionUtils;
  */
 record BeanMethod(String beanName, Class<?> beanClass, Method method) {
 
+	static final List<Class<? extends Annotation>> ANNOTATIONS = List.of(PostriderListener.class, PostriderJob.class,
+			PostriderInbox.class);
+
 	static Set<Method> annotated(Class<?> type, Class<? extends Annotation> annotation) {
-		if (!AnnotationUtils.isCandidateClass(type, annotation) || type.getName().startsWith("org.springframework.")) {
+		return annotated(type).stream()
+			.filter((method) -> AnnotatedElementUtils.hasAnnotation(method, annotation))
+			.collect(Collectors.toSet());
+	}
+
+	static Set<Method> annotated(Class<?> type) {
+		if (!AnnotationUtils.isCandidateClass(type, ANNOTATIONS)) {
 			return Set.of();
 		}
-		ReflectionUtils.MethodFilter filter = (method) -> AnnotatedElementUtils.hasAnnotation(method, annotation);
-		return MethodIntrospector.selectMethods(type, filter);
+
+		ReflectionUtils.MethodFilter filter = (method) -> ANNOTATIONS.stream()
+			.anyMatch((annotation) -> AnnotatedElementUtils.hasAnnotation(method, annotation));
+		try {
+			return MethodIntrospector.selectMethods(type, filter);
+		}
+		catch (IllegalStateException | LinkageError ex) {
+			// A library's class may mention another library that is absent.
+			LogFactory.getLog(BeanMethod.class).debug("Postrider cannot read the methods of " + type.getName(), ex);
+			return Set.of();
+		}
+	}
+
+	String shortName() {
+		return ClassUtils.getShortName(this.beanClass) + "." + this.method.getName();
 	}
 
 	/**
@@ -66,10 +92,10 @@ record BeanMethod(String beanName, Class<?> beanClass, Method method) {
 					"Remove that modifier. In Kotlin, make it open or use the plugin kotlin-spring.");
 		}
 
-		if (!AopUtils.isJdkDynamicProxy(bean)) {
+		if (!AopUtils.isJdkDynamicProxy(bean) && this.method.getDeclaringClass().isInstance(bean)) {
 			return this.method;
 		}
-		return Arrays.stream(bean.getClass().getInterfaces())
+		return Arrays.stream(ClassUtils.getAllInterfaces(bean))
 			.flatMap((type) -> Arrays.stream(type.getMethods()))
 			.filter(this::isCalledBy)
 			.findFirst()

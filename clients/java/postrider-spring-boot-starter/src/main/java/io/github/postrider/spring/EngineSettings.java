@@ -1,7 +1,6 @@
 package io.github.postrider.spring;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -20,8 +19,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.jdbc.DataSourceBuilder;
 import org.springframework.boot.jdbc.DataSourceUnwrapper;
 import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.SimpleDriverDataSource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -30,13 +32,6 @@ import org.springframework.util.StringUtils;
  * built in code alike.
  */
 final class EngineSettings {
-
-	/**
-	 * The driver's properties that decide how safely, and with which role, a connection
-	 * is made.
-	 */
-	private static final List<String> DRIVER_PROPERTIES = List.of("user", "password", "options", "ssl", "sslmode",
-			"sslrootcert", "sslcert", "sslkey", "sslfactory", "channelBinding");
 
 	private static final String ADVICE = "Set postrider.url, postrider.username and postrider.password, "
 			+ "or mark another data source with @PostriderDataSource.";
@@ -50,7 +45,20 @@ final class EngineSettings {
 		Map<String, String> variables = variables(properties);
 		String command = variables.getOrDefault(PASSWORD_COMMAND, System.getenv(PASSWORD_COMMAND));
 
-		Program program = engineLogin(properties, dataSource).program(callback != null || StringUtils.hasText(command));
+		boolean hasPasswordSource = callback != null || StringUtils.hasText(command);
+		Program program;
+		if (variables.containsKey("DATABASE_URL")) {
+			program = Program.create().origin("postrider.environment.DATABASE_URL");
+		}
+		else if (StringUtils.hasText(properties.url())) {
+			program = new EngineLogin(properties.url(), properties.username(), properties.password())
+				.program(hasPasswordSource)
+				.origin("postrider.url");
+		}
+		else {
+			program = following(dataSource, properties, hasPasswordSource);
+		}
+
 		if (callback != null) {
 			program = program.password(callback);
 		}
@@ -75,20 +83,31 @@ final class EngineSettings {
 		return variables;
 	}
 
-	private static EngineLogin engineLogin(PostriderProperties properties, DataSource dataSource) {
-		if (StringUtils.hasText(properties.url())) {
-			return new EngineLogin(properties.url(), properties.username(), properties.password());
+	private static Program following(DataSource dataSource, PostriderProperties properties, boolean hasPasswordSource) {
+		AbstractDriverBasedDataSource login = login(dataSource);
+		String poolSetting = HikariPools.isPool(dataSource) ? "spring.datasource.hikari.data-source-properties"
+				: "the pool's connection properties";
+		DriverParameters parameters = new DriverParameters(url(login, dataSource), login.getConnectionProperties(),
+				poolSetting);
+
+		// A login in the URL would win over that of the properties.
+		boolean hasOwnUser = properties.username() != null;
+		boolean hasOwnPassword = hasOwnUser || properties.password() != null;
+		if (hasOwnUser) {
+			parameters.omit("user");
+			parameters.omit("password");
+		}
+		if (hasOwnPassword || hasPasswordSource) {
+			parameters.omitLoginPlugins();
 		}
 
-		AbstractDriverBasedDataSource login = login(dataSource);
-		String url = withDriverProperties(url(login, dataSource), login.getConnectionProperties());
-		if (properties.username() != null) {
-			// A login in the URL would win over that of the properties.
-			String anonymous = url.replaceAll("(?<=[?&])(user|password)=[^&]*&?", "");
-			return new EngineLogin(anonymous, properties.username(), properties.password());
-		}
-		return new EngineLogin(url, login.getUsername(),
-				(properties.password() != null) ? properties.password() : login.getPassword());
+		// The proxy lets a test's helper use its transaction, in a pool of one
+		// connection.
+		return new EngineLogin(parameters.engineUrl(), hasOwnUser ? properties.username() : login.getUsername(),
+				hasOwnPassword ? properties.password() : login.getPassword())
+			.program(hasPasswordSource)
+			.origin(parameters.origin())
+			.sameDatabaseAs(new TransactionAwareDataSourceProxy(dataSource));
 	}
 
 	private static AbstractDriverBasedDataSource login(DataSource dataSource) {
@@ -107,7 +126,12 @@ final class EngineSettings {
 		}
 
 		try {
-			return DataSourceBuilder.derivedFrom(dataSource).type(SimpleDriverDataSource.class).build();
+			login = DataSourceBuilder.derivedFrom(dataSource).type(SimpleDriverDataSource.class).build();
+			Properties properties = connectionProperties(dataSource);
+			if (properties != null) {
+				login.setConnectionProperties(properties);
+			}
+			return login;
 		}
 		catch (RuntimeException ex) {
 			throw new SetupException("Postrider cannot read the login of a " + dataSource.getClass().getName() + ".",
@@ -132,23 +156,25 @@ final class EngineSettings {
 
 		if (url == null || !url.startsWith("jdbc:postgresql:")) {
 			throw new SetupException("The data source is not one of PostgreSQL.",
-					"Mark another with @PostriderDataSource, or set postrider.enabled=false.");
+					"Mark another with @PostriderDataSource. For tests without PostgreSQL, "
+							+ "add postrider-spring-boot-starter-test, whose stand-in only records.");
 		}
 		return url;
 	}
 
-	private static String withDriverProperties(String url, @Nullable Properties properties) {
-		StringBuilder result = new StringBuilder(url);
-		for (String name : DRIVER_PROPERTIES) {
-			Object value = (properties != null) ? properties.get(name) : null;
-			boolean isInUrl = url.contains("?" + name + "=") || url.contains("&" + name + "=");
+	/** Boot's builder does not copy these from the pools of Tomcat, DBCP and Oracle. */
+	private static @Nullable Properties connectionProperties(DataSource dataSource) {
+		if (dataSource instanceof DelegatingDataSource proxy && proxy.getTargetDataSource() != null) {
+			return connectionProperties(proxy.getTargetDataSource());
+		}
 
-			if (value != null && !isInUrl) {
-				String encoded = URLEncoder.encode(value.toString(), StandardCharsets.UTF_8).replace("+", "%20");
-				result.append((result.indexOf("?") < 0) ? '?' : '&').append(name).append('=').append(encoded);
+		for (String getter : List.of("getDbProperties", "getConnectionProperties")) {
+			Method method = ReflectionUtils.findMethod(dataSource.getClass(), getter);
+			if (method != null && method.getReturnType() == Properties.class && method.trySetAccessible()) {
+				return (Properties) ReflectionUtils.invokeMethod(method, dataSource);
 			}
 		}
-		return result.toString();
+		return null;
 	}
 
 	private record EngineLogin(String url, @Nullable String user, @Nullable String password) {

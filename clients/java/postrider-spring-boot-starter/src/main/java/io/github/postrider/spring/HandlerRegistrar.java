@@ -43,6 +43,8 @@ final class HandlerRegistrar {
 
 	private final Semaphore connections;
 
+	private final Inventory inventory = new Inventory();
+
 	private final Set<Class<?>> eventClasses = new LinkedHashSet<>();
 
 	private final Map<String, BeanMethod> handlersByName = new HashMap<>();
@@ -74,6 +76,10 @@ final class HandlerRegistrar {
 						"For other brokers, call the inbox in PostriderTemplate.execute().");
 			}
 
+			if (AnnotatedElementUtils.hasAnnotation(source.method(), PostriderInbox.class)) {
+				this.inventory.inbox(source);
+			}
+
 			try {
 				if (listener != null) {
 					addSubscription(source, listener);
@@ -88,6 +94,10 @@ final class HandlerRegistrar {
 		}
 
 		EventClass.declare(this.eventClasses, this.worker);
+		new Forwards(this.context, this.eventClasses).declare(this.worker, this.inventory);
+
+		this.eventClasses.forEach((source) -> this.inventory.type(EventClass.of(source).typeName()));
+		this.inventory.report(this.worker);
 	}
 
 	private void addSubscription(BeanMethod source, PostriderListener listener) {
@@ -108,6 +118,7 @@ final class HandlerRegistrar {
 			subscription = subscription.pipelined();
 		}
 
+		this.inventory.listener(subscription.name(), source);
 		if (handler.takesBatches()) {
 			this.worker.batchSubscription(subscription, handler::handle);
 		}
@@ -146,6 +157,7 @@ final class HandlerRegistrar {
 		this.worker.jobWithOutput(kind, handler::handle);
 
 		String cron = resolve(job.cron());
+		this.inventory.job(kind.name(), source, cron);
 		if (cron.equals(Scheduled.CRON_DISABLED)) {
 			this.worker.withoutPeriodic(kind.name());
 		}

@@ -34,6 +34,10 @@ final class HikariPools {
 		return (pool.getMaximumPoolSize() > 0) ? pool.getMaximumPoolSize() : DEFAULT_SIZE;
 	}
 
+	static boolean isPool(DataSource dataSource) {
+		return unwrap(dataSource) != null;
+	}
+
 	static @Nullable AbstractDriverBasedDataSource login(DataSource dataSource) {
 		HikariDataSource pool = unwrap(dataSource);
 		if (pool == null) {

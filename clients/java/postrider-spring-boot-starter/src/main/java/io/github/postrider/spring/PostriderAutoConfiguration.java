@@ -1,5 +1,6 @@
 package io.github.postrider.spring;
 
+import java.time.Duration;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -10,11 +11,13 @@ import io.github.postrider.Postrider;
 import io.github.postrider.Program;
 import io.github.postrider.Worker;
 import io.github.postrider.spring.migration.PostriderMigration;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -94,7 +97,13 @@ public final class PostriderAutoConfiguration {
 			.build();
 	}
 
+	// Without an order, this runs after Boot has put the initializers in sequence.
 	@Bean
+	static BeanFactoryPostProcessor postriderSchemaInitializerOrder() {
+		return SchemaInitializer::stayFirst;
+	}
+
+	@Bean(SchemaInitializer.BEAN_NAME)
 	@ConditionalOnProperty(name = "postrider.migrations", havingValue = "auto", matchIfMissing = true)
 	SchemaInitializer postriderSchemaInitializer(Postrider postrider) {
 		return new SchemaInitializer(postrider);
@@ -107,10 +116,7 @@ public final class PostriderAutoConfiguration {
 			SpringTransactions transactions, Observations observations, AnnotatedMethods methods,
 			ApplicationContext context) {
 		Supplier<Worker.Builder> builder = () -> {
-			Worker.Builder worker = postrider.worker()
-				.migrate(false)
-				.transactions(transactions)
-				.interceptor(observations);
+			Worker.Builder worker = postrider.worker().migrate(false).transactions(transactions).observer(observations);
 
 			String appName = context.getEnvironment().getProperty("spring.application.name", "");
 			if (!appName.isEmpty()) {
@@ -124,6 +130,12 @@ public final class PostriderAutoConfiguration {
 			}
 
 			new HandlerRegistrar(context, transactions, worker).register(methods.all(), properties.eventPackages());
+			UnusedMethods.warn(context, methods.all());
+			if (!context.getEnvironment().containsProperty("postrider.schema")
+					&& postrider.schema().equals(properties.schema())) {
+				NeighbourSchemas.warn(transactions.dataSource());
+			}
+
 			context.getBeanProvider(WorkerCustomizer.class)
 				.orderedStream()
 				.forEach((customizer) -> customizer.customize(worker));
@@ -151,6 +163,24 @@ public final class PostriderAutoConfiguration {
 					"Define one, or mark one of several with @Primary or @Postrider" + type + ".");
 		}
 		return bean;
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(MeterRegistry.class)
+	static class MetricsConfiguration {
+
+		@Bean
+		WorkerCustomizer postriderBacklogGauges(ObjectProvider<MeterRegistry> registries,
+				PostriderProperties properties) {
+			Duration interval = properties.worker().backlogInterval();
+			return (worker) -> {
+				if (!interval.isZero()) {
+					registries
+						.ifUnique((registry) -> worker.onBacklog(interval, new BacklogGauges(registry, interval)));
+				}
+			};
+		}
+
 	}
 
 	@Configuration(proxyBeanMethods = false)

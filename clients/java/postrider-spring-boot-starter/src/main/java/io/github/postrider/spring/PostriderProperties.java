@@ -63,6 +63,8 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 * @param onlyQueues Queues to run, by default all.
 	 * @param grace Time that handlers get to finish at shutdown.
 	 * @param stuckAfter Time that an interrupted handler may continue.
+	 * @param backlogInterval Pause between two measurements of the backlog for
+	 * Micrometer, from one second. Zero turns the gauges off.
 	 * @param name Name of the worker, by default the host and process id.
 	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
 	 * @param sinks Whether to also deliver to brokers and webhook endpoints.
@@ -71,8 +73,9 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 */
 	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @Nullable Integer concurrency,
 			@DefaultValue Map<String, Integer> queues, @DefaultValue List<String> onlyQueues,
-			@DefaultValue("20s") Duration grace, @DefaultValue("10m") Duration stuckAfter, @Nullable String name,
-			@DefaultValue("true") boolean relay, @DefaultValue("false") boolean sinks, @Nullable Boolean strict) {
+			@DefaultValue("20s") Duration grace, @DefaultValue("10m") Duration stuckAfter,
+			@DefaultValue("15s") Duration backlogInterval, @Nullable String name, @DefaultValue("true") boolean relay,
+			@DefaultValue("false") boolean sinks, @Nullable Boolean strict) {
 
 		void applyTo(Worker.Builder worker, int poolSize) {
 			// The other half of the pool is left for requests and inner transactions.

@@ -18,6 +18,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
@@ -28,7 +29,7 @@ import org.springframework.util.function.SingletonSupplier;
  * the context. It replaces an engine that has ended, as soon as none of that engine's
  * handlers runs.
  */
-public final class PostriderWorker implements SmartInitializingSingleton, SmartLifecycle {
+public final class PostriderWorker implements SmartInitializingSingleton, SmartLifecycle, DisposableBean {
 
 	/**
 	 * The worker starts before web servers and Kafka's listeners, and drains after them.
@@ -50,6 +51,8 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 	private volatile @Nullable ScheduledExecutorService supervisor;
 
 	private volatile @Nullable SingleRun singleRun;
+
+	private volatile @Nullable String restartFailure;
 
 	PostriderWorker(Supplier<Worker.Builder> builder, boolean isAutoStartup) {
 		this.builder = SingletonSupplier.of(builder);
@@ -137,7 +140,22 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 	 * Takes no more jobs, and waits for the running handlers within their grace period.
 	 */
 	@Override
-	public synchronized void stop() {
+	public void stop() {
+		// A restart that waits for the database holds the lock until it is interrupted.
+		ScheduledExecutorService supervisor = this.supervisor;
+		if (supervisor != null) {
+			supervisor.shutdownNow();
+		}
+		drain();
+	}
+
+	/** Stops a worker whose context has failed after starting it. */
+	@Override
+	public void destroy() {
+		stop();
+	}
+
+	private synchronized void drain() {
 		SingleRun run = this.singleRun;
 		if (run != null) {
 			run.close();
@@ -181,6 +199,10 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 		if (failure != null) {
 			details.put("error", String.valueOf(failure.getMessage()));
 		}
+		String restartFailure = this.restartFailure;
+		if (restartFailure != null) {
+			details.put("restartError", restartFailure);
+		}
 		return new Report((state == Worker.State.RUNNING) ? "UP" : "DOWN", details);
 	}
 
@@ -198,10 +220,16 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 
 		try {
 			this.worker = this.builder.get().start();
+			this.restartFailure = null;
 			logger.warn("Postrider's engine had ended, and was started again");
 		}
-		catch (RuntimeException ex) {
-			logger.error("Postrider's engine cannot start again: " + ex.getMessage());
+		catch (Throwable ex) {
+			// An error that escaped would end the supervision for good.
+			String failure = (ex instanceof PostriderException) ? String.valueOf(ex.getMessage()) : ex.toString();
+			if (!failure.equals(this.restartFailure) && !Thread.currentThread().isInterrupted()) {
+				logger.error("Postrider's engine cannot start again, and is retried: " + failure);
+			}
+			this.restartFailure = failure;
 		}
 	}
 
