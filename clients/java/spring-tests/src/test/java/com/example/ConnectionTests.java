@@ -191,8 +191,7 @@ class ConnectionTests {
 
 	@ParameterizedTest
 	@CsvSource({ "com.zaxxer.hikari.HikariDataSource, hikari.data-source-properties.sslmode=verify-full",
-			"org.apache.tomcat.jdbc.pool.DataSource, tomcat.db-properties.sslmode=verify-full",
-			"org.apache.commons.dbcp2.BasicDataSource, dbcp2.connection-properties=sslmode=verify-full" })
+			"org.apache.tomcat.jdbc.pool.DataSource, tomcat.db-properties.sslmode=verify-full" })
 	void theTlsSettingsOfEachPoolReachTheEngine(String type, String setting) {
 		withoutWorker(
 				application().withPropertyValues("spring.datasource.type=" + type, "spring.datasource." + setting),

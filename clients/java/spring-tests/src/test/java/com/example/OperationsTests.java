@@ -19,6 +19,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import com.example.jpa.Note;
 import io.github.postrider.Batch;
+import io.github.postrider.PasswordCallback;
 import io.github.postrider.spring.PostriderJob;
 import io.github.postrider.spring.PostriderListener;
 import io.github.postrider.spring.PostriderWorker;
@@ -62,8 +63,10 @@ class OperationsTests {
 
 	@Test
 	void theEnginesLinesReachTheLoggerAtItsLevel() {
-		ApplicationContextRunner application = application().withPropertyValues("postrider.migrations=auto",
-				"postrider.schema=logged", "postrider.url=" + DATABASE.jdbcUrl() + "&timezone=UTC&tcpKeepAlive=true");
+		// With a callback, a worker's engine migrates, and logs that.
+		ApplicationContextRunner application = application().withBean(PasswordCallback.class, () -> (login) -> "unused")
+			.withPropertyValues("postrider.migrations=auto", "postrider.schema=logged",
+					"postrider.url=" + DATABASE.jdbcUrl() + "&timezone=UTC&tcpKeepAlive=true");
 
 		application.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(this.logs.text(Level.INFO)).containsPattern("migrated .*=");

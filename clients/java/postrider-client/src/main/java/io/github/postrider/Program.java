@@ -32,6 +32,9 @@ public final class Program {
 	/** How the versions of Java report ENOENT from the start of a process. */
 	private static final Pattern NO_SUCH_FILE = Pattern.compile("error(=|: )2\\b");
 
+	private static final Pattern ABOUT_CONNECTION = Pattern
+		.compile("another database than the application|PostgreSQL (at|answers)|database URL");
+
 	private static final String COMES_FROM = "the database URL comes from ";
 
 	private final @Nullable Path path;
@@ -246,7 +249,7 @@ public final class Program {
 		if (origin != null && error.contains(COMES_FROM + "DATABASE_URL")) {
 			return error.replace(COMES_FROM + "DATABASE_URL", COMES_FROM + origin);
 		}
-		return error.contains("another database than the application") ? error + originHint() : error;
+		return ABOUT_CONNECTION.matcher(error).find() ? error + originHint() : error;
 	}
 
 	private String originHint() {

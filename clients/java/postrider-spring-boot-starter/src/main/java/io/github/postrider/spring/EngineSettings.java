@@ -162,7 +162,7 @@ final class EngineSettings {
 		return url;
 	}
 
-	/** Boot's builder does not copy these from the pools of Tomcat, DBCP and Oracle. */
+	/** Boot's builder does not copy these from the pools of Tomcat and Oracle. */
 	private static @Nullable Properties connectionProperties(DataSource dataSource) {
 		if (dataSource instanceof DelegatingDataSource proxy && proxy.getTargetDataSource() != null) {
 			return connectionProperties(proxy.getTargetDataSource());
