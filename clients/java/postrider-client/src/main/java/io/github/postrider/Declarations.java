@@ -55,9 +55,6 @@ final class Declarations {
 
 	void addSubscription(Subscription<?> subscription, boolean takesBatch, Route<?> route) {
 		add(new Handled(subscription.name(), subscription.policy, subscription, takesBatch, route));
-		if (subscription.type != null) {
-			addType(subscription.type);
-		}
 	}
 
 	void addForward(Subscription<?> subscription, String sink, Map<String, String> settings) {
@@ -66,9 +63,6 @@ final class Declarations {
 
 		if (subscription.backfill != null) {
 			forwardBackfills.put(subscription.name(), subscription.backfill);
-		}
-		if (subscription.type != null) {
-			addType(subscription.type);
 		}
 	}
 

@@ -33,6 +33,8 @@ record Draft(JsonObject fields, Map<String, String> headers, @Nullable Object pa
 		if (fields.has("body")) {
 			return element;
 		}
-		return element.withJson(payloadField, values.writePayload(payloadField, payload, type));
+
+		String name = fields.text(fields.has("kind") ? "kind" : "type");
+		return element.withJson(payloadField, values.writePayload(payloadField, name, payload, type));
 	}
 }

@@ -1,5 +1,6 @@
 package io.github.postrider;
 
+import java.lang.reflect.Type;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Map;
@@ -27,6 +28,40 @@ public final class Event<T> {
 		}
 		else {
 			throw PostriderException.invalid("data", "is not JSON; subscribe with byte[] or Object");
+		}
+	}
+
+	/** Reads the payload as the class that {@link PayloadTypes} has chosen, if any. */
+	@SuppressWarnings("unchecked")
+	static <T> Event<T> read(JsonFields fields, Values values, TypeRef<T> declared, @Nullable Type chosen) {
+		if (chosen == null || chosen.equals(declared.type())) {
+			return new Event<>(fields, values, declared);
+		}
+
+		try {
+			return new Event<>(fields, values, (TypeRef<T>) TypeRef.ofType(chosen));
+		}
+		catch (PostriderException misfit) {
+			if (values.strictness.isOn) {
+				throw misfit;
+			}
+
+			Event<T> event = readOrThrow(fields, values, declared, misfit);
+			String problem = "data of `" + event.type() + "`: cannot be read as " + chosen.getTypeName()
+					+ ", and arrives as " + declared.type().getTypeName();
+			values.strictness.refuse(problem, problem);
+			return event;
+		}
+	}
+
+	private static <T> Event<T> readOrThrow(JsonFields fields, Values values, TypeRef<T> type,
+			PostriderException first) {
+		try {
+			return new Event<>(fields, values, type);
+		}
+		catch (PostriderException second) {
+			first.addSuppressed(second);
+			throw first;
 		}
 	}
 

@@ -7,11 +7,14 @@ public final class EventType<T> {
 
 	final TypeRef<T> payload;
 
+	final PayloadTypes payloadTypes;
+
 	final JsonObject declaration;
 
-	private EventType(String name, TypeRef<T> payload, JsonObject declaration) {
+	private EventType(String name, TypeRef<T> payload, PayloadTypes payloadTypes, JsonObject declaration) {
 		this.name = name;
 		this.payload = payload;
+		this.payloadTypes = payloadTypes;
 		this.declaration = declaration;
 	}
 
@@ -20,7 +23,8 @@ public final class EventType<T> {
 	}
 
 	public static <T> EventType<T> of(String name, TypeRef<T> payload) {
-		return new EventType<>(name, payload, JsonObject.EMPTY.with("name", name).with("exposure", "internal"));
+		JsonObject declaration = JsonObject.EMPTY.with("name", name).with("exposure", "internal");
+		return new EventType<>(name, payload, (type, headers) -> payload.type(), declaration);
 	}
 
 	public String name() {
@@ -28,23 +32,28 @@ public final class EventType<T> {
 	}
 
 	public EventType<T> description(String text) {
-		return new EventType<>(name, payload, declaration.with("description", text));
+		return new EventType<>(name, payload, payloadTypes, declaration.with("description", text));
 	}
 
 	/** Lets tenants see these events, as through webhooks. */
 	public EventType<T> external() {
-		return new EventType<>(name, payload, declaration.with("exposure", "external"));
+		return new EventType<>(name, payload, payloadTypes, declaration.with("exposure", "external"));
 	}
 
 	/** Sets the declaration's version. A lower one never overwrites a higher one. */
 	public EventType<T> version(int version) {
-		return new EventType<>(name, payload, declaration.with("version", version));
+		return new EventType<>(name, payload, payloadTypes, declaration.with("version", version));
+	}
+
+	/** Lets this type's subscriptions and tests read each payload as its own subclass. */
+	public EventType<T> payloadTypes(PayloadTypes types) {
+		return new EventType<>(name, payload, types, declaration);
 	}
 
 	/** Sets the payload's JSON Schema. Unless it is enforced, it is documentation. */
 	public EventType<T> schema(String json, boolean isEnforced) {
 		JsonObject described = declaration.withJson("schema", JsonCheck.compact(json));
-		return new EventType<>(name, payload, described.with("check", isEnforced ? "enforce" : "off"));
+		return new EventType<>(name, payload, payloadTypes, described.with("check", isEnforced ? "enforce" : "off"));
 	}
 
 	/**

@@ -2,18 +2,26 @@ package io.github.postrider;
 
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClassResolver;
+import io.github.postrider.JacksonOmissions.Accessor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * JSON by Jackson 2. Whatever the mapper's settings, an untyped fraction is read as a
- * {@code BigDecimal}, and NaN does not become a string.
+ * {@code BigDecimal}, and NaN does not become a string. A time keeps its offset, unless
+ * the mapper was given a time zone.
  */
 public final class Jackson2Codec implements JsonCodec {
 
@@ -25,7 +33,6 @@ public final class Jackson2Codec implements JsonCodec {
 	public Jackson2Codec() {
 		this(new ObjectMapper().findAndRegisterModules()
 			.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
-			.disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
 			.enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
 			.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
 			.disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS));
@@ -34,7 +41,10 @@ public final class Jackson2Codec implements JsonCodec {
 	/** Uses the application's mapper, without changing it. */
 	public Jackson2Codec(ObjectMapper mapper) {
 		this.writer = mapper.writer().without(JsonWriteFeature.WRITE_NAN_AS_STRINGS);
-		this.reader = mapper.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+
+		ObjectReader exact = mapper.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+		this.reader = mapper.getSerializationConfig().hasExplicitTimeZone() ? exact
+				: exact.without(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
 	}
 
 	@Override
@@ -45,6 +55,23 @@ public final class Jackson2Codec implements JsonCodec {
 	@Override
 	public @Nullable Object read(String json, Type type) throws IOException {
 		return reader.forType(reader.getTypeFactory().constructType(type)).readValue(json);
+	}
+
+	@Override
+	public Set<String> omittedFields(Class<?> type) {
+		AnnotatedClass annotated = annotated(type);
+
+		List<Accessor> accessors = new ArrayList<>();
+		annotated.fields().forEach((field) -> accessors.add(new Accessor(field.getName(), field::getAnnotation)));
+		annotated.memberMethods()
+			.forEach((method) -> accessors.add(new Accessor(method.getName(), method::getAnnotation)));
+		return JacksonOmissions.find(type, annotated::getAnnotation, accessors,
+				(other) -> annotated(other)::getAnnotation);
+	}
+
+	private AnnotatedClass annotated(Class<?> type) {
+		SerializationConfig config = writer.getConfig();
+		return AnnotatedClassResolver.resolve(config, config.constructType(type), config);
 	}
 
 }

@@ -1,19 +1,27 @@
 package io.github.postrider;
 
 import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 
+import io.github.postrider.JacksonOmissions.Accessor;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedClassResolver;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
  * JSON by Jackson 3. Whatever the mapper's settings, an untyped fraction is read as a
- * {@code BigDecimal}, and NaN does not become a string.
+ * {@code BigDecimal}, and NaN does not become a string. A time keeps its offset, unless
+ * the mapper was given a time zone.
  */
 public final class Jackson3Codec implements JsonCodec {
 
@@ -26,7 +34,6 @@ public final class Jackson3Codec implements JsonCodec {
 		this(JsonMapper.builder()
 			.findAndAddModules()
 			.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
-			.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
 			.enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
 			.build());
 	}
@@ -34,7 +41,10 @@ public final class Jackson3Codec implements JsonCodec {
 	/** Uses the application's mapper, without changing it. */
 	public Jackson3Codec(ObjectMapper mapper) {
 		this.writer = mapper.writer().without(JsonWriteFeature.WRITE_NAN_AS_STRINGS);
-		this.reader = mapper.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+
+		ObjectReader exact = mapper.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+		this.reader = mapper.serializationConfig().hasExplicitTimeZone() ? exact
+				: exact.without(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
 	}
 
 	@Override
@@ -45,6 +55,23 @@ public final class Jackson3Codec implements JsonCodec {
 	@Override
 	public @Nullable Object read(String json, Type type) {
 		return reader.forType(reader.typeFactory().constructType(type)).readValue(json);
+	}
+
+	@Override
+	public Set<String> omittedFields(Class<?> type) {
+		AnnotatedClass annotated = annotated(type);
+
+		List<Accessor> accessors = new ArrayList<>();
+		annotated.fields().forEach((field) -> accessors.add(new Accessor(field.getName(), field::getAnnotation)));
+		annotated.memberMethods()
+			.forEach((method) -> accessors.add(new Accessor(method.getName(), method::getAnnotation)));
+		return JacksonOmissions.find(type, annotated::getAnnotation, accessors,
+				(other) -> annotated(other)::getAnnotation);
+	}
+
+	private AnnotatedClass annotated(Class<?> type) {
+		SerializationConfig config = writer.getConfig();
+		return AnnotatedClassResolver.resolve(config, config.constructType(type), config);
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.github.postrider;
 
 import java.lang.reflect.Type;
+import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
 
@@ -12,5 +13,13 @@ public interface JsonCodec {
 
 	/** Reads JSON as a type, and throws if it does not fit. */
 	@Nullable Object read(String json, Type type) throws Exception;
+
+	/**
+	 * Names the fields of a class that are left out on purpose, and so are no loss. A
+	 * name such as {@code owner.pets} means a field of a field's value or elements.
+	 */
+	default Set<String> omittedFields(Class<?> type) {
+		return Set.of();
+	}
 
 }

@@ -55,7 +55,10 @@ final class Lease {
 
 		this.values = postrider.values;
 		this.headers = postrider.headers;
-		this.sql = postrider.sql;
+		// A caught refusal of a completion or step must leave its writes unable to
+		// commit.
+		this.sql = postrider.sql.withoutSavepoints((failure) -> {
+		});
 		this.transactions = transactions;
 	}
 
@@ -116,7 +119,7 @@ final class Lease {
 		try {
 			String json = values.write("result", result);
 			if (!json.equals("null")) {
-				values.checkReadable("result", result, json, type);
+				values.checkArrival("result", result, json, type);
 			}
 			return json;
 		}

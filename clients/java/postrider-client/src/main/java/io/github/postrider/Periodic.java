@@ -57,7 +57,7 @@ public final class Periodic {
 	}
 
 	JsonObject declare(Values values) {
-		String json = values.writePayload("the arguments of " + name, arguments, kind.arguments);
+		String json = values.writePayload("arguments", kind.name(), arguments, kind.arguments);
 		return settings.with("name", name).with("kind", kind.name()).withJson("arguments", json);
 	}
 

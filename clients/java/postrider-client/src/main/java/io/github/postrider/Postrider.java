@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -35,9 +36,18 @@ public final class Postrider {
 		this.schema = builder.schema;
 		this.json = (builder.json != null) ? builder.json : findCodec();
 		this.sql = new Sql(schema);
-		this.values = new Values(json);
+		this.values = new Values(json, builder.isStrict);
 		this.program = builder.program.environment("POSTRIDER_SCHEMA", schema);
 		this.headers = builder.headers;
+	}
+
+	private Postrider(Postrider original, Sql sql, Values values) {
+		this.schema = original.schema;
+		this.json = original.json;
+		this.sql = sql;
+		this.values = values;
+		this.program = original.program;
+		this.headers = original.headers;
 	}
 
 	/** Uses the Jackson on the class path, and {@code DATABASE_URL} for the engine. */
@@ -55,6 +65,23 @@ public final class Postrider {
 
 	public JsonCodec json() {
 		return json;
+	}
+
+	public boolean isStrict() {
+		return values.strictness.isOn;
+	}
+
+	Postrider withStrict(boolean isStrict) {
+		return new Postrider(this, sql, values.withStrict(isStrict));
+	}
+
+	/**
+	 * Returns a copy whose calls set no savepoint, so that a refusal by the database
+	 * aborts the transaction. The listener hears of each failed statement. See to it that
+	 * no commit follows: the driver would roll back, and report success.
+	 */
+	public Postrider withoutSavepoints(Consumer<Exception> onAbort) {
+		return new Postrider(this, sql.withoutSavepoints(onAbort), values);
 	}
 
 	/** Installs or upgrades the schema. Several processes may do so at once. */
@@ -207,6 +234,8 @@ public final class Postrider {
 
 		private Supplier<Map<String, String>> headers = Map::of;
 
+		private boolean isStrict = Strictness.isOnByVariable();
+
 		private Builder() {
 			String variable = System.getenv().getOrDefault("POSTRIDER_SCHEMA", "");
 			this.schema = variable.isEmpty() ? "postrider" : variable;
@@ -220,6 +249,16 @@ public final class Postrider {
 
 		public Builder json(JsonCodec json) {
 			this.json = json;
+			return this;
+		}
+
+		/**
+		 * Sets whether to refuse a value that would not arrive as it was sent. Otherwise
+		 * the log warns. This is also the default of {@link Worker.Builder#strict}. Set
+		 * it in every new application. The default is {@code POSTRIDER_STRICT}.
+		 */
+		public Builder strict(boolean isStrict) {
+			this.isStrict = isStrict;
 			return this;
 		}
 

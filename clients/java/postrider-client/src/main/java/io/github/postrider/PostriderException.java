@@ -3,8 +3,10 @@ package io.github.postrider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A refusal by Postrider. One that comes from the database aborts the transaction. Other
- * errors of the driver, such as serialization failures, stay {@code SQLException}s.
+ * A refusal by Postrider. After one of an event or job, a JDBC transaction can go on
+ * without it. One of a completion or step aborts the transaction, as does any from the
+ * database in Spring. Other errors of the driver, such as serialization failures, stay
+ * {@code SQLException}s.
  */
 public class PostriderException extends RuntimeException {
 

@@ -28,7 +28,7 @@ final class RunningBatch<T> extends RunningAttempt implements Batch<T> {
 		this.isPipelined = subscription.isPipelined();
 		this.all = JsonFields.objects(line.json("deliveries"))
 			.stream()
-			.map((each) -> new RunningDelivery<>(each, lease, subscription.payload, true))
+			.map((each) -> new RunningDelivery<>(each, lease, subscription, true))
 			.toList();
 
 		for (RunningDelivery<T> delivery : all) {
@@ -37,10 +37,11 @@ final class RunningBatch<T> extends RunningAttempt implements Batch<T> {
 			}
 
 			try {
-				delivery.prepare();
-				readable.add(delivery);
+				if (delivery.prepare()) {
+					readable.add(delivery);
+				}
 			}
-			catch (PostriderException misfit) {
+			catch (RuntimeException misfit) {
 				addFailure(delivery, misfit);
 			}
 		}

@@ -1,31 +1,40 @@
 package io.github.postrider;
 
+import java.lang.reflect.Type;
+
 import org.jspecify.annotations.Nullable;
 
 /** A delivery whose payload is read inside the interceptors, which so see a misfit. */
 final class RunningDelivery<T> extends RunningMessage implements Delivery<T> {
 
-	private final TypeRef<T> type;
+	private final Subscription<T> subscription;
 
 	private @Nullable Event<T> event;
 
-	RunningDelivery(JsonFields line, Lease lease, TypeRef<T> type, boolean isInBatch) {
+	RunningDelivery(JsonFields line, Lease lease, Subscription<T> subscription, boolean isInBatch) {
 		super(line, line.object("event"), lease, isInBatch);
-		this.type = type;
+		this.subscription = subscription;
 	}
 
 	@Override
 	boolean prepare() {
-		event();
-		return true;
+		Type chosen = chooseType();
+		if (chosen != null && event == null) {
+			event = Event.read(source, lease.values, subscription.payload, chosen);
+		}
+		return chosen != null;
 	}
 
 	@Override
 	public Event<T> event() {
 		if (event == null) {
-			event = new Event<>(source, lease.values, type);
+			event = Event.read(source, lease.values, subscription.payload, chooseType());
 		}
 		return event;
+	}
+
+	private @Nullable Type chooseType() {
+		return subscription.payloadTypes.of(eventType(), headers());
 	}
 
 	@Override

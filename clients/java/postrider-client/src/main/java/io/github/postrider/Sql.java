@@ -4,19 +4,41 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
 
-/** Calls Postrider's functions on the caller's connection, and translates refusals. */
+/**
+ * Calls Postrider's functions on the caller's connection, and translates refusals.
+ * <p>
+ * The driver commits an aborted transaction by rolling it back in silence. So that a
+ * caught refusal cannot lose the caller's writes, each call has a savepoint, unless the
+ * owner of the transaction has asked to hear of aborts.
+ */
 final class Sql {
 
+	private static final String SAVEPOINT = "savepoint postrider_call";
+
 	private final String schema;
+
+	private final @Nullable Consumer<Exception> onAbort;
 
 	Sql(String schema) {
 		Limits.between("the length of schema", JsonText.bytes(schema), 1, 63);
 		this.schema = '"' + schema.replace("\"", "\"\"") + '"';
+		this.onAbort = null;
+	}
+
+	private Sql(Sql original, Consumer<Exception> onAbort) {
+		this.schema = original.schema;
+		this.onAbort = onAbort;
+	}
+
+	Sql withoutSavepoints(Consumer<Exception> onAbort) {
+		return new Sql(this, onAbort);
 	}
 
 	/** Returns the value of a statement that always has one. */
@@ -26,20 +48,72 @@ final class Sql {
 
 	/** Returns the first value of a statement, or null if it has no row. */
 	@Nullable String query(Connection connection, String statement, @Nullable String... parameters) throws SQLException {
-		try (PreparedStatement prepared = connection.prepareStatement(statement.replace("{schema}", schema))) {
-			for (int index = 0; index < parameters.length; index++) {
-				prepared.setString(index + 1, parameters[index]);
-			}
-			try (ResultSet rows = prepared.executeQuery()) {
-				return rows.next() ? rows.getString(1) : null;
-			}
+		boolean hasSavepoint = onAbort == null && !connection.getAutoCommit();
+		try {
+			return execute(connection, statement.replace("{schema}", schema), hasSavepoint, parameters);
 		}
 		catch (SQLException error) {
 			Kind kind = kindOf(String.valueOf(error.getSQLState()));
-			if (kind == null) {
+			PostriderException refusal = (kind != null)
+					? new PostriderException(kind, messageOf(error) + adviceFor(kind), error) : null;
+			if (onAbort != null) {
+				onAbort.accept((refusal != null) ? refusal : error);
+			}
+
+			if (refusal == null) {
 				throw error;
 			}
-			throw new PostriderException(kind, messageOf(error) + adviceFor(kind), error);
+			if (hasSavepoint) {
+				undo(connection, refusal);
+			}
+			throw refusal;
+		}
+	}
+
+	/** The savepoint shares the statement's round trip. */
+	private static @Nullable String execute(Connection connection, String statement, boolean hasSavepoint,
+			@Nullable String... parameters) throws SQLException {
+		// With `autosave`, the driver cannot recover from a text that begins with a
+		// savepoint.
+		String text = hasSavepoint ? "select 1; " + SAVEPOINT + "; " + statement + "; release " + SAVEPOINT : statement;
+		try (PreparedStatement prepared = connection.prepareStatement(text)) {
+			for (int index = 0; index < parameters.length; index++) {
+				prepared.setString(index + 1, parameters[index]);
+			}
+
+			prepared.execute();
+			if (hasSavepoint) {
+				prepared.getMoreResults();
+				prepared.getMoreResults();
+			}
+			try (ResultSet rows = prepared.getResultSet()) {
+				return rows.next() ? rows.getString(1) : null;
+			}
+		}
+	}
+
+	private static void undo(Connection connection, PostriderException refusal) throws SQLException {
+		try (Statement statement = connection.createStatement()) {
+			// There is no savepoint if the driver has refused a parameter, or has rolled
+			// back to its own with `autosave`.
+			if (isAborted(statement)) {
+				statement.execute("rollback to " + SAVEPOINT + "; release " + SAVEPOINT);
+			}
+		}
+		catch (SQLException lost) {
+			// A PostriderException would promise that the transaction can go on.
+			lost.addSuppressed(refusal);
+			throw lost;
+		}
+	}
+
+	private static boolean isAborted(Statement statement) {
+		try {
+			statement.execute("select 1");
+			return false;
+		}
+		catch (SQLException aborted) {
+			return true;
 		}
 	}
 

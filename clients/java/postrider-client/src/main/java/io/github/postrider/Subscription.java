@@ -19,20 +19,23 @@ public final class Subscription<T> {
 
 	final @Nullable String backfill;
 
+	final PayloadTypes payloadTypes;
+
 	private Subscription(String name, TypeRef<T> payload, @Nullable EventType<T> type, JsonObject settings,
-			Policy policy, @Nullable String backfill) {
+			Policy policy, @Nullable String backfill, PayloadTypes payloadTypes) {
 		this.name = name;
 		this.payload = payload;
 		this.type = type;
 		this.settings = settings;
 		this.policy = policy;
 		this.backfill = backfill;
+		this.payloadTypes = payloadTypes;
 	}
 
 	/** Subscribes to a type that this service owns, and declares that too. */
 	public static <T> Subscription<T> of(String name, EventType<T> type) {
 		JsonObject settings = JsonObject.EMPTY.with("globs", List.of(type.name()));
-		return new Subscription<>(name, type.payload, type, settings, Policy.defaults(), null);
+		return new Subscription<>(name, type.payload, type, settings, Policy.defaults(), null, type.payloadTypes);
 	}
 
 	/** Subscribes to types or globs, such as {@code order.*}, and declares none. */
@@ -42,7 +45,8 @@ public final class Subscription<T> {
 
 	public static <T> Subscription<T> of(String name, TypeRef<T> payload, String... globs) {
 		JsonObject settings = JsonObject.EMPTY.with("globs", List.of(globs));
-		return new Subscription<>(name, payload, null, settings, Policy.defaults(), null);
+		return new Subscription<>(name, payload, null, settings, Policy.defaults(), null,
+				(type, headers) -> payload.type());
 	}
 
 	public String name() {
@@ -50,7 +54,12 @@ public final class Subscription<T> {
 	}
 
 	public Subscription<T> policy(Policy policy) {
-		return new Subscription<>(name, payload, type, settings, policy, backfill);
+		return new Subscription<>(name, payload, type, settings, policy, backfill, payloadTypes);
+	}
+
+	/** Reads each payload as its own class, such as a record of a sealed interface. */
+	public Subscription<T> payloadTypes(PayloadTypes types) {
+		return new Subscription<>(name, payload, type, settings, policy, backfill, types);
 	}
 
 	/** Receives only the events of this tenant. */
@@ -88,11 +97,11 @@ public final class Subscription<T> {
 
 	/** Sets where a new subscription starts: {@code beginning}, an age or a time. */
 	public Subscription<T> backfill(String since) {
-		return new Subscription<>(name, payload, type, settings, policy, since);
+		return new Subscription<>(name, payload, type, settings, policy, since, payloadTypes);
 	}
 
 	private Subscription<T> with(String field, Object value) {
-		return new Subscription<>(name, payload, type, settings.with(field, value), policy, backfill);
+		return new Subscription<>(name, payload, type, settings.with(field, value), policy, backfill, payloadTypes);
 	}
 
 }

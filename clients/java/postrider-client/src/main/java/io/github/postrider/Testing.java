@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -72,39 +71,26 @@ public final class Testing {
 
 	/** Returns the events that the connection's transaction sees, oldest first. */
 	public List<Event<Object>> recorded(Connection connection) throws SQLException {
-		return list(connection, "recorded").map((row) -> new Event<>(row, postrider.values, Values.ANY)).toList();
+		return Listings.events(list(connection, "recorded"), postrider.values);
 	}
 
 	/** Returns the events of one type. */
 	public <T> List<Event<T>> recorded(Connection connection, EventType<T> type) throws SQLException {
-		return list(connection, "recorded").filter((row) -> row.text("type").equals(type.name()))
-			.map((row) -> new Event<>(row, postrider.values, type.payload))
-			.toList();
+		return Listings.events(list(connection, "recorded"), postrider.values, type);
 	}
 
 	/** Returns the jobs that the connection's transaction sees, finished or not. */
 	public List<EnqueuedJob<Object>> enqueued(Connection connection) throws SQLException {
-		return list(connection, "enqueued").map((row) -> jobOf(row, Values.ANY)).toList();
+		return Listings.jobs(list(connection, "enqueued"), postrider.values);
 	}
 
 	/** Returns the jobs of one kind. */
 	public <A> List<EnqueuedJob<A>> enqueued(Connection connection, JobKind<A> kind) throws SQLException {
-		return list(connection, "enqueued").filter((row) -> row.text("kind").equals(kind.name()))
-			.map((row) -> jobOf(row, kind.arguments))
-			.toList();
+		return Listings.jobs(list(connection, "enqueued"), postrider.values, kind);
 	}
 
-	private Stream<JsonFields> list(Connection connection, String function) throws SQLException {
-		return JsonFields.objects(postrider.sql.value(connection, "select {schema}." + function + "()")).stream();
-	}
-
-	private <A> EnqueuedJob<A> jobOf(JsonFields row, TypeRef<A> type) {
-		A arguments = postrider.values.readPayload("arguments", row.json("arguments"), type);
-		Object output = postrider.values.read("output", row.json("output"), Values.ANY);
-		Instant dueAt = row.has("due_at") ? row.time("due_at") : null;
-
-		return new EnqueuedJob<>(row.number("id"), row.text("kind"), arguments, row.text("tenant"),
-				row.textOrNull("key"), row.headers(), row.constant("state", JobState.class), dueAt, output);
+	private List<JsonFields> list(Connection connection, String function) throws SQLException {
+		return JsonFields.objects(postrider.sql.value(connection, "select {schema}." + function + "()"));
 	}
 
 	/**

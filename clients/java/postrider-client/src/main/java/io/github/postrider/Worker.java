@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -88,9 +87,6 @@ public final class Worker implements AutoCloseable {
 
 		private static final String REHEARSE = "--rehearse";
 
-		private boolean isStrict = Set.of("1", "true", "yes", "on")
-			.contains(System.getenv().getOrDefault("POSTRIDER_STRICT", "").toLowerCase(Locale.ROOT));
-
 		private static final int BATCH_DEFAULT = 100;
 
 		final Postrider postrider;
@@ -122,6 +118,8 @@ public final class Worker implements AutoCloseable {
 		private Consumer<PostriderException> onFailure = (failure) -> {
 		};
 
+		private boolean isStrict;
+
 		private boolean migrates = true;
 
 		private boolean relays = true;
@@ -132,11 +130,13 @@ public final class Worker implements AutoCloseable {
 
 		Builder(Postrider postrider) {
 			this.postrider = postrider;
+			this.isStrict = postrider.isStrict();
 		}
 
 		/** Declares an event type that this service owns. */
 		public Builder type(EventType<?> type) {
 			declarations.addType(type);
+			postrider.values.declare("data", type.name(), type.payload);
 			return this;
 		}
 
@@ -149,16 +149,16 @@ public final class Worker implements AutoCloseable {
 		public <A> Builder jobWithOutput(JobKind<A> kind, OutputHandler<Job<A>> handler) {
 			declarations.addKind(kind,
 					new Route<RunningJob<A>>((line, lease) -> new RunningJob<>(line, lease, kind.arguments), handler));
+			postrider.values.declare("arguments", kind.name(), kind.arguments);
 			return this;
 		}
 
 		/** Declares a subscription, and handles its deliveries one by one. */
 		public <T> Builder subscription(Subscription<T> subscription, Handler<Delivery<T>> handler) {
 			Route<RunningDelivery<T>> route = new Route<>(
-					(line, lease) -> new RunningDelivery<>(line, lease, subscription.payload, false),
-					withoutOutput(handler));
+					(line, lease) -> new RunningDelivery<>(line, lease, subscription, false), withoutOutput(handler));
 			declarations.addSubscription(subscription, false, route);
-			return this;
+			return withTypeOf(subscription);
 		}
 
 		/**
@@ -172,11 +172,11 @@ public final class Worker implements AutoCloseable {
 			Route<RunningBatch<T>> route = new Route<>((line, lease) -> new RunningBatch<>(line, lease, subscription),
 					withoutOutput(handler));
 			declarations.addSubscription(batched, true, route);
-			return this;
+			return withTypeOf(subscription);
 		}
 
 		public Builder periodic(Periodic periodic) {
-			declarations.addPeriodic(periodic.name, periodic.declare(postrider.values));
+			declarations.addPeriodic(periodic.name, periodic.declare(postrider.values.withStrict(isStrict)));
 			return this;
 		}
 
@@ -195,7 +195,7 @@ public final class Worker implements AutoCloseable {
 		 */
 		public Builder forward(Subscription<?> subscription, String sink, Map<String, String> settings) {
 			declarations.addForward(subscription, sink, settings);
-			return this;
+			return withTypeOf(subscription);
 		}
 
 		/** Watches a table, which must exist when the declarations are stored. */
@@ -340,8 +340,8 @@ public final class Worker implements AutoCloseable {
 		 * Sets whether a job is held if its code differs from its stored steps, a step
 		 * that was not committed fails the attempt, and a periodic job that is no longer
 		 * declared is paused. Otherwise the log warns. It also keeps debounced jobs from
-		 * overlapping. Set it in every new worker. The default is
-		 * {@code POSTRIDER_STRICT}.
+		 * overlapping, and refuses results that would lose a field. The default is
+		 * {@link Postrider.Builder#strict}.
 		 */
 		public Builder strict(boolean isStrict) {
 			this.isStrict = isStrict;
@@ -467,8 +467,12 @@ public final class Worker implements AutoCloseable {
 		}
 
 		Dispatcher.Setup setup(Consumer<Call> onEnd) {
-			return new Dispatcher.Setup(postrider, declarations.routes(), observer, List.copyOf(interceptors),
-					transactions, threadFactory, List.copyOf(backlogListeners), onEnd);
+			return new Dispatcher.Setup(postrider.withStrict(isStrict), declarations.routes(), observer,
+					List.copyOf(interceptors), transactions, threadFactory, List.copyOf(backlogListeners), onEnd);
+		}
+
+		private Builder withTypeOf(Subscription<?> subscription) {
+			return (subscription.type != null) ? type(subscription.type) : this;
 		}
 
 		private Builder with(String name, Object value) {

@@ -1,0 +1,48 @@
+package io.github.postrider;
+
+import java.lang.System.Logger.Level;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+import io.github.postrider.PostriderException.Kind;
+
+/** Refuses what earlier versions have allowed, or else warns of it once. */
+final class Strictness {
+
+	private static final int WARNINGS_MAX = 1000;
+
+	final boolean isOn;
+
+	private final Set<String> warned;
+
+	Strictness(boolean isOn) {
+		this(isOn, ConcurrentHashMap.newKeySet());
+	}
+
+	private Strictness(boolean isOn, Set<String> warned) {
+		this.isOn = isOn;
+		this.warned = warned;
+	}
+
+	static boolean isOnByVariable() {
+		String value = System.getenv().getOrDefault("POSTRIDER_STRICT", "");
+		return Set.of("1", "true", "yes", "on").contains(value.toLowerCase(Locale.ROOT));
+	}
+
+	/** Returns a copy that does not repeat this one's warnings. */
+	Strictness with(boolean isStrict) {
+		return new Strictness(isStrict, warned);
+	}
+
+	/** Throws, or warns unless it has for this key. The problem must have no values. */
+	void refuse(String key, String problem) {
+		if (isOn) {
+			throw new PostriderException(Kind.INVALID, problem);
+		}
+		if (warned.size() < WARNINGS_MAX && warned.add(key)) {
+			Failures.LOG.log(Level.WARNING, "with `strict`, this would be refused: " + problem);
+		}
+	}
+
+}
