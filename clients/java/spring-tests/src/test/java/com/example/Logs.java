@@ -57,6 +57,13 @@ final class Logs extends AppenderBase<ILoggingEvent> implements BeforeEachCallba
 		return events(level).stream().map(ILoggingEvent::getFormattedMessage).toList();
 	}
 
+	/** Returns what {@code strict} would have refused since the last call. */
+	List<String> takeRefusals() {
+		List<String> refusals = lines(Level.WARN).stream().filter((line) -> line.contains("would be refused")).toList();
+		clear();
+		return refusals;
+	}
+
 	String text(Level level) {
 		return String.join("\n", lines(level));
 	}

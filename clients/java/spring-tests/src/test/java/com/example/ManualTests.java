@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class ManualTests {
 
 	@ParameterizedTest
-	@ValueSource(strings = { Manual.STARTER, Manual.MODULITH })
+	@ValueSource(strings = { Manual.STARTER, Manual.MODULITH, "application/java-values.md", "application/testing.md" })
 	void eachParagraphOfJavaIsTakenFromTheseTests(String page) throws IOException {
 		StringBuilder sources = new StringBuilder();
 		try (Stream<Path> files = Files.walk(Path.of("../src/test/java"))) {

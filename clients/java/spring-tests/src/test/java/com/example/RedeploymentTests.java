@@ -20,8 +20,8 @@ class RedeploymentTests {
 		assertThat(deploy("name=clean", "former=purge", "cron=0 0 3 * * *")).containsExactly("clean runs");
 
 		// Only the application's name says that this is its next version.
-		assertThat(deploy("name=other", "postrider.worker.strict=false")).containsExactly("clean runs");
-		assertThat(deploy("name=other", "postrider.worker.strict=true")).containsExactly("clean is paused");
+		assertThat(deploy("name=other", "postrider.strict=false")).containsExactly("clean runs");
+		assertThat(deploy("name=other", "postrider.strict=true")).containsExactly("clean is paused");
 		clear();
 	}
 

@@ -1,6 +1,7 @@
 package io.github.postrider.spring;
 
 import java.lang.reflect.Type;
+import java.util.Set;
 import java.util.function.Supplier;
 
 import io.github.postrider.Jackson2Codec;
@@ -32,6 +33,11 @@ final class ApplicationJson implements JsonCodec {
 	@Override
 	public @Nullable Object read(String json, Type type) throws Exception {
 		return this.codec.get().read(json, type);
+	}
+
+	@Override
+	public Set<String> omittedFields(Class<?> type) {
+		return this.codec.get().omittedFields(type);
 	}
 
 	private static JsonCodec find(BeanFactory beans) {

@@ -1,5 +1,6 @@
 package io.github.postrider.spring;
 
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Objects;
 import java.util.Set;
 
 import io.github.postrider.EventType;
+import io.github.postrider.JsonCodec;
 import io.github.postrider.NewEvent;
 import io.github.postrider.TypeRef;
 import io.github.postrider.Worker;
@@ -17,6 +19,7 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.type.filter.AnnotationTypeFilter;
@@ -41,6 +44,8 @@ final class EventClass {
 
 	private final RecordedEvent annotation;
 
+	private final boolean needsHeader;
+
 	private final EventType<Object> type;
 
 	private final EvaluationContext context = new StandardEvaluationContext();
@@ -57,6 +62,7 @@ final class EventClass {
 			throw new IllegalArgumentException(source.getName() + " is no event. Annotate it with @RecordedEvent.");
 		}
 		this.annotation = annotation;
+		this.needsHeader = !hasOwnType(source) || source.getTypeParameters().length > 0;
 		requireHiddenSource(source);
 
 		EventType<Object> type = EventType.of(annotation.type(), TypeRef.ofType(source)).version(annotation.version());
@@ -76,6 +82,31 @@ final class EventClass {
 
 	static EventClass of(Class<?> source) {
 		return CACHE.computeIfAbsent(source, EventClass::new);
+	}
+
+	static boolean hasOwnType(Class<?> source) {
+		return MergedAnnotations.from(source).isPresent(RecordedEvent.class);
+	}
+
+	static String typeNameOf(Class<?> source) {
+		return Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(source, RecordedEvent.class)).type();
+	}
+
+	/**
+	 * Returns the classes with their own type that this one names, and that a scan may
+	 * have missed: itself, the one whose annotation it inherits, and those it permits.
+	 */
+	static Set<Class<?>> family(Class<?> source) {
+		Set<Class<?>> family = new LinkedHashSet<>();
+		if (MergedAnnotations.from(source, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+			.get(RecordedEvent.class)
+			.getSource() instanceof Class<?> owner) {
+			family.add(owner);
+		}
+		if (source.isSealed()) {
+			Arrays.stream(source.getPermittedSubclasses()).map(EventClass::family).forEach(family::addAll);
+		}
+		return family;
 	}
 
 	/** Finds the marked classes in these packages and below. */
@@ -123,9 +154,30 @@ final class EventClass {
 		return this.type.name();
 	}
 
-	NewEvent event(Object data) {
-		NewEvent event = this.type.event(fill(this.subject, data), data).tenant(fill(this.tenant, data));
+	NewEvent event(Object data, JsonCodec json) {
+		String subject = fill(this.subject, data);
+		NewEvent event = this.needsHeader ? withClass(subject, data, json) : this.type.event(subject, data);
+
+		event = event.tenant(fill(this.tenant, data));
 		return this.annotation.key().isEmpty() ? event : event.key(fill(this.key, data));
+	}
+
+	private NewEvent withClass(String subject, Object data, JsonCodec json) {
+		ResolvableType sent = ClassHeader.typeOf(data);
+		EventType<Object> checked = (sent.hasGenerics() && isReadable(data, sent, json))
+				? EventType.of(typeName(), TypeRef.ofType(sent.getType())) : this.type;
+		return checked.event(subject, data).header(ClassHeader.NAME, ClassHeader.write(sent));
+	}
+
+	/** A type argument that can only be written still serves a listener of maps. */
+	private static boolean isReadable(Object data, ResolvableType type, JsonCodec json) {
+		try {
+			json.read(json.write(data), type.getType());
+			return true;
+		}
+		catch (Exception | StackOverflowError ex) {
+			return false;
+		}
 	}
 
 	// SpEL would leave out a null, such as the id of an unsaved entity, and so merge

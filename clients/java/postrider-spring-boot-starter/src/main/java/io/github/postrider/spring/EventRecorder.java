@@ -1,27 +1,26 @@
 package io.github.postrider.spring;
 
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Records the application events that have {@link RecordedEvent}. */
 final class EventRecorder implements ApplicationListener<ApplicationEvent>, Ordered {
 
-	private final Supplier<PostriderTemplate> template;
+	private final Consumer<Object> recorder;
 
-	EventRecorder(Supplier<PostriderTemplate> template) {
-		this.template = SingletonSupplier.of(template);
+	EventRecorder(Consumer<Object> recorder) {
+		this.recorder = recorder;
 	}
 
 	@Override
 	public void onApplicationEvent(ApplicationEvent event) {
 		Object data = (event instanceof PayloadApplicationEvent<?> wrapper) ? wrapper.getPayload() : event;
 		if (EventClass.isMarked(data.getClass())) {
-			this.template.get().record(data);
+			this.recorder.accept(data);
 		}
 	}
 

@@ -5,7 +5,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.Callable;
 
 import io.github.postrider.Attempt;
 import io.github.postrider.Batch;
@@ -45,10 +45,10 @@ final class HandlerMethod {
 
 	private final @Nullable Completion completion;
 
-	private final Semaphore connections;
+	/** Is null unless the method holds a connection of Postrider's data source. */
+	private final @Nullable PoolShare poolShare;
 
-	HandlerMethod(BeanMethod source, Object bean, boolean isJob, SpringTransactions transactions,
-			Semaphore connections) {
+	HandlerMethod(BeanMethod source, Object bean, boolean isJob, SpringTransactions transactions) {
 		this.bean = bean;
 		this.invocable = source.invocableOn(bean);
 		ReflectionUtils.makeAccessible(this.invocable);
@@ -60,7 +60,17 @@ final class HandlerMethod {
 		this.payload = (this.parameter == Parameter.PAYLOAD) ? type : type.getGeneric(0);
 
 		this.completion = Completion.install(source, bean, transactions);
-		this.connections = connections;
+		boolean holdsConnection = isTransactional() || readsInTransaction(source, bean, transactions);
+		this.poolShare = holdsConnection ? transactions.poolShare() : null;
+	}
+
+	private static boolean readsInTransaction(BeanMethod source, Object bean, SpringTransactions transactions) {
+		TransactionAdvice advice = TransactionAdvice.find(source, bean);
+		return advice != null && advice.beginsTransactionOn(transactions.dataSource());
+	}
+
+	ResolvableType payload() {
+		return this.payload;
 	}
 
 	Class<?> payloadClass() {
@@ -81,17 +91,10 @@ final class HandlerMethod {
 
 	@Nullable Object handle(Attempt attempt) throws Exception {
 		Object[] arguments = arguments(attempt);
-		if (this.completion == null) {
-			return invoke(arguments);
-		}
-
-		this.connections.acquire();
-		try {
-			return this.completion.during(attempt, () -> invoke(arguments));
-		}
-		finally {
-			this.connections.release();
-		}
+		Completion completion = this.completion;
+		Callable<@Nullable Object> call = (completion != null)
+				? () -> completion.during(attempt, () -> invoke(arguments)) : () -> invoke(arguments);
+		return (this.poolShare != null) ? this.poolShare.during(call) : call.call();
 	}
 
 	private Object[] arguments(Attempt attempt) {

@@ -3,18 +3,19 @@ package io.github.postrider.spring;
 import java.lang.annotation.Annotation;
 import java.time.DateTimeException;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 
 import io.github.postrider.JobKind;
 import io.github.postrider.Periodic;
 import io.github.postrider.Policy;
+import io.github.postrider.Postrider;
 import io.github.postrider.PostriderException;
 import io.github.postrider.Subscription;
 import io.github.postrider.Worker;
@@ -26,7 +27,6 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.Assert;
 
@@ -41,7 +41,9 @@ final class HandlerRegistrar {
 
 	private final Worker.Builder worker;
 
-	private final Semaphore connections;
+	private final StrictRules rules;
+
+	private final List<String> packages = new ArrayList<>();
 
 	private final Inventory inventory = new Inventory();
 
@@ -53,17 +55,15 @@ final class HandlerRegistrar {
 		this.context = context;
 		this.transactions = transactions;
 		this.worker = worker;
-
-		// Handlers that held the whole pool would starve requests, and deadlock in inner
-		// transactions.
-		this.connections = new Semaphore(Math.max(1, HikariPools.size(transactions.dataSource()) - 1), true);
+		this.rules = new StrictRules(context.getBean(Postrider.class).isStrict());
 	}
 
 	void register(List<BeanMethod> methods, List<String> eventPackages) {
-		this.eventClasses.addAll(EventClass.scan(eventPackages, this.context));
+		this.packages.addAll(eventPackages);
 		if (AutoConfigurationPackages.has(this.context)) {
-			this.eventClasses.addAll(EventClass.scan(AutoConfigurationPackages.get(this.context), this.context));
+			this.packages.addAll(AutoConfigurationPackages.get(this.context));
 		}
+		this.eventClasses.addAll(EventClass.scan(this.packages, this.context));
 
 		for (BeanMethod source : methods) {
 			PostriderListener listener = AnnotatedElementUtils.findMergedAnnotation(source.method(),
@@ -107,9 +107,10 @@ final class HandlerRegistrar {
 		}
 		HandlerMethod handler = handler(source, false);
 
+		String name = claimName(source, listener.value(), listener.formerName());
 		Subscription<Object> subscription = Subscription
-			.of(claimName(source, listener.value(), listener.formerName()), handler.payloadType(),
-					types(source, listener, handler))
+			.of(name, handler.payloadType(), types(source, listener, handler))
+			.payloadTypes(new ListenerTypes(name, handler.payload(), this.eventClasses, this.packages, this.rules))
 			.policy(policy(listener, handler));
 		subscription = withText(subscription, listener.filter(), Subscription::filter);
 		subscription = withText(subscription, listener.backfill(), Subscription::backfill);
@@ -132,12 +133,9 @@ final class HandlerRegistrar {
 			return Arrays.stream(listener.types()).map(this::resolve).toArray(String[]::new);
 		}
 
-		// A class that only inherits the annotation would also get the events of its
-		// siblings.
 		Class<?> payload = handler.payloadClass();
-		if (!MergedAnnotations.from(payload).isPresent(RecordedEvent.class)) {
-			throw source.refusal("does not say which events it wants.",
-					"Set the listener's types, or take a class that has its own @RecordedEvent.");
+		if (!EventClass.hasOwnType(payload)) {
+			return typesOfSubclasses(source, payload);
 		}
 		for (Class<?> other : this.eventClasses) {
 			if (!other.equals(payload) && payload.isAssignableFrom(other)) {
@@ -148,6 +146,23 @@ final class HandlerRegistrar {
 
 		this.eventClasses.add(payload);
 		return new String[] { EventClass.of(payload).typeName() };
+	}
+
+	/** Returns the types of the events that an interface or superclass stands for. */
+	private String[] typesOfSubclasses(BeanMethod source, Class<?> payload) {
+		this.eventClasses.addAll(EventClass.family(payload).stream().filter(payload::isAssignableFrom).toList());
+		String[] types = this.eventClasses.stream()
+			.filter(payload::isAssignableFrom)
+			.map(EventClass::typeNameOf)
+			.sorted()
+			.toArray(String[]::new);
+
+		// A class that only inherits the annotation shares its type with its siblings.
+		if (types.length == 0 || EventClass.isMarked(payload) || ListenerTypes.isPlatform(payload)) {
+			throw source.refusal("does not say which events it wants.",
+					"Set the listener's types, or take a class that has its own @RecordedEvent, or a supertype of such classes.");
+		}
+		return types;
 	}
 
 	private void addJob(BeanMethod source, PostriderJob job) {
@@ -168,8 +183,7 @@ final class HandlerRegistrar {
 	}
 
 	private HandlerMethod handler(BeanMethod source, boolean isJob) {
-		return new HandlerMethod(source, this.context.getBean(source.beanName()), isJob, this.transactions,
-				this.connections);
+		return new HandlerMethod(source, this.context.getBean(source.beanName()), isJob, this.transactions);
 	}
 
 	private String claimName(BeanMethod source, String attribute, String formerAttribute) {

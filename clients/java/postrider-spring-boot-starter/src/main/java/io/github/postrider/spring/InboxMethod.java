@@ -71,7 +71,10 @@ final class InboxMethod {
 		if (!consumer.matches("[A-Za-z0-9._-]{1,128}")) {
 			throw source.refusal("has an invalid name for its inbox.", "Use up to 128 letters, digits, ., _ and -.");
 		}
-		this.inbox = context.getBean(Postrider.class).inbox(consumer);
+
+		// A batch would need a savepoint for each record, and no failure here is caught.
+		this.inbox = context.getBean(Postrider.class).withoutSavepoints((failure) -> {
+		}).inbox(consumer);
 		this.appliesReplays = annotation.replays();
 
 		TransactionAdvice advice = TransactionAdvice.find(source, bean);

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
+import io.github.postrider.Postrider;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -46,12 +47,16 @@ final class InboxPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProce
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		InboxNames names = new InboxNames(this.context.getEnvironment(),
+				new StrictRules(this.context.getBean(Postrider.class).isStrict()));
+
 		for (BeanMethod source : this.context.getBean(AnnotatedMethods.class).all()) {
 			PostriderInbox annotation = AnnotatedElementUtils.findMergedAnnotation(source.method(),
 					PostriderInbox.class);
 			if (annotation != null) {
 				this.methods.put(new MethodClassKey(source.method(), source.beanClass()),
 						new InboxMethod(source, annotation, this.context));
+				names.claim(source, annotation);
 			}
 		}
 	}

@@ -36,6 +36,7 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Configures Postrider on the application's data source. A {@link Program},
@@ -65,7 +66,8 @@ public final class PostriderAutoConfiguration {
 
 	@Bean
 	static EventRecorder postriderEventRecorder(ObjectProvider<PostriderTemplate> template) {
-		return new EventRecorder(template::getObject);
+		Supplier<PostriderTemplate> recorder = SingletonSupplier.of(template::getObject);
+		return new EventRecorder((event) -> recorder.get().record(event));
 	}
 
 	@Bean
@@ -94,6 +96,7 @@ public final class PostriderAutoConfiguration {
 					() -> EngineSettings.program(properties, transactions.dataSource(), password.getIfAvailable())))
 			.json(json.getIfAvailable(() -> new ApplicationJson(beans)))
 			.headers(observations::headers)
+			.strict(properties.strict())
 			.build();
 	}
 
@@ -149,8 +152,8 @@ public final class PostriderAutoConfiguration {
 	@ConditionalOnMissingBean
 	PostriderTemplate postriderTemplate(Postrider postrider, SpringTransactions transactions, Observations observations,
 			BeanFactory beans) {
-		return new PostriderTemplate(postrider, transactions, observations,
-				() -> beans.getBean("postriderWorker", PostriderWorker.class).requireDeclarations());
+		return new PostriderTemplate(new DatabaseOutbox(postrider, transactions, observations,
+				() -> beans.getBean("postriderWorker", PostriderWorker.class).requireDeclarations()));
 	}
 
 	private static <T> T choose(ObjectProvider<T> marked, ObjectProvider<T> all, String type) {

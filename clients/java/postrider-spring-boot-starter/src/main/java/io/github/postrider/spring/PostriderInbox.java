@@ -16,7 +16,10 @@ import java.lang.annotation.Target;
 @Documented
 public @interface PostriderInbox {
 
-	/** The consumer's name. Consumers are independent of each other. */
+	/**
+	 * The consumer's name. Listeners with one name apply each event once between them, so
+	 * give each consumer group its own.
+	 */
 	String value();
 
 	/** Whether each replay applies an event once more. */

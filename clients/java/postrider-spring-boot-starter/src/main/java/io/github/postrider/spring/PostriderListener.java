@@ -29,7 +29,8 @@ public @interface PostriderListener {
 
 	/**
 	 * Event types or globs, by default the type of the {@link RecordedEvent} that the
-	 * method takes.
+	 * method takes, or those of its subclasses. Events that are no objects of the
+	 * parameter are passed over.
 	 */
 	String[] types() default {};
 

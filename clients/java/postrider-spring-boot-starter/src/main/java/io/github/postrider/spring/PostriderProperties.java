@@ -15,6 +15,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param enabled Whether to configure Postrider. If false, nothing is recorded or
  * handled, and Kafka listeners have no inbox.
+ * @param strict Whether to refuse values that would not arrive as they were sent, to hold
+ * jobs that differ from their stored steps, and to pause schedules that are no longer
+ * declared. Otherwise the log warns.
  * @param schema Database schema that Postrider is installed in.
  * @param migrations What installs and upgrades the schema.
  * @param program Path of the program, if it is neither on the class path nor on the PATH.
@@ -28,10 +31,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param worker Settings of the worker.
  */
 @ConfigurationProperties("postrider")
-record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue("postrider") String schema,
-		@DefaultValue("auto") Migrations migrations, @Nullable String program, @Nullable String url,
-		@Nullable String username, @Nullable String password, @DefaultValue List<String> eventPackages,
-		@DefaultValue Map<String, String> environment, @DefaultValue WorkerSettings worker) {
+record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue("false") boolean strict,
+		@DefaultValue("postrider") String schema, @DefaultValue("auto") Migrations migrations, @Nullable String program,
+		@Nullable String url, @Nullable String username, @Nullable String password,
+		@DefaultValue List<String> eventPackages, @DefaultValue Map<String, String> environment,
+		@DefaultValue WorkerSettings worker) {
 
 	// A record's own text would show the password.
 	@Override
@@ -68,14 +72,12 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 * @param name Name of the worker, by default the host and process id.
 	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
 	 * @param sinks Whether to also deliver to brokers and webhook endpoints.
-	 * @param strict Whether to hold jobs that differ from their stored steps, and to
-	 * pause schedules that are no longer declared. The default is POSTRIDER_STRICT.
 	 */
 	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @Nullable Integer concurrency,
 			@DefaultValue Map<String, Integer> queues, @DefaultValue List<String> onlyQueues,
 			@DefaultValue("20s") Duration grace, @DefaultValue("10m") Duration stuckAfter,
 			@DefaultValue("15s") Duration backlogInterval, @Nullable String name, @DefaultValue("true") boolean relay,
-			@DefaultValue("false") boolean sinks, @Nullable Boolean strict) {
+			@DefaultValue("false") boolean sinks) {
 
 		void applyTo(Worker.Builder worker, int poolSize) {
 			// The other half of the pool is left for requests and inner transactions.
@@ -86,9 +88,6 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 
 			if (!this.onlyQueues.isEmpty()) {
 				worker.onlyQueues(this.onlyQueues.toArray(String[]::new));
-			}
-			if (this.strict != null) {
-				worker.strict(this.strict);
 			}
 			if (this.name != null) {
 				worker.name(this.name);

@@ -11,33 +11,19 @@ import io.github.postrider.NewJob;
 import io.github.postrider.Postrider;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.jdbc.core.JdbcTemplate;
-
 /**
  * Records events and enqueues jobs in Spring's current transaction. Without one that can
  * still commit, it throws {@code IllegalTransactionStateException}. Postrider's refusals
  * are {@code PostriderException}s, and other errors of the database are
- * {@code DataAccessException}s.
+ * {@code DataAccessException}s. If you catch one that has aborted the transaction, the
+ * commit throws.
  */
 public class PostriderTemplate {
 
-	private final Postrider postrider;
+	private final Outbox outbox;
 
-	private final SpringTransactions transactions;
-
-	private final Observations observations;
-
-	private final JdbcTemplate jdbc;
-
-	private final Runnable requireDeclarations;
-
-	PostriderTemplate(Postrider postrider, SpringTransactions transactions, Observations observations,
-			Runnable requireDeclarations) {
-		this.postrider = postrider;
-		this.transactions = transactions;
-		this.observations = observations;
-		this.jdbc = new JdbcTemplate(transactions.dataSource());
-		this.requireDeclarations = requireDeclarations;
+	PostriderTemplate(Outbox outbox) {
+		this.outbox = outbox;
 	}
 
 	/**
@@ -45,17 +31,17 @@ public class PostriderTemplate {
 	 * listeners.
 	 */
 	public UUID record(Object event) {
-		return record(EventClass.of(event.getClass()).event(event));
+		return record(EventClass.of(event.getClass()).event(event, this.outbox.json()));
 	}
 
 	/** Records an event, and returns its id. */
 	public UUID record(NewEvent event) {
-		return send(event.type(), (client, connection) -> client.record(connection, event));
+		return this.outbox.record(event);
 	}
 
 	/** Records up to 10,000 events with one statement. */
 	public List<UUID> recordAll(List<NewEvent> events) {
-		return send("events", (client, connection) -> client.recordAll(connection, events));
+		return this.outbox.recordAll(events);
 	}
 
 	/** Enqueues a job that is due at once. */
@@ -65,21 +51,19 @@ public class PostriderTemplate {
 
 	/** Enqueues a job with options, such as a delay. */
 	public Enqueued enqueue(NewJob job) {
-		return send(job.kind(), (client, connection) -> client.enqueue(connection, job));
+		return this.outbox.enqueue(job);
 	}
 
 	/** Enqueues up to 10,000 jobs with one statement. */
 	public List<Enqueued> enqueueAll(List<NewJob> jobs) {
-		return send("jobs", (client, connection) -> client.enqueueAll(connection, jobs));
+		return this.outbox.enqueueAll(jobs);
 	}
 
 	/**
 	 * Makes any other call of the library in the transaction, such as {@code cancelJob}.
 	 */
 	public <T extends @Nullable Object> T execute(Callback<T> callback) {
-		this.requireDeclarations.run();
-		this.transactions.connection();
-		return query(callback);
+		return this.outbox.execute(callback);
 	}
 
 	/**
@@ -87,12 +71,7 @@ public class PostriderTemplate {
 	 * but needs none.
 	 */
 	public <T extends @Nullable Object> T query(Callback<T> callback) {
-		// JdbcTemplate applies the transaction's timeout, and translates errors.
-		return this.jdbc.execute((Connection connection) -> callback.call(this.postrider, connection));
-	}
-
-	private <T> T send(String destination, Callback<T> callback) {
-		return this.observations.send(destination, () -> execute(callback));
+		return this.outbox.query(callback);
 	}
 
 	/** A call of the library on a connection that Spring manages. */

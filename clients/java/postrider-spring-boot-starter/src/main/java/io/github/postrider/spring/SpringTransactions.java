@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
+import io.github.postrider.Postrider;
 import io.github.postrider.Transactions;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,8 @@ final class SpringTransactions implements Transactions {
 
 	private final TransactionTracker tracker;
 
+	private final Supplier<PoolShare> poolShare;
+
 	SpringTransactions(DataSource dataSource, Supplier<PlatformTransactionManager> manager,
 			TransactionTracker tracker) {
 		// Transaction managers bind their connections to the target of such a proxy.
@@ -32,6 +35,7 @@ final class SpringTransactions implements Transactions {
 				? Objects.requireNonNull(proxy.getTargetDataSource()) : dataSource;
 		this.manager = SingletonSupplier.of(manager);
 		this.tracker = tracker;
+		this.poolShare = SingletonSupplier.of(() -> new PoolShare(HikariPools.size(this.dataSource)));
 	}
 
 	DataSource dataSource() {
@@ -47,9 +51,18 @@ final class SpringTransactions implements Transactions {
 		return this.tracker.connection(this.dataSource);
 	}
 
+	/** Returns a client whose failure, if it is caught, makes the commit throw. */
+	Postrider guard(Postrider postrider) {
+		return this.tracker.guard(postrider, this.dataSource);
+	}
+
+	PoolShare poolShare() {
+		return this.poolShare.get();
+	}
+
 	@Override
 	public <T extends @Nullable Object> T run(Transactions.Work<T> work) throws Exception {
-		return run(manager(), TransactionDefinition.withDefaults(), work);
+		return poolShare().during(() -> run(manager(), TransactionDefinition.withDefaults(), work));
 	}
 
 	/** Runs the work in a new transaction, and returns only if that has committed. */

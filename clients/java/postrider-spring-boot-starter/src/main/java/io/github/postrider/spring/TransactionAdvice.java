@@ -3,6 +3,9 @@ package io.github.postrider.spring;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Method;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+import javax.sql.DataSource;
 
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +16,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -55,6 +59,18 @@ record TransactionAdvice(Method method, Advised proxy, TransactionInterceptor in
 		catch (Throwable ex) {
 			ReflectionUtils.rethrowRuntimeException(ex);
 		}
+	}
+
+	boolean beginsTransactionOn(DataSource dataSource) {
+		AtomicBoolean isBound = new AtomicBoolean();
+		try {
+			rehearse(() -> isBound.set(TransactionSynchronizationManager.hasResource(dataSource)));
+		}
+		catch (RuntimeException ex) {
+			// Another database, such as a replica, need not be up at the start.
+			return false;
+		}
+		return isBound.get();
 	}
 
 	private static boolean appliesTo(Advisor advisor, BeanMethod handler) {

@@ -13,8 +13,8 @@ import org.springframework.test.context.TestPropertySource;
 
 /**
  * Adds a {@link PostriderTester} to a Spring Boot test. The worker does not start, and
- * all events and jobs are deleted before each test. The database must have the word
- * {@code test} in its name.
+ * all events and jobs are deleted before each test. A PostgreSQL database must have the
+ * word {@code test} in its name.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -2,24 +2,29 @@ package io.github.postrider.spring.test;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 import io.github.postrider.Event;
 import io.github.postrider.EventType;
 import io.github.postrider.JobKind;
+import io.github.postrider.StandIn;
 import io.github.postrider.Testing;
 import io.github.postrider.spring.PostriderTemplate;
 import io.github.postrider.spring.PostriderWorker;
 import io.github.postrider.spring.RecordedEvent;
+import io.github.postrider.spring.RecordedEvents;
+import org.jspecify.annotations.Nullable;
 
-import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.Assert;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Shows a test its events and jobs, and lets it decide when handlers run and how much
- * time passes.
+ * time passes. Without PostgreSQL it shows what the {@link StandIn} has kept, and runs
+ * nothing.
  */
 public final class PostriderTester {
 
@@ -27,9 +32,13 @@ public final class PostriderTester {
 
 	private final Supplier<Testing> testing;
 
-	PostriderTester(PostriderTemplate template, PostriderWorker worker) {
+	private final @Nullable StandIn standIn;
+
+	PostriderTester(PostriderTemplate template, ObjectProvider<PostriderWorker> worker,
+			ObjectProvider<StandIn> standIn) {
 		this.template = template;
-		this.testing = SingletonSupplier.of(worker::testing);
+		this.testing = SingletonSupplier.of(() -> worker.getObject().testing());
+		this.standIn = standIn.getIfAvailable();
 	}
 
 	/**
@@ -37,7 +46,7 @@ public final class PostriderTester {
 	 * oldest first.
 	 */
 	public List<Event<Object>> recorded() {
-		return this.template.query((postrider, connection) -> this.testing.get().recorded(connection));
+		return list(StandIn::recorded, (postrider, connection) -> this.testing.get().recorded(connection));
 	}
 
 	/**
@@ -45,27 +54,22 @@ public final class PostriderTester {
 	 * first.
 	 */
 	public <T> List<T> recorded(Class<T> eventClass) {
-		RecordedEvent annotation = AnnotatedElementUtils.getMergedAnnotation(eventClass, RecordedEvent.class);
-		if (annotation == null) {
-			throw new IllegalArgumentException(
-					eventClass.getName() + " has no @RecordedEvent of its own. Use recorded().");
-		}
-
-		EventType<T> type = EventType.of(annotation.type(), eventClass);
-		List<Event<T>> events = this.template
-			.query((postrider, connection) -> this.testing.get().recorded(connection, type));
+		EventType<T> type = RecordedEvents.typeOf(eventClass);
+		List<Event<T>> events = list((kept) -> kept.recorded(type),
+				(postrider, connection) -> this.testing.get().recorded(connection, type));
 		return events.stream().map(Event::data).toList();
 	}
 
 	/** Returns all jobs with their states and outputs, finished or not, oldest first. */
 	public List<Testing.EnqueuedJob<Object>> enqueued() {
-		return this.template.query((postrider, connection) -> this.testing.get().enqueued(connection));
+		return list(StandIn::enqueued, (postrider, connection) -> this.testing.get().enqueued(connection));
 	}
 
 	/** Returns the arguments of the jobs of a kind, finished or not, oldest first. */
 	public <A> List<A> enqueued(String kind, Class<A> arguments) {
-		List<Testing.EnqueuedJob<A>> jobs = this.template
-			.query((postrider, connection) -> this.testing.get().enqueued(connection, JobKind.of(kind, arguments)));
+		JobKind<A> typed = JobKind.of(kind, arguments);
+		List<Testing.EnqueuedJob<A>> jobs = list((kept) -> kept.enqueued(typed),
+				(postrider, connection) -> this.testing.get().enqueued(connection, typed));
 		return jobs.stream().map(Testing.EnqueuedJob::arguments).toList();
 	}
 
@@ -91,10 +95,21 @@ public final class PostriderTester {
 
 	/** Deletes all events and jobs, as happens before each test. */
 	public void reset() {
-		outsideTransaction().reset();
+		if (this.standIn != null) {
+			this.standIn.reset();
+		}
+		else {
+			outsideTransaction().reset();
+		}
+	}
+
+	private <T> List<T> list(Function<StandIn, List<T>> inMemory, PostriderTemplate.Callback<List<T>> inDatabase) {
+		return (this.standIn != null) ? inMemory.apply(this.standIn) : this.template.query(inDatabase);
 	}
 
 	private Testing outsideTransaction() {
+		Assert.state(this.standIn == null, "Without PostgreSQL, Postrider only records. "
+				+ "Give this test PostgreSQL, or call the handler's method with what was recorded.");
 		Assert.state(!TransactionSynchronizationManager.isActualTransactionActive(),
 				"The engine sees only what is committed. "
 						+ "Remove @Transactional from the test, or commit with TestTransaction first.");

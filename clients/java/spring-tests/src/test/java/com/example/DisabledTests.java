@@ -1,0 +1,51 @@
+package com.example;
+
+import com.example.Applications.Numbered;
+import io.github.postrider.StandIn;
+import io.github.postrider.spring.PostriderTemplate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+import static com.example.Applications.application;
+import static com.example.Applications.enqueue;
+import static com.example.Applications.inTransaction;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+/**
+ * These contexts are no tests to Spring, although the test starter is on their class
+ * path.
+ */
+class DisabledTests {
+
+	@RegisterExtension
+	final Logs logs = new Logs();
+
+	private final ApplicationContextRunner shipped = application("PostriderDisabled", "WithoutPostgres");
+
+	@Test
+	void aDisabledApplicationStartsButLosesNothingInSilence() {
+		this.shipped.withPropertyValues("postrider.enabled=false").run((context) -> {
+			assertThat(context).hasSingleBean(PostriderTemplate.class).doesNotHaveBean(StandIn.class);
+			assertThatThrownBy(() -> enqueue(context, "mail", 1)).hasMessageContainingAll("mail", "postrider.enabled");
+
+			context.publishEvent(new Numbered(1L));
+			context.publishEvent(new Numbered(2L));
+			assertThat(this.logs.takeRefusals()).singleElement().asString().contains("Numbered is not recorded");
+		});
+
+		this.shipped.withPropertyValues("postrider.enabled=false", "postrider.strict=true")
+			.run((context) -> assertThatThrownBy(
+					() -> inTransaction(context, () -> context.publishEvent(new Numbered(1L))))
+				.hasMessageContaining("is disabled"));
+	}
+
+	@Test
+	void anotherDatabaseStopsTheStart() {
+		this.shipped.withPropertyValues("spring.datasource.url=jdbc:h2:mem:shipped")
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("not one of PostgreSQL"));
+	}
+
+}
