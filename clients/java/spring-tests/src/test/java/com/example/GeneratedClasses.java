@@ -83,7 +83,7 @@ public final class GeneratedClasses {
 				public record Box<T>(T content) { public String toString() { return "Box" + show(content); } }
 				public static class Listener {
 				  public final List<Object> heard = Collections.synchronizedList(new ArrayList<>());
-				  @PostriderListener("any") public void on(Any event) { heard.add(event); }
+				  @PostriderListener(value = "any", types = "generated.*") public void on(Any event) { heard.add(event); }
 				}
 				public static List<Object> values() { return List.of(%s); }
 				%s}""".formatted(String.join(",\n", values), this.source));

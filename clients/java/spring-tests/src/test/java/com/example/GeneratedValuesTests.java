@@ -201,7 +201,7 @@ class GeneratedValuesTests {
 	private static ApplicationContextRunner generated(String... features) {
 		return application(features).withClassLoader(loader)
 			.withBean(nested("Listener"))
-			.withPropertyValues("postrider.strict=true");
+			.withPropertyValues("postrider.strict=true", "postrider.event-packages=generated");
 	}
 
 	private static Class<?> nested(String name) {
