@@ -9,6 +9,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
@@ -34,6 +35,7 @@ import org.postgresql.PGProperty;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.ClassUtils;
@@ -121,10 +123,28 @@ class ConnectionTests {
 	}
 
 	@Test
-	void anyOtherSocketFactoryIsWarnedOf() {
-		application().withPropertyValues(POOL + ".socketFactory=" + PlainSockets.class.getName())
-			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(this.logs.text(Level.WARN)).contains("without the socketFactory of " + POOL);
+	void anyOtherSocketFactoryIsWarnedOfOrRefusedUnderStrict() {
+		ApplicationContextRunner application = application()
+			.withPropertyValues(POOL + ".socketFactory=" + PlainSockets.class.getName());
+		String problem = "without the socketFactory of " + POOL;
+
+		application.run((context) -> assertThat(context).hasNotFailed());
+		assertThat(this.logs.text(Level.WARN)).contains(problem);
+		application.withPropertyValues("postrider.strict=true")
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining(problem));
+	}
+
+	@Test
+	void aDataSourceThatServesOnlyRequestsStillStarts() {
+		DataSource perTenant = new DelegatingDataSource(new DriverManagerDataSource(DATABASE.jdbcUrl())) {
+			@Override
+			public Connection getConnection() {
+				throw new NoSuchElementException("no tenant");
+			}
+		};
+
+		application().withBean(DataSource.class, () -> perTenant).run((context) -> assertThat(context).hasNotFailed());
+		assertThat(this.logs.text(Level.WARN)).contains("cannot prove", "no tenant");
 	}
 
 	@Test

@@ -26,6 +26,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.core.annotation.AliasFor;
+import org.springframework.data.projection.DefaultMethodInvokingMethodInterceptor;
 import org.springframework.samples.Clinic;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -40,7 +41,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class DiscoveryTests {
 
 	private static final List<String> KINDS = List.of("sample", "inherited", "private", "abstract", "default",
-			"composed", "lazy", "factory", "product", "lazy.factory", "lazy.product", "proxied", "repository",
+			"composed", "lazy", "factory", "product", "lazy.factory", "lazy.product", "proxied", "repository", "client",
 			"decorated", "registered");
 
 	@RegisterExtension
@@ -74,7 +75,7 @@ class DiscoveryTests {
 
 		assertThat(this.logs.text(Level.WARN))
 			.contains("Forgotten.withoutBean", "Hidden.behindLazyInterface", "Early.run", "Unproxied.run")
-			.doesNotContain("inOtherProfile", "inherited");
+			.doesNotContain("underCondition", "inherited");
 	}
 
 	@Test
@@ -118,7 +119,15 @@ class DiscoveryTests {
 
 		@Bean
 		Repository repository() {
-			return (Repository) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Repository.class },
+			ProxyFactory proxy = new ProxyFactory(new Object());
+			proxy.addInterface(Repository.class);
+			proxy.addAdvice(new DefaultMethodInvokingMethodInterceptor());
+			return (Repository) proxy.getProxy();
+		}
+
+		@Bean
+		Client client() {
+			return (Client) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Client.class },
 					(proxy, method, arguments) -> method.isDefault() ? InvocationHandler.invokeDefault(proxy, method)
 							: method.invoke(this, arguments));
 		}
@@ -163,6 +172,15 @@ class DiscoveryTests {
 		@PostriderJob("found.default")
 		default String given() {
 			return "default";
+		}
+
+	}
+
+	interface Client {
+
+		@PostriderJob("found.client")
+		default String run() {
+			return "client";
 		}
 
 	}

@@ -69,24 +69,26 @@ public final class GeneratedClasses {
 			}
 		}
 
-		Path file = Files.writeString(directory.resolve("Model.java"), """
-				package generated;
-				import static com.example.GeneratedClasses.show;
-				import com.fasterxml.jackson.annotation.*;
-				import io.github.postrider.spring.*;
-				import jakarta.persistence.*;
-				import java.math.*;
-				import java.time.*;
-				import java.util.*;
-				public class Model {
-				public sealed interface Any {}
-				public record Box<T>(T content) { public String toString() { return "Box" + show(content); } }
-				public static class Listener {
-				  public final List<Object> heard = Collections.synchronizedList(new ArrayList<>());
-				  @PostriderListener(value = "any", types = "generated.*") public void on(Any event) { heard.add(event); }
-				}
-				public static List<Object> values() { return List.of(%s); }
-				%s}""".formatted(String.join(",\n", values), this.source));
+		Path file = Files.writeString(directory.resolve("Model.java"),
+				"""
+						package generated;
+						import static com.example.GeneratedClasses.show;
+						import com.fasterxml.jackson.annotation.*;
+						import io.github.postrider.spring.*;
+						import jakarta.persistence.*;
+						import java.math.*;
+						import java.time.*;
+						import java.util.*;
+						public class Model {
+						public sealed interface Any {}
+						public record Box<T>(T content) { public String toString() { return "Box" + show(content); } }
+						public static class Listener {
+						  public final List<Object> heard = Collections.synchronizedList(new ArrayList<>());
+						  @PostriderListener(value = "any", types = "generated.*") public void on(Any event) { heard.add(event); }
+						}
+						public static List<Object> values() { return List.of(%s); }
+						%s}"""
+					.formatted(String.join(",\n", values), this.source));
 
 		ByteArrayOutputStream errors = new ByteArrayOutputStream();
 		int status = ToolProvider.getSystemJavaCompiler()

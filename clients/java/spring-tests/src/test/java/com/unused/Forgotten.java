@@ -3,7 +3,7 @@ package com.unused;
 import io.github.postrider.spring.PostriderJob;
 import io.github.postrider.spring.RecordedEvent;
 
-import org.springframework.context.annotation.Profile;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 
 /** An application's package with methods and events that nothing uses. */
 public class Forgotten {
@@ -20,11 +20,11 @@ public class Forgotten {
 
 	}
 
-	@Profile("other")
+	@ConditionalOnBean(name = "absent")
 	public static class Conditional {
 
 		@PostriderJob("unused.conditional")
-		void inOtherProfile() {
+		void underCondition() {
 		}
 
 	}

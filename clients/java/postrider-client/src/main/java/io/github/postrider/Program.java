@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -144,18 +145,24 @@ public final class Program {
 
 		boolean connects = !arguments.contains("--print");
 		if (application != null && connects) {
-			builder.environment().put(DatabaseIdentity.VARIABLE, identityOf(application));
+			requireIdentity(application, builder.environment());
 		}
 		return start(builder);
 	}
 
-	private String identityOf(DataSource dataSource) {
+	private void requireIdentity(DataSource dataSource, Map<String, String> variables) {
 		try {
-			return DatabaseIdentity.of(dataSource);
+			variables.put(DatabaseIdentity.VARIABLE, DatabaseIdentity.of(dataSource));
 		}
 		catch (SQLException error) {
 			throw new PostriderException(Kind.ENGINE, "the application's own data source does not reach its database: "
 					+ error.getMessage() + originHint(), error);
+		}
+		catch (RuntimeException error) {
+			// A data source may lend connections only within a request, as for its
+			// tenant.
+			Failures.LOG.log(Level.WARNING,
+					"cannot prove that the engine reaches the application's database: " + error);
 		}
 	}
 

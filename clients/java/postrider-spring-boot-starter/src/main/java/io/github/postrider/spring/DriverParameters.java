@@ -97,12 +97,11 @@ final class DriverParameters {
 	String origin() {
 		List<String> names = FROM_POOL.stream().filter(this.pool::containsKey).toList();
 		String fromPool = names.isEmpty() ? "" : " and " + this.poolSetting + " " + names;
-		return "the data source (spring.datasource.url" + fromPool
-				+ "). Correct that, or give the engine its own postrider.url";
+		return "the data source (spring.datasource.url" + fromPool + "). To give the engine another, set postrider.url";
 	}
 
-	String engineUrl() {
-		warnOfUnsharedSecurity();
+	String engineUrl(StrictRules rules) {
+		checkUnsharedSecurity(rules);
 		dropWhatTheDriverIgnores();
 
 		for (String name : FROM_POOL) {
@@ -144,7 +143,7 @@ final class DriverParameters {
 				|| FOR_ENGINE.matcher(name.replaceAll("[_-]", "").toLowerCase(Locale.ROOT)).matches();
 	}
 
-	private void warnOfUnsharedSecurity() {
+	private void checkUnsharedSecurity(StrictRules rules) {
 		if (this.pool.containsKey("socketFactory") && (this.pool.containsKey("cloudSqlInstance") || choosesItsHost())) {
 			throw new SetupException(
 					"The socketFactory in " + this.poolSetting + " connects by itself, and the engine cannot use it.",
@@ -156,8 +155,9 @@ final class DriverParameters {
 			Object value = this.pool.get(name);
 			boolean isOptional = name.equals("gssEncMode") && !"require".equalsIgnoreCase(String.valueOf(value));
 			if (value != null && !isOptional) {
-				logger.warn("Postrider's engine connects without the %s of %s. Secure its connections in postrider.url"
-					.formatted(name, this.poolSetting));
+				rules.refuse(new SetupException(
+						"Postrider's engine connects without the %s of %s.".formatted(name, this.poolSetting),
+						"Set postrider.url, and secure its connections there."));
 			}
 		}
 		for (String name : LOGIN_PLUGINS) {

@@ -101,9 +101,11 @@ final class EngineSettings {
 			parameters.omitLoginPlugins();
 		}
 
+		String url = parameters.engineUrl(new StrictRules(properties.strict()));
+
 		// The proxy lets a test's helper use its transaction, in a pool of one
 		// connection.
-		return new EngineLogin(parameters.engineUrl(), hasOwnUser ? properties.username() : login.getUsername(),
+		return new EngineLogin(url, hasOwnUser ? properties.username() : login.getUsername(),
 				hasOwnPassword ? properties.password() : login.getPassword())
 			.program(hasPasswordSource)
 			.origin(parameters.origin())

@@ -5,7 +5,6 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
@@ -24,7 +23,8 @@ final class NeighbourSchemas {
 		try {
 			schema = new JdbcTemplate(dataSource).queryForObject("select current_schema()", String.class);
 		}
-		catch (DataAccessException ex) {
+		catch (RuntimeException ex) {
+			// A routing data source has no connection outside a request.
 			logger.debug("Postrider cannot ask for the application's schema", ex);
 			return;
 		}

@@ -14,6 +14,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.context.TypeExcludeFilter;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.core.type.MethodMetadata;
 
@@ -28,7 +29,7 @@ final class UnusedMethods extends ClassPathScanningCandidateComponentProvider {
 	private UnusedMethods(ApplicationContext context) {
 		super(false, context.getEnvironment());
 		setResourceLoader(context);
-		addIncludeFilter((reader, factory) -> annotated(reader.getAnnotationMetadata()).findAny().isPresent());
+		addIncludeFilter((reader, factory) -> isExpected(reader.getAnnotationMetadata()));
 
 		// A test's slice leaves components out on purpose.
 		context.getBeanProvider(TypeExcludeFilter.class).forEach(this::addExcludeFilter);
@@ -58,6 +59,11 @@ final class UnusedMethods extends ClassPathScanningCandidateComponentProvider {
 	@Override
 	protected boolean isCandidateComponent(AnnotatedBeanDefinition definition) {
 		return !definition.getMetadata().isAnnotation();
+	}
+
+	/** A class with a condition or a profile may be absent on purpose. */
+	private static boolean isExpected(AnnotationMetadata type) {
+		return annotated(type).findAny().isPresent() && !type.isAnnotated(Conditional.class.getName());
 	}
 
 	private static Stream<MethodMetadata> annotated(AnnotationMetadata type) {
