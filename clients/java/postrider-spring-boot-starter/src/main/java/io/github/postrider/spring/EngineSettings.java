@@ -159,7 +159,8 @@ final class EngineSettings {
 		if (url == null || !url.startsWith("jdbc:postgresql:")) {
 			throw new SetupException("The data source is not one of PostgreSQL.",
 					"Mark another with @PostriderDataSource. For tests without PostgreSQL, "
-							+ "add postrider-spring-boot-starter-test, whose stand-in only records.");
+							+ "add postrider-spring-boot-starter-test, whose stand-in only records. "
+							+ "To run without Postrider, set postrider.enabled=false.");
 		}
 		return url;
 	}
