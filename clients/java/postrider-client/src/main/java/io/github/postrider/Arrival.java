@@ -29,8 +29,8 @@ final class Arrival {
 	/** Limits the search for the copies of a set's elements, which is quadratic. */
 	private static final int TRIALS_MAX = 100_000;
 
-	private static final String FILL = "let the mapper write and fill it, as a record's component or with a getter "
-			+ "and a setter, or mark it with @JsonIgnore or transient";
+	private static final String FILL = "let the mapper write and fill it, as by @JsonProperty, a setter or a record, "
+			+ "or leave it out with @JsonIgnore or transient";
 
 	private final JsonCodec codec;
 

@@ -72,6 +72,10 @@ final class Values {
 	}
 
 	private static String adviceFor(String reason) {
+		if (reason.contains("FAIL_ON_EMPTY_BEANS") && !reason.contains("org.hibernate")) {
+			return "\n  Disabling that feature would lose the fields. Mark them with @JsonProperty, or send a record.";
+		}
+
 		boolean isAboutEntities = reason.matches("(?s).*(org\\.hibernate|nesting depth|recursion|self-reference).*");
 		return isAboutEntities ? "\n  For entities with lazy references or cycles, send a record with their values."
 				: "";

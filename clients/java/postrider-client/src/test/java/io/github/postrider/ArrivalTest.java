@@ -87,6 +87,13 @@ class ArrivalTest extends DatabaseTest {
 	}
 
 	@Test
+	void theRefusalOfAClassWithoutPropertiesDoesNotLeadToLosingThem() {
+		for (JsonCodec codec : codecs()) {
+			assertRefused(Kind.INVALID, "@JsonProperty", () -> send(codec, NewJob.of("kind", new Opaque("text"))));
+		}
+	}
+
+	@Test
 	void aStrictWorkerKeepsALossyOutputFromItsParent() throws Exception {
 		Member lossy = Member.of(1);
 		lossy.cents = 1250;
@@ -179,6 +186,16 @@ class ArrivalTest extends DatabaseTest {
 	static class Tags extends ArrayList<String> {
 
 		String owner;
+
+	}
+
+	static class Opaque {
+
+		private final String text;
+
+		Opaque(String text) {
+			this.text = text;
+		}
 
 	}
 
