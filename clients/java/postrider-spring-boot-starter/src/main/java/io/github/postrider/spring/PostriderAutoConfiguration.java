@@ -1,5 +1,6 @@
 package io.github.postrider.spring;
 
+import java.time.Duration;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -10,11 +11,13 @@ import io.github.postrider.Postrider;
 import io.github.postrider.Program;
 import io.github.postrider.Worker;
 import io.github.postrider.spring.migration.PostriderMigration;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -33,6 +36,7 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Configures Postrider on the application's data source. A {@link Program},
@@ -62,7 +66,8 @@ public final class PostriderAutoConfiguration {
 
 	@Bean
 	static EventRecorder postriderEventRecorder(ObjectProvider<PostriderTemplate> template) {
-		return new EventRecorder(template::getObject);
+		Supplier<PostriderTemplate> recorder = SingletonSupplier.of(template::getObject);
+		return new EventRecorder((event) -> recorder.get().record(event));
 	}
 
 	@Bean
@@ -91,10 +96,17 @@ public final class PostriderAutoConfiguration {
 					() -> EngineSettings.program(properties, transactions.dataSource(), password.getIfAvailable())))
 			.json(json.getIfAvailable(() -> new ApplicationJson(beans)))
 			.headers(observations::headers)
+			.strict(properties.strict())
 			.build();
 	}
 
+	// Without an order, this runs after Boot has put the initializers in sequence.
 	@Bean
+	static BeanFactoryPostProcessor postriderSchemaInitializerOrder() {
+		return SchemaInitializer::stayFirst;
+	}
+
+	@Bean(SchemaInitializer.BEAN_NAME)
 	@ConditionalOnProperty(name = "postrider.migrations", havingValue = "auto", matchIfMissing = true)
 	SchemaInitializer postriderSchemaInitializer(Postrider postrider) {
 		return new SchemaInitializer(postrider);
@@ -107,10 +119,7 @@ public final class PostriderAutoConfiguration {
 			SpringTransactions transactions, Observations observations, AnnotatedMethods methods,
 			ApplicationContext context) {
 		Supplier<Worker.Builder> builder = () -> {
-			Worker.Builder worker = postrider.worker()
-				.migrate(false)
-				.transactions(transactions)
-				.interceptor(observations);
+			Worker.Builder worker = postrider.worker().migrate(false).transactions(transactions).observer(observations);
 
 			String appName = context.getEnvironment().getProperty("spring.application.name", "");
 			if (!appName.isEmpty()) {
@@ -124,6 +133,12 @@ public final class PostriderAutoConfiguration {
 			}
 
 			new HandlerRegistrar(context, transactions, worker).register(methods.all(), properties.eventPackages());
+			UnusedMethods.warn(context, methods.all());
+			if (!context.getEnvironment().containsProperty("postrider.schema")
+					&& postrider.schema().equals(properties.schema())) {
+				NeighbourSchemas.warn(transactions.dataSource());
+			}
+
 			context.getBeanProvider(WorkerCustomizer.class)
 				.orderedStream()
 				.forEach((customizer) -> customizer.customize(worker));
@@ -137,8 +152,8 @@ public final class PostriderAutoConfiguration {
 	@ConditionalOnMissingBean
 	PostriderTemplate postriderTemplate(Postrider postrider, SpringTransactions transactions, Observations observations,
 			BeanFactory beans) {
-		return new PostriderTemplate(postrider, transactions, observations,
-				() -> beans.getBean("postriderWorker", PostriderWorker.class).requireDeclarations());
+		return new PostriderTemplate(new DatabaseOutbox(postrider, transactions, observations,
+				() -> beans.getBean("postriderWorker", PostriderWorker.class).requireDeclarations()));
 	}
 
 	private static <T> T choose(ObjectProvider<T> marked, ObjectProvider<T> all, String type) {
@@ -151,6 +166,24 @@ public final class PostriderAutoConfiguration {
 					"Define one, or mark one of several with @Primary or @Postrider" + type + ".");
 		}
 		return bean;
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(MeterRegistry.class)
+	static class MetricsConfiguration {
+
+		@Bean
+		WorkerCustomizer postriderBacklogGauges(ObjectProvider<MeterRegistry> registries,
+				PostriderProperties properties) {
+			Duration interval = properties.worker().backlogInterval();
+			return (worker) -> {
+				if (!interval.isZero()) {
+					registries
+						.ifUnique((registry) -> worker.onBacklog(interval, new BacklogGauges(registry, interval)));
+				}
+			};
+		}
+
 	}
 
 	@Configuration(proxyBeanMethods = false)
