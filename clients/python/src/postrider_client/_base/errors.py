@@ -61,6 +61,10 @@ class StaleError(PostriderError):
     """The job's lease was lost, so another worker has the job or has settled it."""
 
 
+class RolledBackError(PostriderError):
+    """A commit has stored nothing, because an earlier call had failed. That error is its cause."""
+
+
 class StepError(PostriderError):
     """The engine refused a step, sleep, wait or progress report, or could not store it."""
 

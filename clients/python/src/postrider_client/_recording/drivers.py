@@ -4,6 +4,7 @@ Every statement takes one JSON document and returns one, both as text, so a conn
 cannot change a value. A driver is imported only when one of its connections is passed.
 """
 
+import contextlib
 import inspect
 import json
 import re
@@ -13,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, cast
 
 from .._base.errors import invalid, translated
 from .._values.json import DEFAULT_CODEC, Codec
+from . import aborts
 
 if TYPE_CHECKING:
     import asyncpg
@@ -76,12 +78,6 @@ def unsupported(connection: object) -> TypeError:
     return TypeError(f"expected a psycopg, SQLAlchemy or asyncpg connection or session, got {name}")
 
 
-def sqlalchemy_scalar(connection: Any, call: Call, document: str) -> Any:
-    from sqlalchemy import text
-
-    return connection.scalar(text(call.sql(":input")), {"input": document})
-
-
 def open_cursor(connection: Any) -> tuple[Any, str]:
     """Returns a cursor and its placeholder, whichever factories the connection has."""
     if not hasattr(connection, "cursor"):
@@ -98,15 +94,49 @@ def open_cursor(connection: Any) -> tuple[Any, str]:
 def run(connection: Any, call: Call) -> Any:
     if is_async(connection):
         raise TypeError("this connection is asynchronous: use AsyncRecorder, AsyncInbox or *_async")
+
     document = call.codec.dumps(call.input)
+    fetch = fetch_with_sqlalchemy if hasattr(connection, "scalar") else fetch_with_cursor
     with translated(is_batch=call.is_batch):
-        if hasattr(connection, "scalar"):
-            return json.loads(sqlalchemy_scalar(connection, call, document))
-        cursor, placeholder = open_cursor(connection)
-        with cursor:
-            cursor.execute(call.sql(placeholder), [document])
-            row = cursor.fetchone()
-        return json.loads(row["output"] if isinstance(row, Mapping) else row[0])
+        return json.loads(fetch(connection, call, document))
+
+
+def fetch_with_sqlalchemy(connection: Any, call: Call, document: str) -> Any:
+    from sqlalchemy import text
+
+    statement = text(call.sql(":input"))
+    try:
+        return connection.scalar(statement, {"input": document})
+    except Exception as error:
+        # A session that cannot give its connection cannot commit either.
+        with contextlib.suppress(Exception):
+            if hasattr(connection, "get_bind"):
+                connection = connection.connection(bind_arguments={"clause": statement})
+            aborts.guard_sqlalchemy(connection, error)
+        raise
+
+
+def fetch_with_cursor(connection: Any, call: Call, document: str) -> Any:
+    cursor, placeholder = open_cursor(connection)
+    # The connection may be Django's, or the wrapper of a pool or a tracer.
+    driver = getattr(cursor, "connection", None)
+    is_django, may_lose_work = is_from("django", connection), aborts.has_begun(driver)
+    needs_savepoint = may_lose_work and not is_django and is_from("psycopg2", driver)
+
+    with cursor:
+        try:
+            if needs_savepoint and call is not TRANSACTION:
+                row = aborts.fetch_guarded_by_savepoint(cursor, call.sql(placeholder), document)
+            else:
+                cursor.execute(call.sql(placeholder), [document])
+                row = cursor.fetchone()
+        except BaseException as error:
+            if may_lose_work and is_django:
+                aborts.guard_django(cursor.db, error)
+            elif may_lose_work and is_from("psycopg", driver):
+                aborts.guard_psycopg(driver, error)
+            raise
+    return row["output"] if isinstance(row, Mapping) else row[0]
 
 
 async def run_async(connection: Any, call: Call) -> Any:
@@ -114,16 +144,51 @@ async def run_async(connection: Any, call: Call) -> Any:
         if not hasattr(connection, "commit"):
             raise unsupported(connection)
         raise TypeError("this connection is synchronous: use Recorder, Inbox, or omit `_async`")
+
     document = call.codec.dumps(call.input)
     with translated(is_batch=call.is_batch):
         if hasattr(connection, "scalar"):
-            return json.loads(await sqlalchemy_scalar(connection, call, document))
+            return json.loads(await fetch_with_async_sqlalchemy(connection, call, document))
         if hasattr(connection, "fetchval"):
-            return json.loads(await connection.fetchval(call.sql("$1"), document))
-        cursor, placeholder = open_cursor(connection)
-        async with cursor:
+            return json.loads(await fetch_with_asyncpg(connection, call, document))
+        return json.loads(await fetch_with_async_cursor(connection, call, document))
+
+
+async def fetch_with_async_sqlalchemy(connection: Any, call: Call, document: str) -> Any:
+    from sqlalchemy import text
+
+    statement = text(call.sql(":input"))
+    try:
+        return await connection.scalar(statement, {"input": document})
+    except Exception as error:
+        # After a cancellation, SQLAlchemy drops the connection, and refuses the commit itself.
+        with contextlib.suppress(Exception):
+            if hasattr(connection, "get_bind"):
+                connection = await connection.connection(bind_arguments={"clause": statement})
+            aborts.guard_sqlalchemy(connection.sync_connection, error)
+        raise
+
+
+async def fetch_with_asyncpg(connection: Any, call: Call, document: str) -> Any:
+    try:
+        return await connection.fetchval(call.sql("$1"), document)
+    except BaseException as error:
+        aborts.guard_asyncpg(connection, error)
+        raise
+
+
+async def fetch_with_async_cursor(connection: Any, call: Call, document: str) -> Any:
+    cursor, placeholder = open_cursor(connection)
+    may_lose_work = is_from("psycopg", cursor) and aborts.has_begun(cursor.connection)
+
+    async with cursor:
+        try:
             await cursor.execute(call.sql(placeholder), [document])
-            return json.loads((await cursor.fetchone())[0])
+            return (await cursor.fetchone())[0]
+        except BaseException as error:
+            if may_lose_work:
+                aborts.guard_psycopg(cursor.connection, error)
+            raise
 
 
 # A write that must commit with the caller's work is made only if two statements see the same
