@@ -3,7 +3,7 @@
 from uuid import uuid4
 
 import pytest
-from conftest import DATABASE_URL, Project
+from conftest import DATABASE_URL, Project, finished
 from psycopg.conninfo import conninfo_to_dict
 
 GIVEN = conninfo_to_dict(DATABASE_URL)
@@ -228,6 +228,64 @@ def test_the_engine_connects_as_django_does(new_project: Project, way: str) -> N
         run(new_project, script, DATABASES={"default": {"ENGINE": DATABASE["ENGINE"], **ways[way]}})
     finally:
         new_project.db.execute(f'drop owned by "{role}" cascade; drop role "{role}"')
+
+
+def test_the_engine_refuses_another_database_than_djangos(new_project: Project) -> None:
+    new_project.write(
+        "routed/base.py",
+        """
+        from django.db.backends.postgresql import base
+
+        class DatabaseWrapper(base.DatabaseWrapper):
+            def get_new_connection(self, parameters):
+                return super().get_new_connection({**parameters, "dbname": "postgres"})
+        """,
+    )
+    script = f"""
+    import asyncio
+    from unittest import TestCase
+    from django.core.management import execute_from_command_line
+    from postrider_client import EngineError
+    from postrider_client.testing import Testing
+
+    said = r"(?s)another database than the application.*DATABASES.'default'.*app.database_url"
+    for start in [app.declare, app.run, lambda: asyncio.run(app.serve()), Testing(app).reset]:
+        with TestCase().assertRaisesRegex(EngineError, said):
+            start()
+
+    app.database_url = {DATABASE_URL!r}
+    assert "POSTRIDER_DATABASE_IDENTITY" not in app._program().identified().variables()
+    app.database_url = None
+    execute_from_command_line(["manage.py", "postrider", "migrate"])
+    """
+    settings = {"DATABASES": {"default": {**DATABASE, "ENGINE": "routed"}}}
+    new_project.write("script.py", START.format(settings=settings) + script)
+    output = finished(new_project.start("script.py"), code=1)
+
+    assert "another database than the application" in output and "Traceback" not in output
+    assert new_project.rows("select current_schema()") == [(None,)]
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_database_that_django_cannot_ask_stops_only_a_strict_app(
+    project: Project, strict: bool
+) -> None:
+    project.write(
+        "broken/base.py",
+        """
+        from django.db.backends.postgresql import base
+
+        class DatabaseWrapper(base.DatabaseWrapper):
+            def get_new_connection(self, parameters):
+                raise OSError("no tunnel")
+        """,
+    )
+    settings = {
+        "DATABASES": {"default": {**DATABASE, "ENGINE": "broken"}},
+        "POSTRIDER": {"STRICT": strict},
+    }
+    project.write("script.py", START.format(settings=settings) + "    app.declare(migrate=False)")
+    assert "Django cannot connect: no tunnel" in project.run("script.py", code=int(strict))
 
 
 def test_a_failed_step_leaves_its_atomic_block_usable(project: Project) -> None:

@@ -1,4 +1,4 @@
-"""Django, and the manual's recipes for FastAPI and Alembic, as projects of their own."""
+"""Django, and the manual's recipes for Flask, FastAPI and Alembic, as projects of their own."""
 
 import contextlib
 import re
@@ -141,6 +141,20 @@ async def test_fastapi_runs_a_worker_in_its_lifespan(project: Project) -> None:
     output = finished(server, -signal.SIGTERM)
     assert "receipt for order 42" in output and "Application shutdown complete" in output
     assert project.rows("select count(*) from session where ended_at is null") == [(0,)]
+
+
+async def test_flask_runs_a_worker_inside_gunicorn(project: Project) -> None:
+    project.write("shop.py", recipe("shop.py"))
+    project.write("wsgi.py", recipe("wsgi.py"))
+    command = ["-m", "gunicorn", "wsgi:web", "--bind=127.0.0.1:0", "--no-control-socket"]
+    server = project.start(*command, DATABASE_URL=re.sub(r"^\w+", "postgresql", DATABASE_URL))
+    [url] = re.findall(r"http://\S+", said(server, "Listening at"))
+    said(server, "handling")
+
+    with urlopen(Request(f"{url}/orders/42", method="POST"), timeout=PATIENCE):
+        await project.has(STATES, [("completed", 1)])
+    server.terminate()
+    assert "receipt for order 42" in finished(server)
 
 
 @pytest.mark.parametrize("driver", ["psycopg", "psycopg2", "asyncpg"])

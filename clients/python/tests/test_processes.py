@@ -7,25 +7,31 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from conftest import Project, finished, said
+from conftest import Project, finished, said, until
 from postrider_client._command.command import size
 from postrider_client._command.reload import python_files
 
 SHOP = """
-    import os, sys, threading, time
+    import os, subprocess, sys, threading, time
     from postrider_client import App
     app, kept = App(), []
 
     if "--reload" in sys.argv:
         threading.Thread(target=threading.Event().wait, name="endless").start()
 
-    @app.job(os.environ["KIND"])
+    @app.job(os.environ["KIND"], timeout=0.1 if "--stuck-after=1" in sys.argv else 600)
     def handle(job):
         if job.arguments == "grow":
             kept.append(b"x" * 150 * 2**20)
         sys.stdout.write(f"version 1 ran in {os.getpid()}\\n")
         while job.arguments == "long" and not os.path.exists("gate"):
             time.sleep(0.01)
+        if job.arguments in ("convert", "detach") and job.attempt == 1:
+            # The shell leaves an orphan, as a converter's wrapper may.
+            rest = "sleep 600 >&- 2>&-"
+            script = f"({rest} & echo orphan $!); echo program $$; exec {rest}"
+            program = subprocess.Popen(["sh", "-c", script])
+            job.arguments == "detach" or program.wait()
         if job.arguments == "long":
             assert not any(each.was_stopped for each in app._sessions)
         while job.arguments == "drain" and not all(each.was_stopped for each in app._sessions):
@@ -89,6 +95,63 @@ def test_a_process_is_replaced_at_its_limits_and_ends_with_its_supervisor(
     command.process.kill()
     finished(command.process, -signal.SIGKILL)
     assert command.outcomes() == [("completed", 1)] * 5
+
+
+def test_successors_start_at_once_up_to_a_bound(quick_project: Project) -> None:
+    command = Command(quick_project, "processes.retiring", "--max-jobs=1")
+    first = command.run_job("long")
+    assert command.run_job() == first
+    command.says("handling")
+
+    second = command.run_job("long")
+    assert command.run_job() == second != first
+    command.says(f"{second}, because it has run")
+
+    # The next has to wait for one of the two, which a crash ends like anything else.
+    os.kill(first, signal.SIGKILL)
+    assert "another" not in command.says(f"{first} was killed")
+    command.says("handling")
+
+    (quick_project.folder / "gate").touch()
+    command.process.terminate()
+    finished(command.process)
+
+
+def is_alive(process: int) -> bool:
+    state = subprocess.run(
+        ["ps", "-o", "stat=", "-p", str(process)], capture_output=True, check=False
+    )
+    return state.stdout.strip()[:1] not in (b"", b"Z")
+
+
+@pytest.mark.parametrize("end", ["stuck", "killed", "killed with its supervisor", "stuck alone"])
+async def test_a_process_takes_its_handlers_programs_along(
+    quick_project: Project, end: str
+) -> None:
+    flags = ["--stuck-after=1", "--grace=0"] if "stuck" in end else []
+    flags += [] if "alone" in end else ["--processes=1"]
+    command = Command(quick_project, f"processes.{end.replace(' ', '_')}", *flags)
+    worker = command.run_job("convert")
+    orphan, program = (int(command.says(word).split()[-1]) for word in ("orphan", "program"))
+
+    if "supervisor" in end:
+        command.process.kill()
+    if "killed" in end:
+        os.kill(worker, signal.SIGKILL)
+
+    await until(lambda: not is_alive(program))
+    await until(lambda: "alone" in end or not is_alive(orphan))
+
+
+def test_a_program_outlives_a_graceful_end(quick_project: Project) -> None:
+    command = Command(quick_project, "processes.detached", "--processes=1")
+    worker = command.run_job("detach")
+    program = int(command.says("program").split()[-1])
+
+    command.process.terminate()
+    finished(command.process)
+    assert is_alive(program)
+    os.killpg(worker, signal.SIGKILL)
 
 
 def test_a_change_reloads_the_code_also_after_a_mistake(quick_project: Project) -> None:

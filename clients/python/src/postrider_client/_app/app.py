@@ -14,6 +14,7 @@ from typing import Any, Literal, TypedDict, TypeVar, Unpack, overload
 from .._base.duration import DAY, Duration, seconds
 from .._base.errors import invalid, reject_unknown
 from .._base.fleet import Fleet, fleet_of_environment
+from .._base.greenlets import refuse_unfit_patches
 from .._base.platform import terminate_self
 from .._base.strict import is_strict
 from .._handlers.call import Call, Handler, Hook, Hooks, log, log_by_default
@@ -31,6 +32,7 @@ from .._recording.drivers import quote
 from .._recording.recorder import type_name
 from .._values.json import Codec, Encode, exact_float
 from .._values.models import annotated_parser, parser, unchanged
+from .background import Background
 from .declarations import (
     DeliveryOptions,
     PeriodicOptions,
@@ -52,6 +54,7 @@ F = TypeVar("F", bound=Callable[[Any], object])
 
 GRACE = 20
 DEADLINE = 300
+HEALTH_EVERY_MS = 1000
 
 
 class RunOptions(TypedDict, total=False):
@@ -77,7 +80,7 @@ class App:
     """Declares job kinds, event types and subscriptions, and runs their handlers.
 
     `database_url` defaults to DATABASE_URL, `schema` to POSTRIDER_SCHEMA, and `fleet` to the
-    POSTRIDER_FLEET variables. Nothing connects until `run`, `running`, `serve` or `declare`.
+    POSTRIDER_FLEET variables. Nothing connects until a worker starts, or `declare`.
 
     If the URL has no password, the engine gets one from `password`, which runs in a thread.
 
@@ -120,9 +123,10 @@ class App:
         self._handlers: dict[str, Handler] = {}
         self._hooks = Hooks()
         self._sessions: set[Session] = set()
-        # The worker command sets these in a process that it supervises.
+        # The worker command sets these, for its supervisor and its health probe.
         self._on_ready: Callable[[], None] | None = None
         self._on_end: Callable[[Call], None] | None = None
+        self._on_health: Callable[[list[str]], None] | None = None
 
     @overload
     def event(
@@ -345,6 +349,25 @@ class App:
         """
         self._run(self._session(options, owns_process=True), options)
 
+    def start(self, **options: Unpack[RunOptions]) -> None:
+        """Works in the background of a synchronous server, until `stop` or the process's exit.
+
+        Returns at once. After any failure the worker starts again, but a handler that outlasts it
+        ends the process. It replaces a worker that this process has started for the same handlers.
+        """
+        # The caller learns of mistakes in the options and the settings.
+        work = self._session(options, owns_process=True).work
+        refuse_unfit_patches(is_in_thread=True)
+        log_by_default()
+
+        Background(
+            self,
+            self._name,
+            work,
+            new_session=lambda: self._session(options, owns_process=True),
+            run=lambda session: self._run(session, options, drains_at_exit=False),
+        ).start()
+
     def run_once(
         self, *, deadline: Duration = DEADLINE, **options: Unpack[RunOptions]
     ) -> RunReport:
@@ -383,7 +406,7 @@ class App:
         await self._serve(session, options)
         return to_rehearsal(session.report_line)
 
-    def _run(self, session: Session, options: RunOptions) -> None:
+    def _run(self, session: Session, options: RunOptions, *, drains_at_exit: bool = True) -> None:
         threads = threading.enumerate()
 
         def abandon(error: BaseException | None) -> None:
@@ -394,7 +417,8 @@ class App:
 
         session.on_abandon = lambda: abandon(session.error)
         try:
-            run_until_signal(lambda: self._serve(session, options), session.stop, abandon)
+            serve = functools.partial(self._serve, session, options)
+            run_until_signal(serve, session.stop, abandon, drains_at_exit=drains_at_exit)
         finally:
             # Beside a server, the new threads may be that server's.
             if session.has_given_back and threading.current_thread() is threading.main_thread():
@@ -445,11 +469,12 @@ class App:
 
     def stop(self) -> None:
         """Begins a graceful stop. Any thread or handler may call this."""
+        Background.stop_all_of(self)
         for session in self._sessions.copy():
             session.stop()
 
     def _require_stopped(self) -> None:
-        if self._sessions:
+        if self._sessions or Background.of(self):
             raise RuntimeError("declare everything before the worker starts")
 
     def _declare(self, section: str, declared: dict[str, Any]) -> None:
@@ -506,6 +531,7 @@ class App:
         return {n: h for n, h in self._handlers.items() if not queues or queue_of[n] in queues}
 
     def _session(self, options: RunOptions, *flags: str, owns_process: bool) -> Session:
+        refuse_unfit_patches(is_in_thread=threading.current_thread() is not threading.main_thread())
         work = self._work(options, owns_process=owns_process)
         return Session(replace(work, flags=[*work.flags, *flags]))
 
@@ -521,6 +547,7 @@ class App:
             queues={queue: limit for queue, limit in queues.items() if limit is not None},
             grace_ms=round(seconds("grace", options.get("grace", GRACE), 0, DAY) * 1000),
             stuck_after_ms=round(stuck_after * 1000),
+            **({"health_every_ms": HEALTH_EVERY_MS} if self._on_health else {}),
         )
         wanted = {
             "--migrate": options.get("migrate", True),
@@ -538,6 +565,7 @@ class App:
             self._codec,
             on_end=self._on_end,
             on_ready=self._on_ready,
+            on_health=self._on_health,
             stuck_after=stuck_after,
         )
 

@@ -6,7 +6,7 @@ import os
 import shutil
 import subprocess
 import sysconfig
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -14,6 +14,10 @@ from .._base.errors import EngineError
 from .._base.fleet import Fleet, fleet_variables
 from .._base.platform import APART_FROM_TERMINAL, PROGRAM_FILE
 from .passwords import PasswordCallback, Passwords
+
+IDENTITY_VARIABLE = "POSTRIDER_DATABASE_IDENTITY"
+# The words of the program's error if its database has another identity.
+ELSEWHERE = "another database than the application"
 
 
 def find_program() -> str:
@@ -55,6 +59,16 @@ def failure(code: int) -> EngineError:
 
 
 @dataclass(frozen=True)
+class Origin:
+    """The settings of a framework, from which the program's URL was derived."""
+
+    identify: Callable[[], str | None]
+    """Asks the framework's database for its identity, which a failover changes."""
+    cure: str
+    """What to do if the program reaches another database."""
+
+
+@dataclass(frozen=True)
 class Program:
     schema: str
     database_url: str | None = field(repr=False)
@@ -62,6 +76,24 @@ class Program:
     password: PasswordCallback | None = field(default=None, repr=False)
     fallback_password: str | None = field(default=None, repr=False)
     """For the commands other than `pipe`, which cannot ask the callback."""
+    origin: Origin | None = field(default=None, compare=False)
+    identity: str | None = None
+
+    def identified(self) -> "Program":
+        """Returns a program that refuses any other database than its origin's. This may block."""
+        if self.origin is None or self.fleet:
+            return self
+        return replace(self, identity=self.origin.identify())
+
+    def explained(self, error: EngineError) -> EngineError:
+        """Names the framework's settings if the program has reached another database."""
+        if self.origin is None or ELSEWHERE not in str(error):
+            return error
+        return EngineError(str(error).partition("\nhint: ")[0], hint=self.origin.cure)
+
+    def target(self) -> tuple[str, str | None]:
+        """Returns the schema and the URL of the main database."""
+        return self.schema, self.database_url or os.environ.get("DATABASE_URL")
 
     def without_fleet(self) -> "Program":
         return replace(self, fleet=None)
@@ -72,6 +104,11 @@ class Program:
         variables = {**os.environ, "POSTRIDER_SCHEMA": self.schema, **url}
         if self.fallback_password:
             variables["PGPASSWORD"] = self.fallback_password
+        if self.origin:
+            # One that this process has inherited may be old, or that of another alias.
+            variables.pop(IDENTITY_VARIABLE, None)
+        if self.identity:
+            variables[IDENTITY_VARIABLE] = self.identity
 
         if self.fleet:
             self.fleet._apply(variables)
@@ -99,16 +136,18 @@ class Program:
 
     def run(self, *arguments: str) -> None:
         """Runs a command to its end, and raises what it says if it fails."""
-        variables = self.variables()
+        variables = self.identified().variables()
         with starting_program() as program:
             command = [program, *arguments]
             ended = subprocess.run(command, env=variables, capture_output=True, check=False)
 
         if ended.returncode:
-            raise EngineError(ended.stderr.decode(errors="replace").strip().removeprefix("error: "))
+            message = ended.stderr.decode(errors="replace").strip().removeprefix("error: ")
+            raise self.explained(EngineError(message))
 
     def declare(self, start: str, *, migrate: bool) -> None:
-        process = self.start("pipe", "--declare-only", *(["--migrate"] if migrate else []))
+        flags = ["--migrate"] if migrate else []
+        process = self.identified().start("pipe", "--declare-only", *flags)
 
         def write(line: str) -> None:
             assert process.stdin
@@ -125,7 +164,7 @@ class Program:
                 if line["type"] == "password":
                     passwords.take(line)
                 elif line["type"] == "error":
-                    error = passwords.engine_error(line)
+                    error = self.explained(passwords.engine_error(line))
 
         if error or process.returncode:
             raise error or failure(process.returncode)

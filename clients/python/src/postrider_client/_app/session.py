@@ -18,6 +18,7 @@ from queue import SimpleQueue
 from typing import IO, Any, TypeVar, cast
 
 from .._base.fleet import Database, to_database
+from .._base.greenlets import new_queue
 from .._base.outcomes import Interrupted
 from .._base.platform import STOPPED_CODE
 from .._base.threads import Threads, start_thread
@@ -64,13 +65,15 @@ class Work:
     on_end: Callable[[Call], None] | None = None
     """Learns of each call that has ended, in its thread."""
     on_ready: Callable[[], None] | None = None
+    on_health: Callable[[list[str]], None] | None = None
+    """Learns the engine's troubles, if the start line asks for them."""
     stuck_after: float = 600
 
 
 class Session:
     def __init__(self, work: Work) -> None:
-        self._work, self._schema = work, quote(work.program.schema)
-        self._outbox: SimpleQueue[str | None] = SimpleQueue()
+        self.work, self._schema = work, quote(work.program.schema)
+        self._outbox: SimpleQueue[str | None] = new_queue()
         self._outbox.put(work.program.first_line(work.start))
         self._main = Database(url=work.program.variables().get("DATABASE_URL", ""))
         self._passwords = Passwords(work.program.password, self._outbox.put)
@@ -101,9 +104,14 @@ class Session:
         self._outbox.put('{"type":"quiet"}')
 
     async def serve(self) -> None:
-        self._loop, self._context = asyncio.get_running_loop(), self._work.hooks.context()
+        self._loop, self._context = asyncio.get_running_loop(), self.work.hooks.context()
         self._watch = Watch.of_running_loop()
-        self._process = process = self._work.program.start("pipe", *self._work.flags)
+
+        program = self.work.program
+        if program.origin:
+            program = await asyncio.to_thread(program.identified)
+
+        self._process = process = program.start("pipe", *self.work.flags)
         for target, stream in [(self._write, process.stdin), (self._read, process.stdout)]:
             threading.Thread(target=target, args=[stream], name="postrider", daemon=True).start()
         try:
@@ -175,7 +183,7 @@ class Session:
             # What follows the last line break was cut off by the engine's death.
             lines = chunk.split(b"\n")[:-1]
             try:
-                messages = self._work.codec.loads(b"[%b]" % b",".join(lines))
+                messages = self.work.codec.loads(b"[%b]" % b",".join(lines))
             except RecursionError:
                 messages = [self._parse(line) for line in lines]
             coroutines = [call for message in messages if (call := self._take(message))]
@@ -190,7 +198,7 @@ class Session:
 
     def _parse(self, line: bytes) -> Any:
         try:
-            return self._work.codec.loads(line)
+            return self.work.codec.loads(line)
         except RecursionError:
             error = "the payload is nested too deeply for Python"
             if ids := REPLY_IDS.match(line):
@@ -206,8 +214,8 @@ class Session:
         match fields["type"]:
             case "job" | "delivery" | "batch" if not self._is_over:
                 name = fields["kind" if fields["type"] == "job" else "subscription"]
-                handler = self._work.handlers[name]
-                call = Call(handler, self._given(fields, handler), self._work.hooks, self._watch)
+                handler = self.work.handlers[name]
+                call = Call(handler, self._given(fields, handler), self.work.hooks, self._watch)
                 self.running[fields["id"]] = call
                 if handler.is_async:
                     self._unstarted[call] = True
@@ -228,16 +236,18 @@ class Session:
             case "interrupt" if running := self.running.get(fields["id"]):
                 self._interrupt(running, fields["reason"])
             case "ready":
-                log.info("handling %s", ", ".join(self._work.handlers) or "no jobs")
+                log.info("handling %s", ", ".join(self.work.handlers) or "no jobs")
                 self._on_loop(self.ready.set)
-                if self._work.on_ready:
-                    self._work.on_ready()
+                if self.work.on_ready:
+                    self.work.on_ready()
+            case "health" if self.work.on_health:
+                self.work.on_health(["stopping"] if self.was_stopped else fields["troubles"])
             case "password":
                 self._passwords.take(fields)
             case "report" | "rehearsal":
                 self.report_line = fields
             case "error":
-                self.error = self._passwords.engine_error(fields)
+                self.error = self.work.program.explained(self._passwords.engine_error(fields))
         return None
 
     def _give_back(self, call: Call, reason: str) -> None:
@@ -262,7 +272,7 @@ class Session:
 
     def _extend(self, call: Call, timeout: float) -> None:
         """Gives a call the time that others took by blocking the loop, while the engine waits."""
-        until = time.monotonic() + self._work.stuck_after / 2
+        until = time.monotonic() + self.work.stuck_after / 2
         while (left := call.time_left(timeout)) and not call.has_ended:
             if self.was_stopped or time.monotonic() >= until:
                 call.is_crowded_out = True
@@ -283,7 +293,7 @@ class Session:
         return Batch(deliveries, pipelined=handler.is_pipelined)
 
     def _leased(self, message: M, fields: dict[str, Any]) -> M:
-        work, database = self._work, fields.get("database")
+        work, database = self.work, fields.get("database")
         message.database = to_database(database, self._main) if database else self._main
         message._lease = Lease(
             self._schema,
@@ -331,10 +341,10 @@ class Session:
                 return
 
         lease.close(ENDED)
-        line = answer_line(call, self._work.codec)
+        line = answer_line(call, self.work.codec)
         call.report()
-        if self._work.on_end:
-            self._work.on_end(call)
+        if self.work.on_end:
+            self.work.on_end(call)
 
         # Before the answer, after which the engine may send the job again.
         del self.running[lease.id]

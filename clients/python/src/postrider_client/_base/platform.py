@@ -5,6 +5,7 @@ import contextlib
 import importlib.util
 import mmap
 import os
+import selectors
 import signal
 import socket
 import subprocess
@@ -31,6 +32,7 @@ else:
 
 # The seconds for which an idle event loop on Windows may overlook a signal.
 WAKE_EVERY = 0.1
+LINK_BYTES = 64 * 1024
 
 
 def new_runner() -> asyncio.Runner:
@@ -146,11 +148,15 @@ if sys.platform == "win32":
             os.set_handle_inheritable(number, False)
             return cls(PipeConnection(number))
 
-        def has_greeting(self) -> bool:
-            return self._end.poll()
+        def send(self, line: bytes) -> None:
+            self._end.send_bytes(line)
 
-        def greet_and_await_close(self) -> None:
-            self._end.send_bytes(b".")
+        def receive(self) -> bytes:
+            with contextlib.suppress(EOFError):
+                return self._end.recv_bytes() if self._end.poll() else b""
+            return b""
+
+        def await_close(self) -> None:
             with contextlib.suppress(EOFError):
                 self._end.recv_bytes()
 
@@ -172,15 +178,21 @@ else:
         """One end of a socket to a parent or child. A broken one raises `OSError`."""
 
         def __init__(self, end: socket.socket) -> None:
+            end.setblocking(False)
             self._end = end
 
         @classmethod
         def start(cls, command: list[str], variable: str) -> tuple[Self, "subprocess.Popen[bytes]"]:
-            """Starts a child, which finds the number of its end in an environment variable."""
+            """Starts a child, which finds the number of its end in an environment variable.
+
+            It leads a group of its own. In a mere group, a debugger could not read the terminal.
+            """
             ours, theirs = socket.socketpair()
             with theirs:
                 variables = {**os.environ, variable: str(theirs.fileno())}
-                child = subprocess.Popen(command, env=variables, pass_fds=[theirs.fileno()])
+                child = subprocess.Popen(
+                    command, env=variables, pass_fds=[theirs.fileno()], start_new_session=True
+                )
             return cls(ours), child
 
         @classmethod
@@ -189,14 +201,19 @@ else:
             end.set_inheritable(False)
             return cls(end)
 
-        def has_greeting(self) -> bool:
-            return bool(self._end.recv(1, socket.MSG_DONTWAIT))
+        def send(self, line: bytes) -> None:
+            """Raises rather than wait for a supervisor that has long stopped reading."""
+            self._end.send(line)
 
-        def greet_and_await_close(self) -> None:
-            # The application may have set a default timeout.
-            self._end.settimeout(None)
-            self._end.sendall(b".")
-            self._end.recv(1)
+        def receive(self) -> bytes:
+            """Returns what has arrived, without waiting."""
+            return self._end.recv(LINK_BYTES)
+
+        def await_close(self) -> None:
+            # Unlike the socket, which is older than the application, this has gevent's patches.
+            with selectors.DefaultSelector() as selector:
+                selector.register(self._end, selectors.EVENT_READ)
+                selector.select()
 
         def close(self) -> None:
             self._end.close()

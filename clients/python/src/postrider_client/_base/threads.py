@@ -7,6 +7,8 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from queue import SimpleQueue
 
+from .greenlets import new_queue
+
 # What a framework has to release in each thread before it ends.
 CLEANUPS: list[Callable[[], object]] = []
 
@@ -82,7 +84,7 @@ class Threads:
 
     def __init__(self) -> None:
         self._tasks: SimpleQueue[tuple[Callable[[], bool], Callable[[], object]] | None]
-        self._tasks = SimpleQueue()
+        self._tasks = new_queue()
         self._lock = threading.Lock()
         self._idle = 0
 

@@ -13,8 +13,11 @@ from typing import Any, cast
 
 from .._app.app import DEADLINE, GRACE, App, RunOptions
 from .._base.errors import invalid
+from .._base.platform import Link
+from .._base.subprocesses import guarding_group
 from .._handlers.call import log_by_default
 from .._handlers.signals import exit_despite_threads
+from .health import Address, EngineHealth, address, address_of_environment, serving_health
 from .reload import Sources
 from .supervised import Supervised, supervisor_link
 from .supervisor import Supervisor
@@ -55,6 +58,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--grace", "time for handlers to finish at a stop (20)", type=float, metavar="SECONDS")
     add("--stuck-after", "time for an interrupted handler (600)", type=float, metavar="SECONDS")
     add("--name", "the worker's name in the panel (host and process id)")
+    probe = {"type": address, "metavar": "HOST:PORT"}
+    add("--health-address", "answer /health/live and /health/ready here", **probe)
     add("--once", "run what is due, print a report as JSON, and exit", action="store_true")
     add("--deadline", "with --once, start no job after this (300)", type=float, metavar="SECONDS")
     add("--rehearse", "say what this code would do with unfinished jobs", action="store_true")
@@ -100,6 +105,8 @@ def rehearse(parsed: dict[str, Any], load: Callable[[], App]) -> None:
 
 def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path]) -> None:
     """Runs the app here, or supervises processes that do. `folders` may hold its code."""
+    if parsed["health_address"] and (parsed["once"] or parsed["rehearse"]):
+        raise invalid("--health-address", "excludes --once and --rehearse")
     if parsed["rehearse"]:
         rehearse(parsed, load)
         return
@@ -109,23 +116,45 @@ def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path
     if parsed["deadline"] is not None:
         raise invalid("--deadline", "needs --once")
 
-    link = supervisor_link()
-    if not link and needs_supervisor(parsed):
-        log_by_default()
-        sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None
-        sys.exit(Supervisor(parsed["processes"] or 1, sources).run())
+    probe = parsed["health_address"] or address_of_environment()
+    if link := supervisor_link():
+        with guarding_group():
+            work_supervised(parsed, load(), link, has_probe=probe is not None)
+    elif needs_supervisor(parsed):
+        supervise(parsed, folders, probe)
+    else:
+        work_alone(parsed, load(), probe)
 
-    app, options = load(), run_options(parsed)
-    if not link:
-        app.run(**options)
-        return
 
+def work_alone(parsed: dict[str, Any], app: App, probe: Address | None) -> None:
+    health = EngineHealth()
+    app._on_health = health.note if probe else None
+
+    def troubles() -> list[str]:
+        is_stopping = any(session.was_stopped for session in app._sessions.copy())
+        return ["stopping"] if is_stopping else health.troubles()
+
+    log_by_default()
+    with serving_health(probe, troubles):
+        app.run(**run_options(parsed))
+
+
+def supervise(parsed: dict[str, Any], folders: Iterable[Path], probe: Address | None) -> None:
+    log_by_default()
+    sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None
+    supervisor = Supervisor(parsed["processes"] or 1, sources)
+    with serving_health(probe, supervisor.troubles):
+        sys.exit(supervisor.run())
+
+
+def work_supervised(parsed: dict[str, Any], app: App, link: Link, *, has_probe: bool) -> None:
     supervised = Supervised(link, app._sessions, parsed["max_jobs"], parsed["max_memory"])
     app._on_ready, app._on_end = supervised.on_ready, supervised.on_end
+    app._on_health = supervised.on_health if has_probe else None
 
     code = 1
     try:
-        app.run(**options)
+        app.run(**run_options(parsed))
         code = 0
     finally:
         # A process that a thread keeps alive would run no jobs, and never be replaced.

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 import os
 import threading
 from collections.abc import Collection
@@ -9,7 +10,7 @@ from collections.abc import Collection
 from .._app.session import Session
 from .._base.platform import Link, memory_used
 from .._handlers.call import Call, log
-from .supervisor import LINK_VARIABLE
+from .supervisor import LINK_VARIABLE, READY, RETIRING
 
 MIB = 1024 * 1024
 
@@ -36,7 +37,11 @@ class Supervised:
         self._is_stopping = False
 
     def on_ready(self) -> None:
+        self._tell(READY)
         threading.Thread(target=self._obey, name="postrider", daemon=True).start()
+
+    def on_health(self, troubles: list[str]) -> None:
+        self._tell(json.dumps(troubles).encode())
 
     def on_end(self, _: Call) -> None:
         """Memory is checked only after a job, so that a limit that is too low lets work go on."""
@@ -54,10 +59,15 @@ class Supervised:
         log.info("replacing the worker process %d, because %s", os.getpid(), reason)
         for session in list(self._sessions):
             session.retire()
+        self._tell(RETIRING)
+
+    def _tell(self, line: bytes) -> None:
+        with contextlib.suppress(OSError):  # The supervisor has closed the link, or has died.
+            self._link.send(line + b"\n")
 
     def _obey(self) -> None:
         with contextlib.suppress(OSError):
-            self._link.greet_and_await_close()
+            self._link.await_close()
 
         self._is_stopping = True
         for session in list(self._sessions):

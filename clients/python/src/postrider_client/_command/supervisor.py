@@ -1,10 +1,12 @@
 """Runs the worker command in several processes, and replaces each one that ends.
 
-Each process is the same command again, with a link to the supervisor. It sends one byte when it
-is ready, and stops gracefully when the link closes, so also if the supervisor is killed.
+Each process is the same command again, with a link to the supervisor. It sends a line when it is
+ready, when it retires, and with its engine's troubles. It stops gracefully when the link closes, so
+also if the supervisor is killed.
 """
 
 import contextlib
+import json
 import sys
 import time
 from dataclasses import dataclass
@@ -12,9 +14,11 @@ from dataclasses import dataclass
 from .._base.platform import Link, die_of, reap_orphans
 from .._handlers.call import log
 from .._handlers.signals import stopping_on_signal
+from .health import EngineHealth
 from .reload import Sources
 
 LINK_VARIABLE = "POSTRIDER_SUPERVISOR_SOCKET"
+READY, RETIRING = b"ready", b"retiring"
 TICK = 0.1
 # The seconds before a crashed process is replaced. They double until one has lived for the longest.
 BACKOFF_MIN = 0.25
@@ -25,11 +29,29 @@ class Process:
     def __init__(self) -> None:
         self.link, self.child = Link.start([sys.executable, *sys.orig_argv[1:]], LINK_VARIABLE)
         self.started_at = time.monotonic()
-        self.is_ready = self.is_stopping = False
+        self.is_ready = self.is_retiring = self.is_stopping = False
+        self.health = EngineHealth()
+        self._unread = b""
 
     def listen(self) -> None:
         with contextlib.suppress(OSError):
-            self.is_ready = self.is_ready or self.link.has_greeting()
+            while received := self.link.receive():
+                self._unread += received
+
+        *lines, self._unread = self._unread.split(b"\n")
+        self.is_ready |= READY in lines
+        self.is_retiring |= RETIRING in lines
+        for line in lines:
+            if line.startswith(b"["):
+                self.health.note(json.loads(line))
+
+    def troubles(self) -> list[str]:
+        return ["stopping"] if self.is_retiring or self.is_stopping else self.health.troubles()
+
+    def ending(self) -> str:
+        code = self.child.returncode
+        how = f"was killed by signal {-code}" if code < 0 else f"exited with code {code}"
+        return f"the worker process {self.child.pid} {how}"
 
     def stop(self) -> None:
         if self.is_stopping:
@@ -55,6 +77,8 @@ class Supervisor:
 
     def __init__(self, count: int, sources: Sources | None) -> None:
         self._slots = [Slot() for _ in range(count)]
+        self._retired: list[Process] = []
+        """Those that finish their jobs beside a successor. There are no more than slots."""
         self._sources = sources
         self._has_started = self._is_stopping = False
         self._code = 0
@@ -73,6 +97,15 @@ class Supervisor:
                 self._collect()
         return self._code
 
+    def troubles(self) -> list[str]:
+        """Returns none while any process takes jobs. Any thread may call this."""
+        if self._is_stopping:
+            return ["stopping"]
+
+        processes = [slot.process for slot in self._slots]
+        found = [each.troubles() if each else ["starting"] for each in processes]
+        return sorted({trouble for each in found for trouble in each}) if all(found) else []
+
     def _stop(self) -> None:
         self._is_stopping = True
 
@@ -82,7 +115,7 @@ class Supervisor:
         die_of(number)
 
     def _processes(self) -> list[Process]:
-        return [slot.process for slot in self._slots if slot.process]
+        return [slot.process for slot in self._slots if slot.process] + self._retired
 
     def _stop_processes(self) -> None:
         for process in self._processes():
@@ -104,6 +137,8 @@ class Supervisor:
 
     def _collect(self) -> None:
         reap_orphans({process.child.pid for process in self._processes()})
+        self._collect_retired()
+
         for slot in self._slots:
             if not (process := slot.process):
                 continue
@@ -115,11 +150,25 @@ class Supervisor:
                 process.link.close()
                 slot.process = None
                 self._after_exit(slot, process, code)
+            elif process.is_retiring and process.is_ready and len(self._retired) < len(self._slots):
+                self._retired.append(process)
+                slot.process = None
+
+    def _collect_retired(self) -> None:
+        for process in self._retired.copy():
+            process.listen()
+            if (code := process.child.poll()) is None:
+                continue
+
+            process.link.close()
+            self._retired.remove(process)
+            if code:
+                log.error("%s", process.ending())
+            if code and self._is_stopping:
+                self._code = 1
 
     def _after_exit(self, slot: Slot, process: Process, code: int) -> None:
-        how = f"was killed by signal {-code}" if code < 0 else f"exited with code {code}"
-        ended = f"the worker process {process.child.pid} {how}"
-
+        ended = process.ending()
         if self._is_stopping or process.is_stopping:
             if code and process.is_ready and self._is_stopping:
                 log.error("%s", ended)

@@ -14,7 +14,9 @@ from concurrent.futures import thread as executors
 from types import FrameType
 from typing import Any, NoReturn
 
+from .._base.greenlets import hide_from_greenlets
 from .._base.platform import STOP_SIGNALS, die_of, new_runner
+from .._base.subprocesses import kill_descendants
 from .._base.threads import EXIT_REFUSES_THREADS, LastingExecutor, is_refused_at_exit
 from .call import log
 from .monitoring import flush
@@ -69,7 +71,7 @@ def stopping_on_signal(
                 signal.signal(number, signal.SIG_DFL)
 
     previous = {number: signal.signal(number, on_signal) for number in stop_signals()}
-    if hasattr(os, "register_at_fork"):
+    if previous and hasattr(os, "register_at_fork"):
         os.register_at_fork(after_in_child=in_child)
 
     try:
@@ -141,6 +143,7 @@ def stopping_at_exit(stop: Callable[[], None]) -> Iterator[None]:
 def lasting_runner() -> Iterator[asyncio.Runner]:
     """Makes an event loop whose executor still works in a drain at the process's exit."""
     runner = new_runner()
+    hide_from_greenlets(runner.get_loop())
     if EXIT_REFUSES_THREADS and threading.current_thread() is not threading.main_thread():
         executor = LastingExecutor(thread_name_prefix="asyncio")
         executor.start_threads()
@@ -161,9 +164,12 @@ def run_until_signal(
     serve: Callable[[], Coroutine[Any, Any, None]],
     stop: Callable[[], None],
     on_escape: Callable[[BaseException], None] = lambda _: None,
+    *,
+    drains_at_exit: bool = True,
 ) -> None:
     """`on_escape` learns of an exit that a callback raises, before all tasks are cancelled."""
-    with stopping_on_signal(stop), stopping_at_exit(stop), lasting_runner() as runner:
+    at_exit = stopping_at_exit(stop) if drains_at_exit else contextlib.nullcontext()
+    with stopping_on_signal(stop), at_exit, lasting_runner() as runner:
         try:
             runner.run(serve())
         except (SystemExit, KeyboardInterrupt) as error:
@@ -173,6 +179,8 @@ def run_until_signal(
 
 def exit_now(code: int, running: Iterable[object]) -> NoReturn:
     log.error("exiting while these still run: %s", ", ".join(map(str, running)))
+    # Their jobs will start elsewhere, so the programs that they run must not go on either.
+    kill_descendants()
     flush()
     logging.shutdown()
     with contextlib.suppress(OSError, ValueError):

@@ -14,6 +14,7 @@ from queue import SimpleQueue
 from typing import Any, NamedTuple
 
 from .._base.errors import StepError
+from .._base.greenlets import new_queue
 from .._base.outcomes import Interrupted, Suspended, Unstorable
 from . import requests
 from .failures import FailedAttempt, log
@@ -62,7 +63,7 @@ class Channel:
         return self.checked(await self.exchange_async(request))
 
     def exchange(self, request: str) -> Reply:
-        replies: SimpleQueue[Reply] = SimpleQueue()
+        replies: SimpleQueue[Reply] = new_queue()
         self._send(request, replies.put)
         return replies.get()
 

@@ -17,12 +17,14 @@ from ._connection import connected_as
 class DjangoApp(App):
     def _program(self) -> Program:
         # Read each time, because the test runner changes the database's name.
-        program = super()._program()
-        return program if self.database_url else connected_as(DATABASE, program)
+        return super()._program() if self.database_url else self._program_of(DATABASE)
+
+    def _program_of(self, alias: str) -> Program:
+        return connected_as(alias, super()._program(), strict=bool(self._codec.strict))
 
     def _install(self, alias: str) -> None:
         """Leaves out the fleet, whose list does not name the databases of a test."""
-        program = self._program() if alias == DATABASE else connected_as(alias, super()._program())
+        program = self._program() if alias == DATABASE else self._program_of(alias)
         self._store(program.without_fleet(), migrate=True)
 
     def _session(self, options: RunOptions, *flags: str, owns_process: bool) -> Session:

@@ -3,13 +3,15 @@
 import os
 import re
 from dataclasses import replace
+from functools import partial
 from typing import Any
 from urllib.parse import quote, urlencode
 
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
-from .._app.program import Program
+from .._app.program import Origin, Program
+from ._identity import cure_for, identity_of
 
 # The arguments that are for psycopg, and not for libpq.
 DRIVER_ARGUMENTS = {
@@ -25,8 +27,11 @@ DRIVER_ARGUMENTS = {
 }
 
 
-def connected_as(alias: str, program: Program) -> Program:
-    """Returns `program` with the database and the login of an alias."""
+def connected_as(alias: str, program: Program, *, strict: bool) -> Program:
+    """Returns `program` with the database and the login of an alias.
+
+    With `strict`, it does not start unless Django can connect too.
+    """
     connection = connections[alias]
     if connection.vendor != "postgresql":
         raise ImproperlyConfigured(f"Postrider needs PostgreSQL in DATABASES[{alias!r}]")
@@ -43,7 +48,8 @@ def connected_as(alias: str, program: Program) -> Program:
     has_source = program.password or os.environ.get("POSTRIDER_PASSWORD_COMMAND")
     fallback = parameters.pop("password", None) if has_source else None
     url = f"postgresql://?{urlencode(parameters, quote_via=quote)}"
-    return replace(program, database_url=url, fallback_password=fallback)
+    origin = Origin(partial(identity_of, connection, strict=strict), cure_for(alias))
+    return replace(program, database_url=url, fallback_password=fallback, origin=origin)
 
 
 def libpq_parameters(arguments: dict[str, Any]) -> dict[str, Any]:
