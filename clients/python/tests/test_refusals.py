@@ -319,6 +319,30 @@ def test_a_commit_passes_if_the_refused_call_was_its_first(server: Server, modul
         connection.commit()
 
 
+@pytest.mark.parametrize("way", [each for each in DRIVERS if each[2] == "block"], ids="-".join)
+async def test_a_commit_passes_if_nothing_preceded_the_refused_inbox(
+    server: Server, way: tuple[str, str, str]
+) -> None:
+    async with connected(*way) as driver, entered(driver.transaction()):
+        await driver.execute("select")
+        with pytest.raises(PostriderError):
+            await result(refused_calls(driver.connection)["first_time"]())
+
+
+@pytest.mark.usefixtures("table")
+def test_a_pipeline_of_psycopg_does_not_hide_the_rollback(server: Server) -> None:
+    with (
+        contextlib.closing(psycopg.connect(DATABASE_URL)) as connection,
+        pytest.raises(RolledBackError),
+        connection.transaction(),
+        connection.pipeline(),
+    ):
+        connection.execute(f"insert into {TABLE} values ('lost')")
+        with pytest.raises(PostriderError):
+            Recorder(schema=SCHEMA).enqueue(connection, "undeclared")
+    assert take_written(server) == []
+
+
 IN_DJANGO = """
     import contextlib
     from unittest import TestCase

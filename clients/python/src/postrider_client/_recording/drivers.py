@@ -50,6 +50,8 @@ class Call:
     input: object = None
     is_batch: bool = False
     codec: Codec = DEFAULT_CODEC
+    follows_writes: bool = True
+    """False if its transaction is known to have written nothing, which a failure could lose."""
 
     def sql(self, placeholder: str) -> str:
         source = f"cast(cast({placeholder} as text) as jsonb)"
@@ -112,7 +114,8 @@ def fetch_with_sqlalchemy(connection: Any, call: Call, document: str) -> Any:
         with contextlib.suppress(Exception):
             if hasattr(connection, "get_bind"):
                 connection = connection.connection(bind_arguments={"clause": statement})
-            aborts.guard_sqlalchemy(connection, error)
+            if call.follows_writes:
+                aborts.guard_sqlalchemy(connection, error)
         raise
 
 
@@ -120,12 +123,13 @@ def fetch_with_cursor(connection: Any, call: Call, document: str) -> Any:
     cursor, placeholder = open_cursor(connection)
     # The connection may be Django's, or the wrapper of a pool or a tracer.
     driver = getattr(cursor, "connection", None)
-    is_django, may_lose_work = is_from("django", connection), aborts.has_begun(driver)
+    is_django = is_from("django", connection)
+    may_lose_work = call.follows_writes and aborts.has_begun(driver)
     needs_savepoint = may_lose_work and not is_django and is_from("psycopg2", driver)
 
     with cursor:
         try:
-            if needs_savepoint and call is not TRANSACTION:
+            if needs_savepoint and call not in (TRANSACTION, TRANSACTION_SO_FAR):
                 row = aborts.fetch_guarded_by_savepoint(cursor, call.sql(placeholder), document)
             else:
                 cursor.execute(call.sql(placeholder), [document])
@@ -165,7 +169,8 @@ async def fetch_with_async_sqlalchemy(connection: Any, call: Call, document: str
         with contextlib.suppress(Exception):
             if hasattr(connection, "get_bind"):
                 connection = await connection.connection(bind_arguments={"clause": statement})
-            aborts.guard_sqlalchemy(connection.sync_connection, error)
+            if call.follows_writes:
+                aborts.guard_sqlalchemy(connection.sync_connection, error)
         raise
 
 
@@ -173,27 +178,35 @@ async def fetch_with_asyncpg(connection: Any, call: Call, document: str) -> Any:
     try:
         return await connection.fetchval(call.sql("$1"), document)
     except BaseException as error:
-        aborts.guard_asyncpg(connection, error)
+        if call.follows_writes:
+            aborts.guard_asyncpg(connection, error)
         raise
 
 
 async def fetch_with_async_cursor(connection: Any, call: Call, document: str) -> Any:
     cursor, placeholder = open_cursor(connection)
-    may_lose_work = is_from("psycopg", cursor) and aborts.has_begun(cursor.connection)
+    driver = getattr(cursor, "connection", None)
+    may_lose_work = call.follows_writes and aborts.has_begun(driver)
 
     async with cursor:
         try:
             await cursor.execute(call.sql(placeholder), [document])
             return (await cursor.fetchone())[0]
         except BaseException as error:
-            if may_lose_work:
-                aborts.guard_psycopg(cursor.connection, error)
+            if may_lose_work and is_from("psycopg", driver):
+                aborts.guard_psycopg(driver, error)
             raise
 
 
 # A write that must commit with the caller's work is made only if two statements see the same
 # transaction id. That detects autocommit with any driver.
 TRANSACTION = Call("pg_current_xact_id()::text")
+# Whether the transaction has written, and its id. Only a write or that question assigns one.
+TRANSACTION_SO_FAR = Call(
+    f"""case when pg_current_xact_id_if_assigned() is null
+    then json_build_array(false, {TRANSACTION.expression})
+    else json_build_array(true, {TRANSACTION.expression}) end"""
+)
 
 
 def guarded(call: Call, transaction: str) -> Call:
@@ -211,11 +224,14 @@ def only(results: list[Any]) -> Any:
 
 def run_in_transaction(connection: Any, call: Call) -> Any:
     """Runs a call whose input is a mapping, unless it would commit by itself."""
-    return only(run(connection, guarded(call, run(connection, TRANSACTION))))
+    has_written, transaction = run(connection, TRANSACTION_SO_FAR)
+    call = replace(call, follows_writes=has_written)
+    return only(run(connection, guarded(call, transaction)))
 
 
 async def run_in_transaction_async(connection: Any, call: Call) -> Any:
-    transaction = await run_async(connection, TRANSACTION)
+    has_written, transaction = await run_async(connection, TRANSACTION_SO_FAR)
+    call = replace(call, follows_writes=has_written)
     return only(await run_async(connection, guarded(call, transaction)))
 
 
