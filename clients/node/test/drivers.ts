@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { drizzle } from "drizzle-orm/node-postgres";
+import { drizzle as drizzleOfPostgres } from "drizzle-orm/postgres-js";
 import knex from "knex";
 import { Kysely, ParseJSONResultsPlugin, PostgresDialect } from "kysely";
 import pg from "pg";
 import postgres from "postgres";
+import { DataSource } from "typeorm";
 import { ExactNumber, type Transaction } from "../src/index.js";
 import { connectPrisma } from "./prisma.js";
 import { inbox, connectionString as mainUrl, recorder, rows } from "./server.js";
@@ -52,6 +54,18 @@ export const DRIVERS: Record<string, (url?: string) => Driver> = {
     const dialect = new PostgresDialect({ pool: new pg.Pool({ connectionString }) });
     const pool = new Kysely({ dialect, plugins: [new ParseJSONResultsPlugin()] });
     return { pool, begin: (work) => pool.transaction().execute(work), close: () => pool.destroy() };
+  },
+  "Drizzle on postgres.js"(connectionString = mainUrl) {
+    const pool = drizzleOfPostgres(postgres(connectionString));
+    return { pool, begin: (work) => pool.transaction(work), close: () => pool.$client.end() };
+  },
+  TypeORM(url = mainUrl) {
+    const source = new DataSource({ type: "postgres", url, driver: pg }).initialize();
+    return {
+      pool: { query: async (text, values) => (await source).query(text, values) },
+      begin: async (work) => (await source).transaction(work),
+      close: async () => (await source).destroy(),
+    };
   },
   "an adapter"(connectionString = mainUrl) {
     // It renames the columns of the result.

@@ -11,7 +11,7 @@ export class PostriderError extends Error {
   /** Each class states its name, because a minifier renames it. */
   static override readonly name: string = "PostriderError";
 
-  /** The SQLSTATE or HTTP status. */
+  /** The SQLSTATE, the HTTP status, or an engine's exit code. */
   readonly code: string | undefined;
   /** The invalid argument. */
   readonly field: string | undefined;
@@ -76,6 +76,11 @@ export class StaleError extends PostriderError {
   static override readonly name: string = "StaleError";
 }
 
+/** A commit has stored nothing, because a call in its transaction had failed. That is the cause. */
+export class RolledBackError extends PostriderError {
+  static override readonly name: string = "RolledBackError";
+}
+
 /** The engine could not start, or ended with a failure. */
 export class EngineError extends PostriderError {
   static override readonly name: string = "EngineError";
@@ -112,12 +117,20 @@ interface DriverError {
   originalCode?: string;
 }
 
+function innermost(outer: DriverError): DriverError {
+  return outer.meta?.driverAdapterError?.cause ?? outer.meta ?? outer.cause ?? outer;
+}
+
+export function sqlStateOf(error: unknown): string {
+  const cause = innermost(Object(error));
+  return String(cause.originalCode ?? cause.code);
+}
+
 /** Returns a typed error for a refusal by Postrider, and any other error unchanged. */
 export function translate(error: unknown, isBatch: boolean): unknown {
   if (typeof error !== "object" || error === null) return error;
-  const outer: DriverError = error;
-  const cause = outer.meta?.driverAdapterError?.cause ?? outer.meta ?? outer.cause ?? outer;
-  const code = String(cause.originalCode ?? cause.code);
+  const cause = innermost(error);
+  const code = sqlStateOf(error);
   const Kind = code.length === 5 && (BY_CODE[code] ?? BY_CODE[code.slice(0, 2)]);
   if (!Kind) return error;
   // Knex prefixes the statement.

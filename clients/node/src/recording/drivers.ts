@@ -3,12 +3,14 @@
 // Every query takes one JSON document and returns one, both as text, so a driver's type
 // parsers cannot change a value.
 
-import { invalid, translate } from "../base/errors.js";
+import { invalid, PostriderError, translate } from "../base/errors.js";
+import { Rules } from "../base/strict.js";
 import { parse, stringifyStrictly } from "../values/json.js";
+import { guardCommit, isAborted, PROBE } from "./commits.js";
 
 /**
- * A client or transaction of pg, Prisma, Drizzle, Knex, postgres.js or Kysely, in this order. For
- * another driver, pass an object whose `query` returns the rows as objects.
+ * A client or transaction of pg or TypeORM, Prisma, Drizzle, Knex, postgres.js or Kysely, in this
+ * order. For another driver, pass an object whose `query` returns the rows as objects.
  */
 export type Transaction =
   | { query(text: string, values: string[]): PromiseLike<unknown> }
@@ -65,8 +67,8 @@ async function send(tx: Transaction, parts: string[], values: string[]): Promise
   }
 
   throw new TypeError(
-    "expected a client or transaction of pg, postgres.js, Prisma, Drizzle, Knex or Kysely, " +
-      "or an object with a method query(text, values)",
+    "expected a client or transaction of pg, postgres.js, Prisma, Drizzle, Knex, Kysely " +
+      "or TypeORM, or an object with a method query(text, values)",
   );
 }
 
@@ -78,6 +80,34 @@ export async function execute(tx: Transaction, command: string): Promise<void> {
 /** Evaluates a SQL expression, which reads the given document as `input`. */
 export async function run<T>(tx: Transaction, expression: string, input?: unknown): Promise<T> {
   const document = stringifyStrictly(input);
+  const call = evaluate<T>(tx, expression, document, Array.isArray(input) && input.length > 1);
+  const probe = () => send(tx, [PROBE], []);
+  const isGuarded = guardCommit(tx, call, probe);
+
+  try {
+    return await call;
+  } catch (error) {
+    if (!isGuarded && error instanceof PostriderError && (await isAborted(probe)))
+      warnOfCommit(error);
+    throw error;
+  }
+}
+
+function warnOfCommit({ name }: PostriderError): void {
+  new Rules().warn(
+    `${name} has aborted a transaction whose commit Postrider cannot reach. If you catch the ` +
+      "error and commit, that may seem to succeed, but stores nothing. Roll back, or pass the " +
+      "driver's own transaction",
+    `${name} before an unguarded commit`,
+  );
+}
+
+async function evaluate<T>(
+  tx: Transaction,
+  expression: string,
+  document: string,
+  isBatch: boolean,
+): Promise<T> {
   const parts = [
     `select to_json(${expression})::text as output from cast(`,
     "::text as jsonb) as input",
@@ -93,7 +123,7 @@ export async function run<T>(tx: Transaction, expression: string, input?: unknow
     // A plugin of Kysely parses whatever looks like JSON.
     return typeof output === "string" ? JSON.parse(output) : (output as T);
   } catch (error) {
-    throw translate(error, Array.isArray(input) && input.length > 1);
+    throw translate(error, isBatch);
   }
 }
 
