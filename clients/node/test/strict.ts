@@ -91,6 +91,15 @@ test("a strict app", async (t) => {
     assert.deepEqual((await ends(id)).output, [7]);
   });
 
+  await t.test("takes a driver's result without rows for one that does not hold", async () => {
+    for (const check of [() => db.query("select 1 where false"), () => ({ rows: [] })]) {
+      const id = await start((job) =>
+        job.waitUntil("result", check as () => unknown, packed, "parcel:2", { timeoutMs: HOUR }),
+      );
+      await waitsIn(id, "result");
+    }
+  });
+
   await t.test("fails a job if nothing awaits the failure of its step", async () => {
     const { error } = await ends(await start(failsUnawaited), "discarded");
     assert.match(`${error}`, /lost\n +in the step `early`/);

@@ -180,15 +180,16 @@ export class Checkpoints {
     return parse(result);
   }
 
-  /** An empty array is truthy, but is what a query gives when it has found nothing. */
+  /** What a query gives when it has found nothing is truthy, and ends the wait in version 0.2. */
   #holds(name: string, found: unknown): boolean {
-    if (!Array.isArray(found) || found.length > 0) return Boolean(found);
+    if (!isWithoutRows(found)) return Boolean(found);
 
     const { rules } = this.#owner;
     if (rules.isStrict) return false;
 
+    const what = Array.isArray(found) ? "an empty array" : "a result without rows";
     rules.warn(
-      `the check of \`${name}\` returned an empty array, which ends the wait. ` +
+      `the check of \`${name}\` returned ${what}, which ends the wait. ` +
         'With `strict: true` it means "not yet"',
       `${this.#owner.name} checks ${stemOf(name)}`,
     );
@@ -217,4 +218,13 @@ export class Checkpoints {
       track: (read) => this.calls.tracked(name, read),
     });
   }
+}
+
+/** pg, and raw queries of Knex and Drizzle, add a `rowCount` to the rows. Kysely's add nothing. */
+function isWithoutRows(found: unknown): boolean {
+  if (Array.isArray(found)) return found.length === 0;
+
+  const { rows, ...rest } = Object(found);
+  const isResult = rest.rowCount === 0 || Object.keys(rest).length === 0;
+  return isResult && Array.isArray(rows) && rows.length === 0;
 }
