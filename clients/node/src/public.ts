@@ -2,7 +2,13 @@
 
 import { markEndOfPackage } from "./base/location.js";
 
-export { App, type AppOptions, type RunOnceOptions, type RunOptions } from "./app/app.js";
+export {
+  App,
+  type AppOptions,
+  type RunOnceOptions,
+  type RunOptions,
+  type StartOptions,
+} from "./app/app.js";
 export type {
   ForwardOptions,
   KindOptions,
@@ -24,6 +30,7 @@ export {
   InvalidError,
   PostriderError,
   RejectedError,
+  RolledBackError,
   SchemaError,
   StaleError,
   TooLargeError,

@@ -4,9 +4,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { parseOptions } from "../src/command/options.js";
-import { PACKAGE, workshop } from "./processes.js";
+import { COMMAND, childrenOf, PACKAGE, workshop } from "./processes.js";
 
-const COMMAND = fileURLToPath(new URL("../src/command.js", import.meta.url));
 const INDEX = JSON.stringify(fileURLToPath(JSON.parse(PACKAGE)));
 
 const shop = (version: number) => `
@@ -37,6 +36,8 @@ test("the command reads its options", () => {
     "--processes 0",
     "--grace soon",
     "--queue a=",
+    "--health-address 8341",
+    "--health-address a:65536",
     "--x",
   ]) {
     const [flag = ""] = mistake.split(" ");
@@ -45,17 +46,11 @@ test("the command reads its options", () => {
 });
 
 test("the command", async (t) => {
-  const { write, start, enqueue, fate, rows } = await workshop(t);
+  const { write, start, enqueue, fate, outputOf } = await workshop(t);
   write("shop.cjs", shop(1));
 
   const command = (test: TestContext, words: string) =>
     start(test, process.execPath, COMMAND, ...words.split(" "));
-
-  async function outputOf(kind: string): Promise<unknown> {
-    const id = await enqueue(kind);
-    await fate(id, "completed");
-    return (await rows(`select output from job_status(${id})`))[0]?.[0];
-  }
 
   await t.test("reports a mistake once", async (t) => {
     write("empty.mjs", "export default {};");
@@ -96,6 +91,29 @@ test("the command", async (t) => {
 
     worker.child.kill("SIGTERM");
     assert.doesNotMatch(await worker.ends(), /of slow is interrupted/);
+  });
+
+  await t.test("replaces a retiring process at once, but only so many", async (t) => {
+    const worker = command(t, "shop.cjs --max-jobs 1 --grace 600");
+    const first = await enqueue("slow");
+    await worker.says("slow has started");
+    await worker.says("handling", 2);
+
+    const second = await enqueue("slow");
+    await worker.says("slow has started", 2);
+    await worker.says("is replaced once a retiring one has ended");
+    assert.equal(childrenOf(worker.pid).length, 2);
+
+    const [oldest] = /(?<=replacing the worker process )\d+/.exec(worker.output()) ?? assert.fail();
+    process.kill(Number(oldest), "SIGWINCH");
+    assert.equal(await fate(first, "completed"), "1");
+    await worker.says("handling", 3);
+
+    // A stop waits for the process that has left its slot.
+    worker.child.kill("SIGTERM");
+    worker.child.kill("SIGWINCH");
+    assert.match(await worker.ends(), /^0: /);
+    assert.equal(await fate(second, "completed"), "1");
   });
 
   await t.test("reloads, minds the memory, and ends with its supervisor", async (t) => {

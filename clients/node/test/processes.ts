@@ -1,15 +1,17 @@
 // What the tests of workers in processes of their own share.
 
-import { type SpawnOptionsWithoutStdio, spawn } from "node:child_process";
+import { type SpawnOptionsWithoutStdio, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { fileURLToPath } from "node:url";
 import { project } from "./project.js";
 import { server, until } from "./server.js";
 
 export const PACKAGE = JSON.stringify(new URL("../src/index.js", import.meta.url));
+export const COMMAND = fileURLToPath(new URL("../src/command.js", import.meta.url));
 
 /** Starts a process group, which ends with the given test. */
 export function startProcess(
@@ -44,7 +46,12 @@ export function startProcess(
 
   const ends = () => until(() => isClosed || output, true).then(() => closed);
 
-  return { child, pid, ends, says };
+  return { child, pid, ends, says, output: () => output };
+}
+
+/** Returns the ids of a process's children. */
+export function childrenOf(pid: number): number[] {
+  return `${spawnSync("pgrep", ["-P", `${pid}`]).stdout}`.match(/\d+/g)?.map(Number) ?? [];
 }
 
 /** Starts a script whose `Worker` pulls from the shared server. */
@@ -76,5 +83,11 @@ export async function workshop(t: TestContext) {
     return (await own.rows(text)).flat().join(" ").trim();
   }
 
-  return { ...own, write, start, enqueue, fate };
+  async function outputOf(kind: string): Promise<unknown> {
+    const id = await enqueue(kind);
+    await fate(id, "completed");
+    return (await own.rows(`select output from job_status(${id})`))[0]?.[0];
+  }
+
+  return { ...own, folder, write, start, enqueue, fate, outputOf };
 }

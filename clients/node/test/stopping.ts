@@ -1,9 +1,8 @@
 // One stop drains once, and nothing works on after it.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
 import type { TestContext } from "node:test";
-import { PACKAGE, workshop } from "./processes.js";
+import { childrenOf, PACKAGE, workshop } from "./processes.js";
 import { until } from "./server.js";
 
 const SHOP = `
@@ -34,8 +33,9 @@ const SHOP = `
     other.job("other", () => {});
     await app.start({ graceMs: 600_000 });
     await (mode === "beside-run" ? other.run() : other.start());
-  } else if (mode === "server" || mode === "polite-server") {
+  } else if (mode?.endsWith("server")) {
     const server = createServer().listen(0, "127.0.0.1");
+    if (mode === "hasty-server") process.once("SIGTERM", () => process.exit(0));
     if (mode === "polite-server") {
       process.once("SIGTERM", () => console.log("closing"));
       process.once("SIGHUP", () => app.stop().then(() => server.close()));
@@ -45,10 +45,10 @@ const SHOP = `
     await app.run({ graceMs: mode === "leaves" ? 0 : 600_000 });
   }`;
 
-const childOf = (pid: number) => Number.parseInt(`${execFileSync("pgrep", ["-P", `${pid}`])}`, 10);
+const childOf = (pid: number) => childrenOf(pid)[0] ?? assert.fail(`${pid} has no child`);
 
 export async function testStops(t: TestContext): Promise<void> {
-  const { write, start, enqueue, fate } = await workshop(t);
+  const { write, start, enqueue, fate, db } = await workshop(t);
   write("shop.mjs", SHOP);
 
   async function startBusy(test: TestContext, program: string, ...words: string[]) {
@@ -93,6 +93,15 @@ export async function testStops(t: TestContext): Promise<void> {
     assert.equal(await fate(id, "completed"), "1");
   });
 
+  await t.test("at which a web server exits by itself uses no attempt", async (t) => {
+    const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", "hasty-server");
+    worker.child.kill("SIGTERM");
+
+    await worker.ends();
+    assert.equal(await fate(id, "pending"), "0");
+    await db.query("select cancel_job($1)", [id]);
+  });
+
   for (const [way, code] of Object.entries({ start: 143, run: 0 })) {
     await t.test(`drains an app beside another one's \`${way}\``, async (t) => {
       const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", `beside-${way}`);
@@ -100,8 +109,7 @@ export async function testStops(t: TestContext): Promise<void> {
       worker.child.kill("SIGTERM");
 
       // The engine of the idle app has ended, and that of the busy one has not.
-      const engines = () => `${spawnSync("pgrep", ["-P", `${worker.pid}`]).stdout}`.match(/\d+/g);
-      await until(() => engines()?.length, 1);
+      await until(() => childrenOf(worker.pid).length, 1);
       worker.child.kill("SIGUSR2");
 
       assert.match(await worker.ends(), RegExp(`^${code}: `));
@@ -118,7 +126,7 @@ export async function testStops(t: TestContext): Promise<void> {
     worker.child.kill("SIGUSR2");
 
     await fate(id, "completed");
-    await until(() => spawnSync("pgrep", ["-P", `${worker.pid}`]).status, 1);
+    await until(() => childrenOf(worker.pid), []);
     worker.child.kill("SIGHUP");
     assert.match(await worker.ends(), /^0: /);
   });

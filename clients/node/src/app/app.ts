@@ -11,7 +11,7 @@ import { checkBatch } from "../handlers/batch.js";
 import { flushHooks } from "../handlers/hooks.js";
 import type { Delivery, Hook, Received } from "../handlers/messages.js";
 import { SentryReporter, type SentrySdk } from "../handlers/sentry.js";
-import { runUntilSignal, SharedSignals } from "../handlers/signals.js";
+import { runUntilSignal } from "../handlers/signals.js";
 import { EventType, JobKind } from "../recording/definitions.js";
 import { Recorder } from "../recording/recorder.js";
 import type { Stored } from "../steps/methods.js";
@@ -37,18 +37,22 @@ import {
   type RunningJob,
 } from "./received.js";
 import { type Rehearsal, toRehearsal } from "./rehearsal.js";
+import { takeOver } from "./reloads.js";
+import { Control, exitSoon, namesOfRunning, type Role } from "./role.js";
 import { type Handler, loadSourceReader } from "./run.js";
 import { type RunReport, toRunReport } from "./run-report.js";
 import { Session, type Work } from "./session.js";
+import { StartedWorker } from "./started.js";
 
 const SILENT: Logger = { warn() {}, error() {} };
-/** How long the application may clean up after a signal, while work of its jobs may go on. */
-const EXIT_WITHIN_MS = 3_000;
+const GRACE_MS = 20_000;
+const HEALTH_EVERY_MS = 1_000;
 
 export interface AppOptions<Strict extends boolean = boolean> {
   /**
    * Programs with one name are versions of one app, so what one has declared and the next lacks is
-   * reported as dropped. Without a name, that holds for programs that share a handler.
+   * reported as dropped. Without a name, that holds for programs that share a handler. A hot
+   * reload needs a name to replace the app's worker.
    */
   name?: string | undefined;
   /** Defaults to DATABASE_URL. */
@@ -89,9 +93,19 @@ export interface RunOptions {
   name?: string;
   /** Called when the declarations are stored, and the worker takes jobs. */
   onReady?: () => void;
+  /** Called every second from then on, with what keeps the worker from working, if anything. */
+  onHealth?: (troubles: string[]) => void;
 }
 
-export interface RunOnceOptions extends Omit<RunOptions, "onReady"> {
+export interface StartOptions extends RunOptions {
+  /**
+   * Whether an engine that ends, or cannot start for now, is started again; by default with
+   * `strict`. Otherwise the process gets a SIGTERM, or `start` throws.
+   */
+  restart?: boolean | undefined;
+}
+
+export interface RunOnceOptions extends Omit<RunOptions, "onReady" | "onHealth"> {
   /** After this time no job starts, and those that run get the grace; 5 minutes by default. */
   deadlineMs?: number | undefined;
 }
@@ -150,9 +164,8 @@ export class App<Strict extends boolean = boolean> {
   readonly #watches = new Map<string, object>();
   readonly #renames = new Map<string, object>();
   readonly #hooks: Hook[] = [];
-  readonly #sessions = new Set<Session>();
   /** What stops each worker that runs, and its end. */
-  readonly #workers = new Map<AbortController, Promise<void>>();
+  readonly #workers = new Map<Control, Promise<void>>();
 
   static {
     inside = (app) => ({
@@ -383,7 +396,7 @@ export class App<Strict extends boolean = boolean> {
 
   /** Works in a process of its own, and returns the session that has ended. */
   async #run(options: RunOptions, flags: string[]): Promise<Session | undefined> {
-    const stopped = new AbortController();
+    const control = new Control();
     let wasSignalled = false;
     let ended: Session | undefined;
 
@@ -396,13 +409,14 @@ export class App<Strict extends boolean = boolean> {
       }
 
       // A handler that has thrown at its interruption may have left timers or requests behind.
-      if (wasSignalled && session.hasCutJobs) this.#exitSoon();
+      if (wasSignalled && session.hasCutJobs) exitSoon(this.#logger);
     };
 
-    const serve = () => this.#work(options, stopped, { ownsProcess: true, flags, onEnd: exit });
+    const role = { ownsProcess: true, flags, onEnd: exit };
+    const serve = () => this.#track(control, this.#serve(options, control, role));
     await runUntilSignal(serve, () => {
       wasSignalled = true;
-      stopped.abort();
+      control.stopped.abort();
     });
     return ended;
   }
@@ -412,39 +426,36 @@ export class App<Strict extends boolean = boolean> {
    * @throws {EngineError} if the engine cannot start, or fails.
    */
   serve(options: RunOptions = {}): Promise<void> {
-    return this.#work(options, new AbortController(), { ownsProcess: false });
+    const control = new Control();
+    return this.#track(control, this.#serve(options, control, { ownsProcess: false }));
   }
 
   /**
-   * Starts to work beside a server, until `stop`. If the engine ends before, the process gets a
-   * SIGTERM, so that it can be restarted. A signal that the application does not handle ends the
-   * process only after a graceful stop.
+   * Starts to work beside a server, until `stop`. It takes over from an earlier app of the same
+   * `name` in this process, as after a hot reload. A signal that the application does not handle
+   * ends the process only after a graceful stop.
    */
-  async start(options: RunOptions = {}): Promise<void> {
-    const stopped = new AbortController();
-    const signals = new SharedSignals(() => this.stop());
+  async start({ restart = this.#rules.isStrict, ...options }: StartOptions = {}): Promise<void> {
+    if (typeof restart !== "boolean") throw invalid("restart", "must be true or false");
 
-    const onEnd = (session: Session) => {
-      if (session.running.size === 0) return;
-
-      this.#logger.error(`these still run after the worker has ended: ${namesOfRunning(session)}`);
-      if (signals.wasReceived || !stopped.signal.aborted) this.#exitSoon();
-    };
-
-    let ended = Promise.resolve();
-    await new Promise<void>((onReady, reject) => {
-      ended = this.#work(options, stopped, { ownsProcess: true, onReady, onEnd });
-      ended = ended.finally(() => signals.close());
-      ended.then(onReady, reject);
+    const control = new Control();
+    const worker = new StartedWorker({
+      control,
+      logger: this.#logger,
+      restart,
+      graceMs: options.graceMs ?? GRACE_MS,
+      serve: (role) => this.#serve(options, control, role),
+      stopApp: () => this.stop(),
     });
 
-    const terminate = (why: unknown = "the engine was stopped") => {
-      this.#logger.error(`the worker has ended: ${why}`);
-      if (!stopped.signal.aborted) signals.terminate();
-    };
+    const { url = process.env.DATABASE_URL, schema } = this.#database;
+    const queues = Object.keys(options.queues ?? {}).sort();
+    const duty = JSON.stringify([url, schema, this.#fleet, queues, options.name]);
+    const handlers = [...this.#handled.keys()];
+    takeOver({ app: this, name: this.#name, duty, handlers, worker }, this.#logger);
 
-    // systemd signals the engine too. A second SIGTERM would cut the application's own shutdown.
-    ended.then(() => stopped.signal.aborted || signals.wasReceived || terminate(), terminate);
+    void this.#track(control, worker.ended);
+    await worker.started;
   }
 
   /**
@@ -452,23 +463,13 @@ export class App<Strict extends boolean = boolean> {
    * Then `run` and `serve` return, and a worker from `start` sends its process a SIGTERM.
    */
   retire(): void {
-    for (const session of this.#sessions) session.retire();
+    for (const control of this.#workers.keys()) control.retired.abort();
   }
 
   /** Stops gracefully, and resolves once that is done. A handler must not wait for that. */
   async stop(): Promise<void> {
-    for (const stopped of this.#workers.keys()) stopped.abort();
+    for (const control of this.#workers.keys()) control.stopped.abort();
     await Promise.allSettled(this.#workers.values());
-  }
-
-  /** Ends the process unless it ends by itself, so that nothing works on for a returned job. */
-  #exitSoon(): void {
-    const exit = () => {
-      this.#logger.warn("exiting, because the work of interrupted jobs may still go on");
-      process.exit();
-    };
-
-    setTimeout(exit, EXIT_WITHIN_MS).unref();
   }
 
   #withFleet(): Target {
@@ -487,17 +488,17 @@ export class App<Strict extends boolean = boolean> {
     section.set(name, entry);
   }
 
-  #work(options: RunOptions, stopped: AbortController, role: Role): Promise<void> {
-    const ended = this.#serve(options, stopped.signal, role).finally(() => {
-      this.#workers.delete(stopped);
+  #track(control: Control, work: Promise<void>): Promise<void> {
+    const ended = work.finally(() => {
+      this.#workers.delete(control);
     });
-    this.#workers.set(stopped, ended);
+    this.#workers.set(control, ended);
     return ended;
   }
 
-  async #serve(options: RunOptions, stopped: AbortSignal, role: Role): Promise<void> {
+  async #serve(options: RunOptions, control: Control, role: Role): Promise<void> {
     const { relay = true, sinks = false, migrate = true, concurrency, queues, ...more } = options;
-    const { graceMs = 20_000, stuckAfterMs = 600_000, name, onReady, ...rest } = more;
+    const { graceMs = GRACE_MS, stuckAfterMs = 600_000, name, onReady, onHealth, ...rest } = more;
     rejectUnknown(rest);
     const settings = {
       name: name ?? `${hostname()}:${process.pid} node`,
@@ -505,6 +506,7 @@ export class App<Strict extends boolean = boolean> {
       queues,
       grace_ms: milliseconds("graceMs", graceMs, 0, DAY),
       stuck_after_ms: milliseconds("stuckAfterMs", stuckAfterMs),
+      health_every_ms: onHealth && HEALTH_EVERY_MS,
     };
     const handled = this.#handledIn(Object.keys(queues ?? {}));
     // The jobs of the other queues can be enqueued before their workers start.
@@ -523,15 +525,14 @@ export class App<Strict extends boolean = boolean> {
         role.onReady?.();
         onReady?.();
       },
+      onHealth,
       stuckAfterMs,
       database: this.#withFleet(),
     });
-    if (stopped.aborted) session.stop();
-    stopped.addEventListener("abort", () => session.stop());
 
-    this.#sessions.add(session);
+    const detach = control.attach(session);
     const end = async (error: unknown) => {
-      this.#sessions.delete(session);
+      detach();
       await flushHooks(this.#reporter);
       role.onEnd?.(session, error);
       if (error) throw error;
@@ -598,19 +599,6 @@ export class App<Strict extends boolean = boolean> {
       ...more,
     });
   }
-}
-
-/** What a worker may do with its process. */
-interface Role {
-  ownsProcess: boolean;
-  /** Further flags of the engine. */
-  flags?: string[];
-  onReady?: () => void;
-  onEnd?: (session: Session, error: unknown) => void;
-}
-
-function namesOfRunning(session: Session): string {
-  return [...session.running.values()].join(", ");
 }
 
 /** Returns a subscription's declaration, and a function that parses a payload in place. */

@@ -111,5 +111,6 @@ function exists(program: string): boolean {
 
 export function exited(code: number | null, signal: string | null): EngineError {
   const how = signal ? `was killed by ${signal}` : `exited with code ${code}`;
-  return new EngineError(`the engine ${how}`, { hint: "Its standard error may say why." });
+  const details = { code: code?.toString(), hint: "Its standard error may say why." };
+  return new EngineError(`the engine ${how}`, details);
 }

@@ -156,6 +156,7 @@ export class Run {
 
     this.interruption = new Interrupted(reason);
     this.willContinue = willContinue;
+    this.scope.wasInterrupted = true;
     this.checkpoints?.calls.takeInterruption();
     this.scope.enter(() => this.controller.abort(this.interruption));
   }

@@ -45,6 +45,7 @@ type Line =
   | ReportLine
   | RehearsalLine
   | { type: "ready" }
+  | { type: "health"; troubles: string[] }
   | { type: "warning"; message: string }
   | { type: "error"; message: string; hint: string | null };
 
@@ -59,6 +60,7 @@ export interface Work {
   rules: Rules;
   stuckAfterMs?: number;
   onReady?: (() => void) | undefined;
+  onHealth?: ((troubles: string[]) => void) | undefined;
 }
 
 export class Session {
@@ -81,12 +83,16 @@ export class Session {
   readonly #starved = new WeakSet<Run>();
   /** The calls that an uncaught error has left waiting, probably for ever. */
   readonly #broken = new WeakSet<Run>();
+  /** The calls that nothing but the end of the engine has interrupted. */
+  #orphans: Run[] = [];
   #state: "working" | "retiring" | "stopping" | "ended" = "working";
+  #hasGotJobs = false;
   #unsent = "";
   #partial = "";
   #loopBlockedAtReadMs = loopClock.blockedMs;
   #fail: (error: unknown) => void = () => {};
   #failure: Error | undefined;
+  #failureOfExit = exited;
   #onIdle: (() => void) | undefined;
 
   constructor(work: Work) {
@@ -110,7 +116,7 @@ export class Session {
       this.#fail = reject;
       child.on("error", (error) => reject(notStarted(error)));
       child.on("close", (code, signal) => {
-        const failure = code === 0 ? this.#failure : exited(code, signal);
+        const failure = code === 0 ? this.#failure : this.#failureOfExit(code, signal);
         return failure ? reject(failure) : resolve();
       });
     }).finally(() => {
@@ -131,6 +137,12 @@ export class Session {
 
     this.#state = "stopping";
     this.#send('{"type":"stop"}');
+    this.#takeHealth([]);
+  }
+
+  /** Whether every handler that still runs was healthy until its engine ended. */
+  get hasOnlyOrphans(): boolean {
+    return [...this.running.values()].every((run) => this.#orphans.includes(run));
   }
 
   /** Takes no further jobs, and stops when the running ones have ended in their own time. */
@@ -139,6 +151,7 @@ export class Session {
 
     this.#state = "retiring";
     this.#send('{"type":"quiet"}');
+    this.#takeHealth([]);
     this.#afterAnswer();
   }
 
@@ -147,14 +160,14 @@ export class Session {
     this.#state = "ended";
     this.#child.stdin.end();
 
-    const runs = [...this.running.values()].filter((run) => !run.interruption);
-    for (const run of runs) this.#interrupt(run, ENGINE_ENDED, true);
+    this.#orphans = [...this.running.values()].filter((run) => !run.interruption);
+    for (const run of this.#orphans) this.#interrupt(run, ENGINE_ENDED, true);
     this.#shared.requests.end(new Interrupted(ENGINE_ENDED));
 
     const idle = new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });
-    if (runs.length > 0) await waitForAll([idle], CLEANUP_MS);
+    if (this.#orphans.length > 0) await waitForAll([idle], CLEANUP_MS);
 
     for (const run of this.#unanswered) run.conclude({ thrown: run.fault ?? run.interruption });
   }
@@ -186,14 +199,20 @@ export class Session {
       for (const line of parse(`[${lines.replaceAll("\n", ",")}]`) as Line[]) {
         if (line.type === "ready") this.#takeReady();
         else if (line.type === "error") this.#takeError(line.message, line.hint);
+        else if (line.type === "health") this.#takeHealth(line.troubles);
         else if (line.type === "warning") this.#work.logger.warn(line.message);
         else if (line.type === "password") void this.#takePasswordRequest(line);
         else if (line.type === "report") this.reportLine = line;
         else if (line.type === "rehearsal") this.rehearsalLine = line;
-        // One job gets as far as it can, and is answered, before the next may block the loop.
-        else setImmediate(() => this.#take(line, loopBlockedMs));
+        else this.#takeSoon(line, loopBlockedMs);
       }
     });
+  }
+
+  /** One job gets as far as it can, and is answered, before the next may block the loop. */
+  #takeSoon(line: WorkLine | Reply | Interrupt | Probe, loopBlockedMs: number): void {
+    this.#hasGotJobs = true;
+    setImmediate(() => this.#take(line, loopBlockedMs));
   }
 
   #takeReady(): void {
@@ -202,9 +221,23 @@ export class Session {
     this.#work.onReady?.();
   }
 
+  #takeHealth(troubles: string[]): void {
+    this.#work.onHealth?.(this.#state === "working" ? troubles : ["stopping", ...troubles]);
+  }
+
   #takeError(message: string, hint: string | null): void {
     const cause = this.#passwords.lastError;
-    this.#fail(new EngineError(message, { hint: hint ?? undefined, ...(cause ? { cause } : {}) }));
+    const details = { hint: hint ?? undefined, ...(cause ? { cause } : {}) };
+
+    // After a stuck job, the engine waits for this process to exit.
+    if (this.#hasGotJobs) {
+      this.#fail(new EngineError(message, details));
+      return;
+    }
+
+    // Only the exit code tells a mistake from an outage.
+    this.#child.stdin.end();
+    this.#failureOfExit = (code) => new EngineError(message, { ...details, code: `${code}` });
   }
 
   async #takePasswordRequest(request: PasswordRequest): Promise<void> {

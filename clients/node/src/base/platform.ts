@@ -6,7 +6,7 @@ import { constants } from "node:os";
 import type { Writable } from "node:stream";
 import { isatty } from "node:tty";
 
-const IS_WINDOWS = process.platform === "win32";
+export const IS_WINDOWS = process.platform === "win32";
 const STANDARD_ERROR = 2;
 
 export const PROGRAM_FILE = IS_WINDOWS ? "postrider.exe" : "postrider";

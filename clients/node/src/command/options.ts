@@ -24,6 +24,9 @@ Options:
   --processes N          Run this many processes, and replace any that ends
   --max-jobs N           Replace a process after this many jobs
   --max-memory SIZE      Replace a process above this, such as 512MiB
+  --health-address HOST:PORT
+                         Answer /health/live and /health/ready there
+                         (POSTRIDER_HEALTH_ADDRESS)
   --reload               Restart when a source file changes; for development
   --declare-only         Store the declarations, and exit
   --rehearse             Say what this code would do with unfinished jobs
@@ -43,6 +46,7 @@ const FLAGS = {
   processes: { type: "string" },
   "max-jobs": { type: "string" },
   "max-memory": { type: "string" },
+  "health-address": { type: "string" },
   reload: { type: "boolean" },
   "declare-only": { type: "boolean" },
   rehearse: { type: "boolean" },
@@ -61,6 +65,11 @@ const UNITS: Record<string, number> = {
 /** A mistake on the command line. */
 export class UsageError extends Error {}
 
+export interface Address {
+  host: string;
+  port: number;
+}
+
 export interface Options {
   file: string;
   exportName: string | undefined;
@@ -71,6 +80,7 @@ export interface Options {
   maxJobs: number | undefined;
   /** In bytes. */
   maxMemory: number | undefined;
+  healthAddress: Address | undefined;
   reload: boolean;
   declareOnly: boolean;
   rehearse: boolean;
@@ -103,6 +113,8 @@ export function parseOptions(words: string[]): Options | undefined {
   const { once = false, deadline } = values;
   if (deadline !== undefined && !once) throw new UsageError("--deadline needs --once");
 
+  const healthAddress = values["health-address"] ?? process.env.POSTRIDER_HEALTH_ADDRESS;
+
   return {
     file,
     exportName,
@@ -112,6 +124,7 @@ export function parseOptions(words: string[]): Options | undefined {
     processes: count("processes", values.processes),
     maxJobs: count("max-jobs", values["max-jobs"]),
     maxMemory: bytes("max-memory", values["max-memory"]),
+    healthAddress: healthAddress ? address("health-address", healthAddress) : undefined,
     reload: values.reload ?? false,
     declareOnly: values["declare-only"] ?? false,
     rehearse: values.rehearse ?? false,
@@ -157,4 +170,12 @@ function bytes(flag: string, text: string | undefined): number | undefined {
   if (!size) throw refusal(flag, "a size such as 512MiB or 2GiB", text);
 
   return size;
+}
+
+function address(flag: string, text: string): Address {
+  const [, inBrackets, plain, port] = /^(?:\[(.+)\]|([^:/]+)):(\d+)$/.exec(text) ?? [];
+  const host = inBrackets ?? plain;
+  if (!host || Number(port) > 65_535) throw refusal(flag, "HOST:PORT, such as 0.0.0.0:8341", text);
+
+  return { host, port: Number(port) };
 }

@@ -1,17 +1,19 @@
 // Runs the worker command in several processes, and replaces each one that ends.
 //
-// Each process is the same command again. It says when it is ready, and stops gracefully when its
-// channel closes, so also if the supervisor is killed. On Windows, Node kills it with the supervisor.
+// Each process is the same command again. It says when it is ready and when it retires, and stops
+// gracefully when its channel closes, so also if the supervisor is killed. On Windows, Node kills it
+// with the supervisor. Elsewhere it leads a process group, which holds its handlers' programs.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { dirname, resolve } from "node:path";
-import { exitFor } from "../base/platform.js";
+import { exitFor, IS_WINDOWS } from "../base/platform.js";
+import { signalGroup } from "../base/process-tree.js";
 import { runUntilSignal } from "../handlers/signals.js";
+import { Health, serveHealth } from "./health.js";
 import type { Options } from "./options.js";
 import { watchSources } from "./sources.js";
 
 const VARIABLE = "POSTRIDER_SUPERVISED";
-export const READY = "postrider:ready";
 /** The delay after a crash doubles, until a process has lived for the longest. */
 const BACKOFF_MIN_MS = 250;
 const BACKOFF_MAX_MS = 10_000;
@@ -20,10 +22,19 @@ export const isSupervised = VARIABLE in process.env;
 // A command that a handler starts is not supervised.
 delete process.env[VARIABLE];
 
+/** The application may send messages of its own, which lack the field `postrider`. */
+type News = { postrider: "ready" | "retiring" } | { postrider: "health"; troubles: string[] };
+
+export function tellSupervisor(news: News): void {
+  process.send?.(news, () => {});
+}
+
 interface Process {
   child: ChildProcess;
+  health: Health;
   startedAt: number;
   isReady: boolean;
+  isRetiring: boolean;
   isStopping: boolean;
 }
 
@@ -37,6 +48,8 @@ interface Slot {
 export class Supervisor {
   readonly #options: Options;
   readonly #slots: Slot[];
+  /** The processes that have left their slots, and finish their jobs. At most one for each slot. */
+  readonly #retiring = new Set<Process>();
   /** Whether a process has become ready with the current code. */
   #hasStarted = false;
   #isStopping = false;
@@ -54,8 +67,14 @@ export class Supervisor {
 
   /** Returns the command's exit code. */
   async run(): Promise<number> {
-    const { reload, file } = this.#options;
+    const { reload, file, healthAddress } = this.#options;
+    if (healthAddress) await serveHealth(healthAddress, () => this.#troubles());
     if (reload) watchSources([process.cwd(), dirname(resolve(file))], (path) => this.#reload(path));
+
+    // The terminal signals only its own group.
+    process.on("SIGWINCH", () => {
+      for (const { child } of this.#processes()) signalGroup(child.pid, "SIGWINCH");
+    });
 
     const serve = () =>
       new Promise<void>((onEnd) => {
@@ -64,12 +83,30 @@ export class Supervisor {
       });
 
     const kill = (signal: NodeJS.Signals) => {
-      for (const slot of this.#slots) slot.process?.child.kill("SIGKILL");
+      for (const { child } of this.#processes()) {
+        child.kill("SIGKILL");
+        signalGroup(child.pid, "SIGKILL");
+      }
       exitFor(signal);
     };
 
     await runUntilSignal(serve, () => this.#stop(), kill);
     return this.#exitCode;
+  }
+
+  #processes(): Process[] {
+    return [...this.#slots.flatMap((slot) => slot.process ?? []), ...this.#retiring];
+  }
+
+  /** The command is ready while one process takes jobs. */
+  #troubles(): readonly string[] {
+    if (this.#isStopping) return ["stopping"];
+
+    const working = this.#processes().filter((each) => !each.isRetiring && !each.isStopping);
+    const troubles = working.map(({ health }) => health.troubles);
+    if (troubles.length === 0) return ["starting"];
+
+    return troubles.some((each) => each.length === 0) ? [] : [...new Set(troubles.flat())];
   }
 
   #stop(): void {
@@ -90,10 +127,11 @@ export class Supervisor {
       clearTimeout(slot.timer);
       slot.timer = undefined;
       slot.backoffMs = BACKOFF_MIN_MS;
-      if (!slot.process || slot.process.isStopping) continue;
+    }
 
-      const { child, isReady } = slot.process;
-      slot.process.isStopping = true;
+    for (const running of this.#processes().filter((each) => !each.isStopping)) {
+      const { child, isReady } = running;
+      running.isStopping = true;
       if (child.connected) child.disconnect();
       // A process that still loads the app does not watch its channel.
       if (!isReady) child.kill("SIGTERM");
@@ -104,8 +142,15 @@ export class Supervisor {
 
   #fillSlots(): void {
     if (this.#isStopping) {
-      if (this.#slots.every((slot) => !slot.process)) this.#onEnd();
+      if (this.#processes().length === 0) this.#onEnd();
       return;
+    }
+
+    for (const slot of this.#slots) {
+      if (!slot.process?.isRetiring || this.#retiring.size === this.#slots.length) continue;
+
+      this.#retiring.add(slot.process);
+      slot.process = undefined;
     }
 
     // One process goes first, so that a mistake in the code or the settings is reported once.
@@ -116,22 +161,26 @@ export class Supervisor {
 
   #start(slot: Slot): void {
     const [, command = "", ...words] = process.argv;
-    const child = fork(command, words, { env: { ...process.env, [VARIABLE]: "yes" } });
-    const started = { child, startedAt: performance.now(), isReady: false, isStopping: false };
+    const env = { ...process.env, [VARIABLE]: "yes" };
+    const child = fork(command, words, { env, detached: !IS_WINDOWS });
+
+    const state = { isReady: false, isRetiring: false, isStopping: false };
+    const started = { child, health: new Health(), startedAt: performance.now(), ...state };
     slot.process = started;
-
-    child.on("message", (message) => {
-      if (message !== READY || started.isStopping) return;
-
-      started.isReady = this.#hasStarted = true;
-      this.#fillSlots();
-    });
+    child.on("message", (news: News | null) => this.#takeNews(started, news));
 
     const end = (how: string, code: number) => {
-      if (slot.process !== started) return;
+      const description = `the worker process ${child.pid ?? ""} ${how}`;
+      if (code !== 0) signalGroup(child.pid, "SIGKILL");
 
-      slot.process = undefined;
-      this.#afterExit(slot, started, `the worker process ${child.pid ?? ""} ${how}`, code);
+      if (this.#retiring.delete(started)) {
+        if (code !== 0) console.error(description);
+        if (code !== 0 && this.#isStopping) this.#exitCode = 1;
+      } else if (slot.process === started) {
+        slot.process = undefined;
+        this.#afterExit(slot, started, description, code);
+      }
+
       this.#fillSlots();
     };
 
@@ -139,6 +188,26 @@ export class Supervisor {
     child.on("exit", (code, signal) =>
       end(signal ? `was killed by ${signal}` : `exited with code ${code}`, code ?? 1),
     );
+  }
+
+  #takeNews(sender: Process, news: News | null): void {
+    if (!news?.postrider || sender.isStopping) return;
+
+    if (news.postrider === "health") {
+      sender.health.report(news.troubles);
+      return;
+    }
+
+    // A job can arrive before the engine says that it is ready, so retiring says that too.
+    sender.isReady = this.#hasStarted = true;
+    if (news.postrider === "retiring") sender.isRetiring = true;
+    this.#fillSlots();
+
+    if (news.postrider === "retiring" && !this.#retiring.has(sender)) {
+      console.error(
+        `the worker process ${sender.child.pid} is replaced once a retiring one has ended`,
+      );
+    }
   }
 
   #afterExit(slot: Slot, ended: Process, description: string, code: number): void {

@@ -5,23 +5,34 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { App } from "../app/app.js";
 import { reportJson } from "../app/run-report.js";
+import { Health, serveHealth } from "./health.js";
 import { type Options, UsageError } from "./options.js";
-import { isSupervised, READY } from "./supervisor.js";
+import { isSupervised, tellSupervisor } from "./supervisor.js";
 
 export async function work(options: Options): Promise<void> {
-  const app = await load(options);
+  if (!isSupervised && !options.declareOnly && !options.once) return workAlone(options);
 
+  const app = await load(options);
   if (options.declareOnly) return app.declare({ migrate: options.run.migrate ?? true });
   if (options.once) return workOnce(app, options);
-  if (!isSupervised) return app.run(options.run);
 
   // The supervisor disconnects to stop this process, and also by dying.
   if (!process.connected) return;
   process.on("disconnect", () => void app.stop());
 
   retireAtLimits(app, options);
-  const onReady = () => process.send?.(READY, () => {});
-  await app.run({ ...options.run, onReady });
+  const onReady = () => tellSupervisor({ postrider: "ready" });
+  const onHealth = (troubles: string[]) => tellSupervisor({ postrider: "health", troubles });
+  await app.run({ ...options.run, onReady, ...(options.healthAddress && { onHealth }) });
+}
+
+async function workAlone(options: Options): Promise<void> {
+  const { healthAddress, run } = options;
+  const health = new Health();
+  if (healthAddress) await serveHealth(healthAddress, () => health.troubles);
+
+  const app = await load(options);
+  await app.run({ ...run, ...(healthAddress && { onHealth: health.report }) });
 }
 
 async function workOnce(app: App, { run, deadlineMs }: Options): Promise<void> {
@@ -70,8 +81,11 @@ function retireAtLimits(app: App, { maxJobs, maxMemory }: Options): void {
   let jobs = 0;
   let isRetiring = false;
   const retire = (reason: string) => {
-    if (!isRetiring) console.error(`replacing the worker process ${process.pid}: ${reason}`);
+    if (isRetiring) return;
     isRetiring = true;
+
+    console.error(`replacing the worker process ${process.pid}: ${reason}`);
+    tellSupervisor({ postrider: "retiring" });
     app.retire();
   };
 

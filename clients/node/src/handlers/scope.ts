@@ -8,6 +8,7 @@ import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
 import { type Place, TOP } from "../steps/place.js";
 import { describe, type Logger } from "../values/report.js";
+import { killSubprocessesAtExit } from "./subprocesses.js";
 import type { Verdict } from "./verdict.js";
 
 /** The event loop counts as blocked once it has been busy for this long without a pause. */
@@ -125,6 +126,8 @@ export class Scope {
   readonly name: string;
   /** For how long this call has blocked the event loop. */
   blockedMs = 0;
+  /** Whether the call was told to stop, after which it may have left work behind. */
+  wasInterrupted = false;
   /** Set where the package reports to Sentry. Gets the errors that come after the call's end. */
   reportLateError: ((error: UnhandledError) => void) | undefined;
 
@@ -171,6 +174,7 @@ export class Scope {
   /** Starts the call. Until `end`, `fail` gets the errors that nothing in it handles. */
   run<T>(call: () => T, fail: (error: UnhandledError, event: StrayEvent) => void): T {
     interceptStrayErrors();
+    killSubprocessesAtExit(Scope.current);
     this.#fail = fail;
     loopClock.switchTo(this);
 

@@ -1,13 +1,14 @@
 // Turns signals into one graceful stop, and ends a process that would work on after it.
 
 import { commandOf, exitFor, raise, STOP_SIGNALS } from "../base/platform.js";
+import { processWide } from "../base/process-wide.js";
 
 /** npm and other wrappers pass on a signal that their child has already received. */
 const REPEATS_WITHIN_MS = 1_000;
 const PARENT_CHECK_MS = 500;
 
 /** The listeners of `runUntilSignal`, each of which stops only its own worker. */
-const ownListeners = new WeakSet<object>();
+const ownListeners = processWide("listeners", () => new WeakSet<object>());
 
 /** Calls `stop` on SIGTERM or Ctrl-C. Another signal, a second or more later, calls `force`. */
 export async function runUntilSignal(
@@ -76,34 +77,34 @@ function isNpmShell(pid: number): boolean {
   return flag === "-c" && command?.startsWith(script) === true;
 }
 
+/** One listener serves all workers, so that none takes another's for the application's. */
+const shared = processWide("signals", () => ({ open: new Set<SharedSignals>(), onSharedSignal }));
+
 /** The signals of a process that a worker shares with an application, such as a web server. */
 export class SharedSignals {
-  /** One listener serves all workers, so that none takes another's for the application's. */
-  static readonly #open = new Set<SharedSignals>();
-
   /** Whether the process has been asked to end. */
   wasReceived = false;
+  readonly stop: () => Promise<void>;
 
-  readonly #stop: () => Promise<void>;
   readonly #stopWatching = watchNpmShell(() => this.terminate());
 
   constructor(stop: () => Promise<void>) {
-    this.#stop = stop;
-    SharedSignals.#open.add(this);
+    this.stop = stop;
+    shared.open.add(this);
 
     // First and once, so that a listener which ends the process only if it is alone still does.
     for (const signal of STOP_SIGNALS) {
-      process.off(signal, SharedSignals.#onSignal);
-      process.prependOnceListener(signal, SharedSignals.#onSignal);
+      process.off(signal, shared.onSharedSignal);
+      process.prependOnceListener(signal, shared.onSharedSignal);
     }
   }
 
   close(): void {
     this.#stopWatching();
-    SharedSignals.#open.delete(this);
-    if (SharedSignals.#open.size > 0) return;
+    shared.open.delete(this);
+    if (shared.open.size > 0) return;
 
-    for (const signal of STOP_SIGNALS) process.off(signal, SharedSignals.#onSignal);
+    for (const signal of STOP_SIGNALS) process.off(signal, shared.onSharedSignal);
   }
 
   /** Asks the process to end. */
@@ -111,20 +112,20 @@ export class SharedSignals {
     this.#stopWatching();
     raise("SIGTERM");
   }
+}
 
-  /** Leaves the signal to the application. If that does not listen, all workers stop. */
-  static readonly #onSignal = (signal: NodeJS.Signals): void => {
-    const all = [...SharedSignals.#open];
-    for (const each of all) each.wasReceived = true;
+/** Leaves the signal to the application. If that does not listen, all workers stop. */
+function onSharedSignal(signal: NodeJS.Signals): void {
+  const all = [...shared.open];
+  for (const each of all) each.wasReceived = true;
 
-    const listeners = process.listeners(signal);
-    if (!listeners.every((listener) => ownListeners.has(listener))) return;
+  const listeners = process.listeners(signal);
+  if (!listeners.every((listener) => ownListeners.has(listener))) return;
 
-    for (const each of all) each.close();
-    const stopAll = async () => void (await Promise.all(all.map((each) => each.#stop())));
-    const stopped = runUntilSignal(stopAll, () => {});
+  for (const each of all) each.close();
+  const stopAll = async () => void (await Promise.all(all.map((each) => each.stop())));
+  const stopped = runUntilSignal(stopAll, () => {});
 
-    // Where another worker's `run` listens, the code after that call ends the process.
-    if (listeners.length === 0) void stopped.then(() => exitFor(signal));
-  };
+  // Where another worker's `run` listens, the code after that call ends the process.
+  if (listeners.length === 0) void stopped.then(() => exitFor(signal));
 }

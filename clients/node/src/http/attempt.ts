@@ -77,6 +77,7 @@ export class Attempt {
     const interrupt = (reason: string) => {
       if (interrupted.signal.aborted) return;
       logger.warn(`${name} is interrupted: ${reason}`);
+      scope.wasInterrupted = true;
       interrupted.abort(new Interrupted(reason));
     };
 
@@ -134,6 +135,7 @@ export class Attempt {
     if (this.#isOver || this.#interrupted.signal.aborted) return;
     if (this.#interruptBatch) this.#interruptBatch(reason);
     else this.#context.logger.warn(`${this.leased.name} is interrupted: ${reason}`);
+    if (this.scope) this.scope.wasInterrupted = true;
     this.#interrupted.abort(new Interrupted(reason));
   }
 
