@@ -13,7 +13,7 @@ import { ExactNumber, type Transaction } from "../src/index.js";
 import { connectPrisma } from "./prisma.js";
 import { inbox, connectionString as mainUrl, recorder, rows } from "./server.js";
 
-interface Driver {
+export interface Driver {
   pool: Transaction;
   begin(work: (tx: Transaction) => Promise<void>): Promise<unknown>;
   close(): Promise<void>;

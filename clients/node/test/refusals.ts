@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
+import knex from "knex";
 import pg from "pg";
+import { DataSource } from "typeorm";
 import { PostriderError, RolledBackError, type Transaction } from "../src/index.js";
 import { execute, quote } from "../src/recording/drivers.js";
-import { DRIVERS } from "./drivers.js";
+import { DRIVERS, type Driver } from "./drivers.js";
 import { connectionString, db, inbox, recorder, rows, schema } from "./server.js";
 
 const TABLE = `${quote(schema)}.purchase`;
@@ -39,7 +41,42 @@ function purchase() {
   };
 }
 
-for (const [name, connect] of Object.entries(DRIVERS)) {
+/** Ends a transaction as an application does that has no callback for it. */
+async function byHand(work: Promise<void>, commit: () => unknown, rollBack: () => unknown) {
+  await work.catch(async (error) => {
+    await rollBack();
+    throw error;
+  });
+  await commit();
+}
+
+const BY_HAND: typeof DRIVERS = {
+  "Knex, committed by hand"() {
+    const pool = knex({ client: "pg", connection: { connectionString } });
+    const begin: Driver["begin"] = async (work) => {
+      const tx = await pool.transaction();
+      await byHand(work(tx), () => tx.commit(), tx.rollback);
+    };
+    return { pool, begin, close: () => pool.destroy() };
+  },
+  "TypeORM, committed by hand"() {
+    const source = new DataSource({ type: "postgres", url: connectionString, driver: pg });
+    const ready = source.initialize();
+    const begin: Driver["begin"] = async (work) => {
+      const runner = (await ready).createQueryRunner();
+      await runner.startTransaction();
+      const ended = byHand(
+        work(runner),
+        () => runner.commitTransaction(),
+        () => runner.rollbackTransaction(),
+      );
+      await ended.finally(() => runner.release());
+    };
+    return { pool: source, begin, close: () => source.destroy() };
+  },
+};
+
+for (const [name, connect] of Object.entries({ ...DRIVERS, ...BY_HAND })) {
   test(`a caught refusal in a transaction of ${name}`, async (t) => {
     const { pool, begin, close } = connect();
     t.after(close);

@@ -66,6 +66,10 @@ export function guardCommit(tx: object, call: Promise<unknown>, probe: Probe): b
   if (isMethod(tx, "$queryRawUnsafe")) return guardPrisma(tx, call, probe);
 
   if (at(tx, "isTransaction") === true && isMethod(tx, "raw")) {
+    for (let each: unknown = tx; isMethod(each, "commit"); each = at(each, "parentTransaction")) {
+      void wrap(each, "commit", Calls, commitOfKnex.bind(undefined, each)).add(call, probe);
+    }
+
     // A transaction of Knex always gives its own connection.
     inBackground(async () => guardClient(await invoke(at(tx, "client"), "acquireConnection")));
     return true;
@@ -116,6 +120,22 @@ function queryOfPg(calls: Calls, query: Method, values: unknown[]): unknown {
     else callback(error, result);
   };
   return query(...values.map((value) => (value === callback ? checkFirst : value)));
+}
+
+/** Knex's `commit` swallows the driver's error, and passes it only to `executionPromise`. */
+function commitOfKnex(tx: unknown, calls: Calls, commit: Method, values: unknown[]): unknown {
+  if (!calls.mayHaveFailed) return commit(...values);
+
+  const committed = Promise.resolve(commit(...values)).then(async (result) => {
+    await Promise.resolve(at(tx, "executionPromise")).catch((error) => {
+      if (at(error, "name") === RolledBackError.name) throw error;
+    });
+    return result;
+  });
+
+  // An application need not await it, if it awaits the whole transaction.
+  committed.catch(() => {});
+  return committed;
 }
 
 /** Kysely drops the tag, so a probe goes before the commit. */
