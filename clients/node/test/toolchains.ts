@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, describe, test } from "node:test";
+import { testNextRecipe } from "./next-recipe.js";
 import { INSTALL, installOnce, manifestIn, shell, TOOLCHAINS } from "./tools.js";
 
 const PACKAGE = dirname(TOOLCHAINS);
@@ -172,6 +173,13 @@ describe("the packed package", () => {
 
       for (const [title, toolchain] of Object.entries(toolchains)) {
         test(`works under ${title}`, () => check(toolchain, tools));
+      }
+
+      for (const bundler of toolchains === LONG ? ["--turbopack", "--webpack"] : []) {
+        test(`follows the manual's recipe for Next with ${bundler}`, async (t) => {
+          const next = join(tools, "node_modules/next/dist/bin/next");
+          await testNextRecipe(t, next, await createShop(tools), bundler);
+        });
       }
     });
   }
