@@ -40,7 +40,8 @@ fn strings_are_read_as_libpq_reads_them() {
         ("postgres://h?ssl=true", "host=h|sslmode=require"),
         ("jdbc:postgresql://h?sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory", "host=h"),
         (
-            "jdbc:postgresql://h?sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory&sslmode=require",
+            "jdbc:postgresql://h?sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory\
+             &sslmode=require",
             "host=h|sslmode=verify-full|sslrootcert=system",
         ),
         ("postgres://h?sslrootcert=system", "host=h|sslmode=verify-full|sslrootcert=system"),

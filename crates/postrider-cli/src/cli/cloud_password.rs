@@ -40,12 +40,14 @@ enum Provider {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let (host, user);
+    let host;
+    let user;
     let service = match args.service {
         Provider::CloudSql => Service::CloudSql,
         Provider::Azure => Service::Azure,
         Provider::Rds => {
-            (host, user) = (required("PGHOST")?, required("PGUSER")?);
+            host = required("PGHOST")?;
+            user = required("PGUSER")?;
             let port = variables::get("PGPORT").map_or(Ok(5432), |port| port.parse());
             let port = port.map_err(|_| Failure::usage("PGPORT is not a port"))?;
             Service::Rds { host: &host, port, user: &user }

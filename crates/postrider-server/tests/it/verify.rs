@@ -83,7 +83,8 @@ async fn verify_takes_the_style_of_another_sender() {
     verify("--preset hmac", "").await.code(2).complains("is required with the preset hmac");
     verify("--preset github --algorithm sha1", "").await.code(2).complains("only for the preset");
 
-    let timed = "--preset hmac --signature-header s --timestamp-header t --signed-content {timestamp}{body}";
+    let timed = "--preset hmac --signature-header s --timestamp-header t \
+                 --signed-content {timestamp}{body}";
     verify(timed, "").await.code(2).complains("--timestamp is required");
 }
 
