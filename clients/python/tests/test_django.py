@@ -260,7 +260,7 @@ def test_the_engine_refuses_another_database_than_djangos(new_project: Project) 
     """
     settings = {"DATABASES": {"default": {**DATABASE, "ENGINE": "routed"}}}
     new_project.write("script.py", START.format(settings=settings) + script)
-    output = finished(new_project.start("script.py"), code=1)
+    output = finished(new_project.start("script.py"), code=2)
 
     assert "another database than the application" in output and "Traceback" not in output
     assert new_project.rows("select current_schema()") == [(None,)]
