@@ -96,6 +96,17 @@ class CaughtRefusalTests {
 	}
 
 	@Test
+	void aTransactionThatHadWrittenNothingEndsWithoutAnError() {
+		shop("JdbcTemplate").run((context) -> {
+			inTransaction(context, () -> {
+				context.getBean(JdbcTemplate.class).queryForList("select * from receipt");
+				assertRefused(() -> context.publishEvent(LARGE));
+			});
+			assertThat(subjects()).isEmpty();
+		});
+	}
+
+	@Test
 	void theCommitAlsoThrowsAfterAnErrorThatIsNoRefusal() {
 		shop("JdbcTemplate").run((context) -> {
 			assertThatThrownBy(() -> order(context, () -> {

@@ -15,7 +15,7 @@ class RedeploymentTests {
 	@Test
 	void aScheduleFollowsItsRenamedJobAndPausesWhenItIsTurnedOffOrDropped() {
 		clear();
-		assertThat(deploy("name=purge", "cron=0 0 3 * * *")).containsExactly("purge runs");
+		assertThat(deploy("name=purge", "cron=0 0/5 3 L-3 * ?")).containsExactly("purge runs");
 		assertThat(deploy("name=purge", "cron=-")).containsExactly("purge is paused");
 		assertThat(deploy("name=clean", "former=purge", "cron=0 0 3 * * *")).containsExactly("clean runs");
 

@@ -77,8 +77,9 @@ public final class Postrider {
 
 	/**
 	 * Returns a copy whose calls set no savepoint, so that a refusal by the database
-	 * aborts the transaction. The listener hears of each failed statement. See to it that
-	 * no commit follows: the driver would roll back, and report success.
+	 * aborts the transaction. The listener hears of each failed statement, except a
+	 * refusal in a transaction without writes. See to it that no commit follows: the
+	 * driver would roll back, and report success.
 	 */
 	public Postrider withoutSavepoints(Consumer<Exception> onAbort) {
 		return new Postrider(this, sql.withoutSavepoints(onAbort), values);

@@ -56,7 +56,7 @@ final class Sql {
 			Kind kind = kindOf(String.valueOf(error.getSQLState()));
 			PostriderException refusal = (kind != null)
 					? new PostriderException(kind, messageOf(error) + adviceFor(kind), error) : null;
-			if (onAbort != null) {
+			if (onAbort != null && !followsNoWrites(error)) {
 				onAbort.accept((refusal != null) ? refusal : error);
 			}
 
@@ -104,6 +104,17 @@ final class Sql {
 			// A PostriderException would promise that the transaction can go on.
 			lost.addSuppressed(refusal);
 			throw lost;
+		}
+	}
+
+	/** Reads a refusal's mark, without depending on the driver's classes. */
+	private static boolean followsNoWrites(SQLException error) {
+		try {
+			Object fields = error.getClass().getMethod("getServerErrorMessage").invoke(error);
+			return fields != null && "no_writes".equals(fields.getClass().getMethod("getDatatype").invoke(fields));
+		}
+		catch (ReflectiveOperationException unknownDriver) {
+			return false;
 		}
 	}
 

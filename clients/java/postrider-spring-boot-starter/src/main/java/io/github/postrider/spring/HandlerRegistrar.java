@@ -177,7 +177,8 @@ final class HandlerRegistrar {
 			this.worker.withoutPeriodic(kind.name());
 		}
 		else if (!cron.isEmpty()) {
-			Periodic periodic = Periodic.of(kind.name(), kind, cron).timeZone(ZoneId.of(resolve(job.zone())));
+			Periodic periodic = Periodic.of(kind.name(), kind, SpringCron.forEngine(cron, this.rules.isStrict()))
+				.timeZone(ZoneId.of(resolve(job.zone())));
 			this.worker.periodic(withNumber(periodic, job.version(), Periodic::version));
 		}
 	}
