@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
+import { reportJson } from "../src/app/run-report.js";
 import { App } from "../src/index.js";
 import { HISTORY, project } from "./project.js";
 import { connectionString } from "./server.js";
@@ -35,9 +36,24 @@ test("a single run goes on when the password changes, and names the next work", 
   await db.query(`reassign owned by ${role} to current_user; drop role ${role}`);
 
   assert.equal(report.isFinished, true);
+  assert.equal(report.hasUntakenWork, false);
   assert.deepEqual(await rows(HISTORY), [["completed", null]]);
   const [[dueAt] = []] = await rows("select due_at from job");
   assert.ok(Math.abs(Number(report.nextDueAt) - Number(dueAt)) <= 1);
+});
+
+test("a single run reports due work that it cannot take", async (t) => {
+  const { url, schema, db } = await project(t);
+  const [app, other] = [1, 2].map(() => new App({ databaseUrl: url, schema })) as [App, App];
+  app.job("own", () => {});
+  other.job("foreign", () => {});
+
+  await other.declare({ migrate: false });
+  await db.query("select enqueue('foreign')");
+  const report = await app.runOnce({ migrate: false });
+
+  assert.equal(report.hasUntakenWork, true);
+  assert.equal(JSON.parse(reportJson(report)).has_untaken_work, true);
 });
 
 test("the error of a password callback is the cause, and its text is not repeated", async () => {

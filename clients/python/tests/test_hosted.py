@@ -35,6 +35,7 @@ async def test_a_run_goes_on_when_the_password_changes(project: Project, role: s
     project.db.execute("select enqueue('rotate')")
     report = await app.run_once_async(migrate=False)
     assert (report.is_finished, report.next_due_at) == (True, None)
+    assert report.has_untaken_work is False
     assert project.rows("select state::text from job_history") == [("completed",)]
 
 
@@ -69,3 +70,10 @@ def test_the_command_runs_a_workflow_up_to_its_sleep(project: Project) -> None:
     assert (report["is_finished"], report["completed"]) == (True, 2)
     next_due_at = datetime.fromisoformat(report["next_due_at"])
     assert project.rows("select due_at from job") == [(next_due_at,)]
+    assert report["has_untaken_work"] is False
+
+    other = App(schema=project.schema)
+    other.job("once.foreign")(lambda _: None)
+    other.declare(migrate=False)
+    project.db.execute("select enqueue('once.foreign')")
+    assert json.loads(project.run(*command, "--once").splitlines()[-1])["has_untaken_work"] is True

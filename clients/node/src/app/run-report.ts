@@ -10,6 +10,8 @@ export interface RunReport {
   completed: number;
   /** The attempts that failed, whether or not their jobs are retried. */
   failed: number;
+  /** Whether work is due that this run cannot take. A warning names it. */
+  hasUntakenWork?: boolean;
 }
 
 export interface ReportLine {
@@ -19,12 +21,15 @@ export interface ReportLine {
   fanned_out: number;
   completed: number;
   failed: number;
+  has_untaken_work?: boolean;
 }
 
 /** An engine that a signal stops at its very start sends no line. */
 export function toRunReport(line: ReportLine | undefined): RunReport {
-  if (!line)
-    return { isFinished: false, nextDueAt: new Date(), fannedOut: 0, completed: 0, failed: 0 };
+  if (!line) {
+    const counts = { fannedOut: 0, completed: 0, failed: 0 };
+    return { isFinished: false, nextDueAt: new Date(), ...counts, hasUntakenWork: false };
+  }
 
   return {
     isFinished: line.is_finished,
@@ -32,11 +37,13 @@ export function toRunReport(line: ReportLine | undefined): RunReport {
     fannedOut: line.fanned_out,
     completed: line.completed,
     failed: line.failed,
+    hasUntakenWork: line.has_untaken_work ?? false,
   };
 }
 
 /** Writes a report with the fields of `postrider serve --once --json`. */
-export function reportJson({ isFinished, nextDueAt, fannedOut, ...counts }: RunReport): string {
+export function reportJson(report: RunReport): string {
+  const { isFinished, nextDueAt, fannedOut, hasUntakenWork = false, ...counts } = report;
   const renamed = { is_finished: isFinished, next_due_at: nextDueAt, fanned_out: fannedOut };
-  return JSON.stringify({ ...renamed, ...counts });
+  return JSON.stringify({ ...renamed, ...counts, has_untaken_work: hasUntakenWork });
 }

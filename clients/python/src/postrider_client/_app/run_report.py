@@ -17,6 +17,8 @@ class RunReport:
     completed: int = 0
     failed: int = 0
     """The attempts that failed, whether or not their jobs are retried."""
+    has_untaken_work: bool = False
+    """Whether work is due that this run cannot take. A warning names it."""
 
 
 def to_run_report(line: dict[str, Any] | None) -> RunReport:
@@ -24,6 +26,6 @@ def to_run_report(line: dict[str, Any] | None) -> RunReport:
     if line is None:
         return RunReport(is_finished=False, next_due_at=datetime.now(UTC))
 
-    fields = {name: line[name] for name in RunReport.__dataclass_fields__}
+    fields = {name: line[name] for name in RunReport.__dataclass_fields__ if name in line}
     fields["next_due_at"] = line["next_due_at"] and datetime.fromisoformat(line["next_due_at"])
     return RunReport(**fields)
