@@ -12,6 +12,7 @@ import { DRIVERS, type Driver } from "./drivers.js";
 import { connectionString, db, inbox, recorder, rows, schema } from "./server.js";
 
 const TABLE = `${quote(schema)}.purchase`;
+const BEGIN_AND_WRITE = `begin; insert into ${TABLE} values ('lost')`;
 
 /** The database refuses each. A NUL is for those that accept any other text. */
 const CALLS: Record<string, (tx: Transaction) => Promise<unknown>> = {
@@ -140,6 +141,18 @@ for (const [name, connect] of Object.entries({ ...DRIVERS, ...BY_HAND })) {
 
     if (isPostgresJs) return;
 
+    await t.test("lets the commit pass after mere reads, if the driver tells that", async () => {
+      const committed = begin(async (tx) => {
+        await execute(tx, "select 1");
+        await refuse(tx);
+      });
+
+      // Prisma drops the field of the error that holds the mark, and Kysely throws by itself.
+      if (name === "Prisma") await assert.rejects(committed, commitError);
+      else if (name === "Kysely") await assert.rejects(committed, /Transaction was aborted/);
+      else await committed;
+    });
+
     await t.test("does not deceive a commit that has not waited for it", async () => {
       const { write, isStored } = purchase();
       const committed = begin((tx) => write(tx).then(() => void refuse(tx).catch(() => {})));
@@ -186,13 +199,13 @@ test("each way to commit with pg fails after a refusal, and no way to roll back"
       (text: string) => client.query({ text }),
     ]) {
       for (const text of ["COMMIT;", " end", "/* a\n */ -- b\ncommit work", "commit; select 1"]) {
-        await client.query("begin");
+        await client.query(BEGIN_AND_WRITE);
         await refuse(client);
         await assert.rejects(send(text), /RolledBackError: nothing was committed.*male/);
       }
 
       for (const text of ["rollback", "abort"]) {
-        await client.query("begin");
+        await client.query(BEGIN_AND_WRITE);
         await refuse(client);
         await send(text);
         await send("commit");
@@ -221,6 +234,11 @@ test("the log warns if an adapter hides the commit of an aborted transaction", a
   assert.equal(warn.mock.callCount(), 0);
 
   await client.query("begin");
+  await tooLarge();
+  await client.query("rollback");
+  assert.equal(warn.mock.callCount(), 0);
+
+  await client.query(BEGIN_AND_WRITE);
   await tooLarge();
   assert.match(`${warn.mock.calls[0]?.arguments}`, /^TooLargeError has aborted a transaction/);
 });

@@ -329,6 +329,29 @@ async def test_a_commit_passes_if_nothing_preceded_the_refused_inbox(
             await result(refused_calls(driver.connection)["first_time"]())
 
 
+@pytest.mark.parametrize("way", DRIVERS, ids="-".join)
+async def test_a_commit_passes_if_only_reads_preceded_the_refusal(
+    server: Server, way: tuple[str, str, str]
+) -> None:
+    async with connected(*way) as driver:
+        for name in ("enqueue", "record"):
+            async with entered(driver.transaction()):
+                await driver.execute("select")
+                with pytest.raises(PostriderError):
+                    await result(refused_calls(driver.connection)[name]())
+
+
+def test_a_harmless_refusal_keeps_an_earlier_guard_of_psycopg2(server: Server) -> None:
+    with contextlib.closing(psycopg2.connect(DATABASE_URL)) as connection:
+        connection.cursor().execute("select")
+        for name in ("job_status", "enqueue"):
+            with pytest.raises(PostriderError):
+                refused_calls(connection)[name]()
+
+        with pytest.raises(psycopg2.Error, match="a call of Postrider had failed"):
+            connection.commit()
+
+
 @pytest.mark.usefixtures("table")
 def test_a_pipeline_of_psycopg_does_not_hide_the_rollback(server: Server) -> None:
     with (
@@ -376,6 +399,11 @@ IN_DJANGO = """
     def view(request):
         caught()
         return HttpResponse()
+
+    with atomic():
+        connection.cursor().execute("select from written")
+        with raises(PostriderError):
+            mail.enqueue("x" * 300_000)
 
     urlpatterns = [path("", view)]
     for refused in [

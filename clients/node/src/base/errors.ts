@@ -109,6 +109,7 @@ interface DriverError {
   column?: string;
   /** What postgres.js calls `column`. */
   column_name?: string;
+  dataType?: string;
   hint?: string;
   // Drizzle
   cause?: DriverError;
@@ -124,6 +125,11 @@ function innermost(outer: DriverError): DriverError {
 export function sqlStateOf(error: unknown): string {
   const cause = innermost(Object(error));
   return String(cause.originalCode ?? cause.code);
+}
+
+/** Whether the database has marked a refusal as coming before any write of its transaction. */
+export function losesNothing(error: unknown): boolean {
+  return error instanceof PostriderError && innermost(Object(error)).dataType === "no_writes";
 }
 
 /** Returns a typed error for a refusal by Postrider, and any other error unchanged. */

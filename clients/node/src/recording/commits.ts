@@ -1,11 +1,12 @@
-// Makes a commit throw if a failed call has aborted its transaction.
+// Makes a commit throw if a failed call has aborted its transaction, unless that is known to have
+// written nothing.
 //
 // PostgreSQL answers such a COMMIT with the tag ROLLBACK and no error, and most drivers then report
 // success. A savepoint around each call would cost two round trips, and its rollback would undo
 // writes that the application has sent meanwhile. So the driver's way of committing is wrapped,
 // which sends nothing as long as no call fails.
 
-import { PostriderError, RolledBackError, sqlStateOf } from "../base/errors.js";
+import { losesNothing, PostriderError, RolledBackError, sqlStateOf } from "../base/errors.js";
 import { processWide } from "../base/process-wide.js";
 
 const COMMIT = /^(?:\s|--.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*(?:commit|end|prepare\s+transaction)\b/i;
@@ -30,7 +31,7 @@ class Calls {
 
   add(call: Promise<unknown>, probe: Probe): Promise<void> {
     const noteFailure = (error: unknown) => {
-      this.failure ??= { error, probe };
+      if (!losesNothing(error)) this.failure ??= { error, probe };
     };
     const ended: Promise<void> = call.catch(noteFailure).then(() => void this.open.delete(ended));
 

@@ -3,7 +3,7 @@
 // Every query takes one JSON document and returns one, both as text, so a driver's type
 // parsers cannot change a value.
 
-import { invalid, PostriderError, translate } from "../base/errors.js";
+import { invalid, losesNothing, PostriderError, translate } from "../base/errors.js";
 import { Rules } from "../base/strict.js";
 import { parse, stringifyStrictly } from "../values/json.js";
 import { guardCommit, isAborted, PROBE } from "./commits.js";
@@ -87,8 +87,8 @@ export async function run<T>(tx: Transaction, expression: string, input?: unknow
   try {
     return await call;
   } catch (error) {
-    if (!isGuarded && error instanceof PostriderError && (await isAborted(probe)))
-      warnOfCommit(error);
+    const mayLoseWrites = !isGuarded && error instanceof PostriderError && !losesNothing(error);
+    if (mayLoseWrites && (await isAborted(probe))) warnOfCommit(error);
     throw error;
   }
 }

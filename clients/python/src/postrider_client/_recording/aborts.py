@@ -2,7 +2,8 @@
 
 A failed statement aborts its transaction. PostgreSQL then answers COMMIT with a rollback, which no
 driver reports. A guard is set only after a failure, and lasts until the transaction ends. It lets
-the commit pass if the application has rolled back to a savepoint of its own.
+the commit pass if the application has rolled back to a savepoint of its own. A refusal in a
+transaction that has written nothing gets no guard.
 """
 
 import contextlib
@@ -15,6 +16,8 @@ from .._base.errors import RolledBackError
 
 # The values of libpq's `PQtransactionStatus`.
 IDLE, ABORTED = 0, 3
+# The SQL function `refuse` puts this in an error's field for the data type.
+NO_WRITES = "no_writes"
 
 PROBLEM = "the transaction was rolled back, because a call of Postrider had failed in it"
 CURE = "To go on after such an error, make the call in a savepoint. Otherwise roll back."
@@ -28,6 +31,17 @@ END_CALL = "release savepoint postrider_call"
 def has_begun(driver: Any) -> bool:
     """Returns whether a connection of psycopg 2 or 3 is in a transaction, and so may hold work."""
     return getattr(getattr(driver, "info", None), "transaction_status", IDLE) != IDLE
+
+
+def loses_nothing(failure: BaseException | None) -> bool:
+    """Returns whether the database has marked a refusal as coming before any write."""
+    if failure is None:
+        return False
+    if diag := getattr(failure, "diag", None):  # psycopg
+        return bool(diag.datatype_name == NO_WRITES)
+    if hasattr(failure, "data_type_name"):  # asyncpg
+        return bool(failure.data_type_name == NO_WRITES)
+    return loses_nothing(failure.__cause__)
 
 
 def rolled_back(failure: BaseException) -> RolledBackError:
@@ -164,11 +178,15 @@ def fetch_guarded_by_savepoint(cursor: Any, sql: str, document: str) -> Any:
     try:
         cursor.execute(f"{BEGIN_CALL}; {sql}", [document])
         row = cursor.fetchone()
-    except BaseException:
+    except BaseException as error:
         # PostgreSQL evaluates a held cursor at the commit, unless a rollback has removed it.
         failing = f"declare postrider_{uuid4().hex} cursor with hold for select current_setting(%s)"
         with contextlib.suppress(Exception):  # The connection is broken, so its commit raises.
-            cursor.execute(f"{UNDO_CALL}; {END_CALL}; {failing}", [f"{PROBLEM}. {CURE}"])
+            if loses_nothing(error):
+                # An aborted transaction would also lose the cursor of an earlier failure.
+                cursor.execute(f"{UNDO_CALL}; {END_CALL}")
+            else:
+                cursor.execute(f"{UNDO_CALL}; {END_CALL}; {failing}", [f"{PROBLEM}. {CURE}"])
         raise
 
     cursor.execute(END_CALL)

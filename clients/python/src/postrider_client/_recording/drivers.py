@@ -114,7 +114,7 @@ def fetch_with_sqlalchemy(connection: Any, call: Call, document: str) -> Any:
         with contextlib.suppress(Exception):
             if hasattr(connection, "get_bind"):
                 connection = connection.connection(bind_arguments={"clause": statement})
-            if call.follows_writes:
+            if call.follows_writes and not aborts.loses_nothing(error):
                 aborts.guard_sqlalchemy(connection, error)
         raise
 
@@ -135,6 +135,8 @@ def fetch_with_cursor(connection: Any, call: Call, document: str) -> Any:
                 cursor.execute(call.sql(placeholder), [document])
                 row = cursor.fetchone()
         except BaseException as error:
+            if aborts.loses_nothing(error):
+                raise
             if may_lose_work and is_django:
                 aborts.guard_django(cursor.db, error)
             elif may_lose_work and is_from("psycopg", driver):
@@ -169,7 +171,7 @@ async def fetch_with_async_sqlalchemy(connection: Any, call: Call, document: str
         with contextlib.suppress(Exception):
             if hasattr(connection, "get_bind"):
                 connection = await connection.connection(bind_arguments={"clause": statement})
-            if call.follows_writes:
+            if call.follows_writes and not aborts.loses_nothing(error):
                 aborts.guard_sqlalchemy(connection.sync_connection, error)
         raise
 
@@ -178,7 +180,7 @@ async def fetch_with_asyncpg(connection: Any, call: Call, document: str) -> Any:
     try:
         return await connection.fetchval(call.sql("$1"), document)
     except BaseException as error:
-        if call.follows_writes:
+        if call.follows_writes and not aborts.loses_nothing(error):
             aborts.guard_asyncpg(connection, error)
         raise
 
@@ -193,7 +195,7 @@ async def fetch_with_async_cursor(connection: Any, call: Call, document: str) ->
             await cursor.execute(call.sql(placeholder), [document])
             return (await cursor.fetchone())[0]
         except BaseException as error:
-            if may_lose_work and is_from("psycopg", driver):
+            if may_lose_work and is_from("psycopg", driver) and not aborts.loses_nothing(error):
                 aborts.guard_psycopg(driver, error)
             raise
 
