@@ -63,6 +63,21 @@ export async function testSubprocesses(t: TestContext): Promise<void> {
     assert.deepEqual([isAlive(left.pid), isAlive(detaches.pid)], [true, true]);
   });
 
+  await t.test("stay after their completed job, if a supervised process exits", async (t) => {
+    const { worker, startProgram } = startWorker(t, "--processes", "1");
+    const left = await startProgram("leaves");
+    await fate(left.id, "completed");
+    const waits = await startProgram("waits");
+
+    await enqueue("exits");
+    await worker.says("exited with code 1");
+    await until(() => isAlive(waits.pid), false);
+
+    worker.child.kill("SIGTERM");
+    await worker.ends();
+    assert.equal(isAlive(left.pid), true);
+  });
+
   await t.test("end with a supervised process that is killed", async (t) => {
     const { worker, startProgram } = startWorker(t, "--processes", "1");
     const { pid } = await startProgram("blocks");

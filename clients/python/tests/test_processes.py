@@ -4,10 +4,12 @@ import argparse
 import os
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 import pytest
 from conftest import Project, finished, said, until
+from postrider_client._base.subprocesses import list_processes, list_with_ps
 from postrider_client._command.command import size
 from postrider_client._command.reload import python_files
 
@@ -141,6 +143,69 @@ async def test_a_process_takes_its_handlers_programs_along(
 
     await until(lambda: not is_alive(program))
     await until(lambda: "alone" in end or not is_alive(orphan))
+
+
+WITH_HELPER = """
+    import logging, os, subprocess, sys, threading, time
+    from postrider_client import App
+    from postrider_client._base.subprocesses import list_processes
+    app, closed = App(), logging.NullHandler()
+    closed.close = lambda: print("flushed while the program lives:", app.program.poll() is None)
+
+    def start(name):
+        quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+        process = subprocess.Popen(["sleep", "600"], **quiet)
+        print(name, process.pid)
+        return process
+
+    @app.job(os.environ["KIND"])
+    def handle(job):
+        app.program = start("program")
+        threading.Thread(target=threading.Event().wait, daemon=False).start()
+        (job.interrupted if job.arguments == "thread" else threading.Event()).wait()
+        job.raise_if_interrupted()
+
+    helper = start("helper")
+    while any(p.id == helper.pid and p.started_by >= time.monotonic() for p in list_processes()):
+        time.sleep(0.01)
+"""
+
+
+@pytest.mark.parametrize("outlasting", ["handler", "thread"])
+async def test_a_worker_that_gives_up_spares_older_programs(
+    quick_project: Project, outlasting: str
+) -> None:
+    kind = f"processes.outlasting_{outlasting}"
+    quick_project.write("shop.py", WITH_HELPER)
+    flags = ["--no-migrate", "--no-relay", "--grace=0"]
+    worker = quick_project.start("-m", "postrider_client", "shop", *flags, KIND=kind)
+    helper = int(said(worker, "helper").split()[-1])
+    said(worker, "handling")
+    quick_project.rows(f"""select enqueue('{kind}', '"{outlasting}"')""")
+    program = int(said(worker, "program").split()[-1])
+
+    worker.terminate()
+    assert "flushed while the program lives: True" in finished(worker)
+    await until(lambda: not is_alive(program))
+    assert is_alive(helper)
+
+
+def test_a_program_outlives_an_error_without_unfinished_handlers(quick_project: Project) -> None:
+    quick_project.write("shop.py", f"{WITH_HELPER}\n    closed.close = int\n    raise OSError")
+    worker = quick_project.start("-m", "postrider_client", "shop", "--processes=1", KIND="unused")
+    helper = int(said(worker, "helper").split()[-1])
+
+    finished(worker, 1)
+    assert is_alive(helper)
+    os.kill(helper, signal.SIGKILL)
+
+
+def test_the_start_of_a_process_is_never_listed_too_early() -> None:
+    before = time.monotonic()
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as process:
+        for listed in (list_processes(), list_with_ps()):
+            starts = {each.id: each.started_by for each in listed}
+            assert starts[os.getpid()] <= starts[process.pid] >= before
 
 
 def test_a_program_outlives_a_graceful_end(quick_project: Project) -> None:

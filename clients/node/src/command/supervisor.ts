@@ -171,7 +171,6 @@ export class Supervisor {
 
     const end = (how: string, code: number) => {
       const description = `the worker process ${child.pid ?? ""} ${how}`;
-      if (code !== 0) signalGroup(child.pid, "SIGKILL");
 
       if (this.#retiring.delete(started)) {
         if (code !== 0) console.error(description);
@@ -185,9 +184,11 @@ export class Supervisor {
     };
 
     child.on("error", (error) => child.pid ?? end(`did not start: ${error.message}`, 1));
-    child.on("exit", (code, signal) =>
-      end(signal ? `was killed by ${signal}` : `exited with code ${code}`, code ?? 1),
-    );
+    child.on("exit", (code, signal) => {
+      // A process that exits has killed the programs of its unfinished handlers itself.
+      if (signal) signalGroup(child.pid, "SIGKILL");
+      end(signal ? `was killed by ${signal}` : `exited with code ${code}`, code ?? 1);
+    });
   }
 
   #takeNews(sender: Process, news: News | null): void {

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import inspect
+import math
 import os
 import socket
 import threading
@@ -122,6 +123,7 @@ class App:
         self._backfills: dict[str, str] = {}
         self._handlers: dict[str, Handler] = {}
         self._hooks = Hooks()
+        self._given_back_since = math.inf
         self._sessions: set[Session] = set()
         # The worker command sets these, for its supervisor and its health probe.
         self._on_ready: Callable[[], None] | None = None
@@ -413,16 +415,17 @@ class App:
             if calls := list(session.running.copy().values()):
                 if error:
                     log.error("%s", error if isinstance(error, Exception) else repr(error))
-                exit_now(1 if error else 0, calls)
+                exit_now(1 if error else 0, calls, session.given_back_since)
 
         session.on_abandon = lambda: abandon(session.error)
         try:
             serve = functools.partial(self._serve, session, options)
             run_until_signal(serve, session.stop, abandon, drains_at_exit=drains_at_exit)
         finally:
+            since = self._given_back_since = session.given_back_since
             # Beside a server, the new threads may be that server's.
-            if session.has_given_back and threading.current_thread() is threading.main_thread():
-                exit_despite_threads(1 if session.error else 0, threads)
+            if since < math.inf and threading.current_thread() is threading.main_thread():
+                exit_despite_threads(1 if session.error else 0, threads, since)
 
     async def serve(self, **options: Unpack[RunOptions]) -> None:
         """Works until `stop` or cancellation, and leaves signals and the process to the caller.

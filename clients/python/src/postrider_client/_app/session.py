@@ -8,6 +8,7 @@ import asyncio
 import contextlib
 import io
 import json
+import math
 import re
 import threading
 import time
@@ -85,8 +86,8 @@ class Session:
         self._ended, self._idle = asyncio.Event(), threading.Event()
         self.ready = asyncio.Event()
         self.was_stopped = False
-        self.has_given_back = False
-        """Whether the stop has interrupted a job."""
+        self.given_back_since = math.inf
+        """When the oldest call began that the stop has interrupted."""
         self.error: BaseException | None = None
         self.report_line: dict[str, Any] | None = None
         self.running: dict[int | str, Call] = {}
@@ -257,7 +258,8 @@ class Session:
         self._answer(call)
 
     def _interrupt(self, call: Call, reason: str) -> None:
-        self.has_given_back |= reason == "shutdown"
+        if reason == "shutdown":
+            self.given_back_since = min(self.given_back_since, call.usage.began)
         timeout = time.monotonic() - call.usage.began
 
         if self._unstarted.pop(call, False):

@@ -159,4 +159,4 @@ def work_supervised(parsed: dict[str, Any], app: App, link: Link, *, has_probe: 
     finally:
         # A process that a thread keeps alive would run no jobs, and never be replaced.
         grace = GRACE if parsed["grace"] is None else parsed["grace"]
-        exit_despite_threads(code, [threading.current_thread()], grace)
+        exit_despite_threads(code, [threading.current_thread()], app._given_back_since, grace)

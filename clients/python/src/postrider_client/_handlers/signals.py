@@ -4,12 +4,13 @@ import asyncio
 import atexit
 import contextlib
 import logging
+import math
 import os
 import signal
 import sys
 import threading
 import time
-from collections.abc import Callable, Coroutine, Iterable, Iterator
+from collections.abc import Callable, Collection, Coroutine, Iterator
 from concurrent.futures import thread as executors
 from types import FrameType
 from typing import Any, NoReturn
@@ -18,7 +19,7 @@ from .._base.greenlets import hide_from_greenlets
 from .._base.platform import STOP_SIGNALS, die_of, new_runner
 from .._base.subprocesses import kill_descendants
 from .._base.threads import EXIT_REFUSES_THREADS, LastingExecutor, is_refused_at_exit
-from .call import log
+from .call import Call, log
 from .monitoring import flush
 
 # One stop can arrive twice: from a terminal or systemd, and again from a wrapper such as uv.
@@ -177,19 +178,26 @@ def run_until_signal(
             raise
 
 
-def exit_now(code: int, running: Iterable[object]) -> NoReturn:
+def exit_now(code: int, running: Collection[Call | str], since: float = math.inf) -> NoReturn:
+    """`since` is the start of an unfinished job whose call is not among the `running`."""
     log.error("exiting while these still run: %s", ", ".join(map(str, running)))
-    # Their jobs will start elsewhere, so the programs that they run must not go on either.
-    kill_descendants()
     flush()
     logging.shutdown()
     with contextlib.suppress(OSError, ValueError):
         sys.stdout.flush()
+
+    # Their jobs will start elsewhere, so the programs that they run must not go on either. This
+    # comes last, because the log may go through one of them.
+    starts = [each.usage.began for each in running if isinstance(each, Call)]
+    kill_descendants(min([since, *starts]))
     os._exit(code)
 
 
 def exit_soon(
-    code: int, running: Callable[[], list[Any]], after: Callable[[], object] = lambda: None
+    code: int,
+    running: Callable[[], Collection[Call | str]],
+    after: Callable[[], object] = lambda: None,
+    since: float = math.inf,
 ) -> None:
     """Ends the process if anything is still `running` shortly after `after` has returned."""
 
@@ -197,12 +205,14 @@ def exit_soon(
         after()
         time.sleep(EXIT_WITHIN)
         if left := running():
-            exit_now(code, left)
+            exit_now(code, left, since)
 
     threading.Thread(target=watch, name="postrider", daemon=True).start()
 
 
-def exit_despite_threads(code: int, earlier: list[threading.Thread], patience: float = 0) -> None:
+def exit_despite_threads(
+    code: int, earlier: list[threading.Thread], since: float, patience: float = 0
+) -> None:
     """Keeps other threads than the `earlier` ones from holding up the interpreter's exit."""
     new = [each for each in threading.enumerate() if each not in earlier]
     is_exiting, has_waited = threading.Event(), threading.Event()
@@ -219,4 +229,4 @@ def exit_despite_threads(code: int, earlier: list[threading.Thread], patience: f
     if left():
         when_main_thread_ends(is_exiting.set)
         atexit.register(has_waited.set)
-        exit_soon(code, left, wait)
+        exit_soon(code, left, wait, since)
