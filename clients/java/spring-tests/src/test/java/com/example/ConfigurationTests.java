@@ -4,13 +4,16 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.OffsetDateTime;
 import java.util.Map;
 
+import ch.qos.logback.classic.Level;
 import io.github.postrider.Postrider;
 import io.github.postrider.Program;
 import liquibase.Scope;
 import liquibase.changelog.FastCheckService;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 import org.springframework.boot.SpringBootVersion;
@@ -22,6 +25,9 @@ import static com.example.Applications.application;
 import static org.assertj.core.api.Assertions.assertThat;
 
 class ConfigurationTests {
+
+	@RegisterExtension
+	final Logs logs = new Logs();
 
 	@Test
 	void theSchemaComesByItselfBeforeTheApplicationsScripts(@TempDir Path directory) throws IOException {
@@ -101,6 +107,29 @@ class ConfigurationTests {
 			.withPropertyValues("management.health.defaults.enabled=false")
 			.run((context) -> assertThat(context).hasSingleBean(Postrider.class)
 				.doesNotHaveBean("postriderHealthIndicator"));
+	}
+
+	@Test
+	void aStrictPropertyThatTheApplicationsOwnBeanOverrulesIsWarnedOf() {
+		Postrider own = Postrider.builder().program(Program.create().database(DATABASE.url())).strict(false).build();
+		application().withBean("own", Postrider.class, () -> own)
+			.withPropertyValues("postrider.strict=true")
+			.run((context) -> assertThat(this.logs.text(Level.WARN)).contains("postrider.strict=true", "strict(true)"));
+	}
+
+	@Test
+	void aTimeKeepsItsOffsetUnlessAPropertyAsksToAdjustIt() {
+		String features = SpringBootVersion.getVersion().startsWith("3.") ? "deserialization" : "datatype.datetime";
+
+		assertArrivesAs(application(), "2027-01-01T00:30+02:00");
+		assertArrivesAs(application().withPropertyValues(
+				"spring.jackson." + features + ".ADJUST_DATES_TO_CONTEXT_TIME_ZONE=true"), "2026-12-31T22:30Z");
+	}
+
+	private static void assertArrivesAs(ApplicationContextRunner application, String time) {
+		application.run((context) -> assertThat(
+				context.getBean(Postrider.class).json().read("\"2027-01-01T00:30+02:00\"", OffsetDateTime.class))
+			.hasToString(time));
 	}
 
 	private static void assertMigratesOnChange(ApplicationContextRunner application, String countRuns,

@@ -1,15 +1,18 @@
 package com.example;
 
+import java.util.Optional;
+
 import com.example.Applications.Numbered;
 import io.github.postrider.StandIn;
 import io.github.postrider.spring.PostriderTemplate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 import static com.example.Applications.application;
-import static com.example.Applications.enqueue;
 import static com.example.Applications.inTransaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,9 +30,10 @@ class DisabledTests {
 
 	@Test
 	void aDisabledApplicationStartsButLosesNothingInSilence() {
-		this.shipped.withPropertyValues("postrider.enabled=false").run((context) -> {
-			assertThat(context).hasSingleBean(PostriderTemplate.class).doesNotHaveBean(StandIn.class);
-			assertThatThrownBy(() -> enqueue(context, "mail", 1)).hasMessageContainingAll("mail", "postrider.enabled");
+		this.shipped.withPropertyValues("postrider.enabled=false").withBean(Requiring.class).run((context) -> {
+			assertThat(context).doesNotHaveBean(StandIn.class);
+			assertThatThrownBy(() -> context.getBean(Requiring.class).template().enqueue("mail", 1))
+				.hasMessageContainingAll("mail", "postrider.enabled");
 
 			context.publishEvent(new Numbered(1L));
 			context.publishEvent(new Numbered(2L));
@@ -43,9 +47,45 @@ class DisabledTests {
 	}
 
 	@Test
+	void codeThatCanDoWithoutTheTemplateGetsNone() {
+		this.shipped.withPropertyValues("postrider.enabled=false")
+			.withBean(Requiring.class)
+			.withBean(Asking.class)
+			.run((context) -> {
+				Asking asking = context.getBean(Asking.class);
+
+				assertThat(asking.optional).isEmpty();
+				assertThat(asking.field).isNull();
+				assertThat(asking.provider.getIfAvailable()).isNull();
+				assertThat(asking.provider.stream()).isEmpty();
+				assertThat(context.getBeanProvider(PostriderTemplate.class).getIfAvailable()).isNull();
+				assertThat(asking.required).isSameAs(context.getBean(Requiring.class).template());
+			});
+	}
+
+	@Test
 	void anotherDatabaseStopsTheStart() {
 		this.shipped.withPropertyValues("spring.datasource.url=jdbc:h2:mem:shipped")
 			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("not one of PostgreSQL"));
+	}
+
+	record Requiring(PostriderTemplate template) {
+	}
+
+	static class Asking {
+
+		@Autowired
+		Optional<PostriderTemplate> optional;
+
+		@Autowired
+		ObjectProvider<PostriderTemplate> provider;
+
+		@Autowired(required = false)
+		PostriderTemplate field;
+
+		@Autowired
+		PostriderTemplate required;
+
 	}
 
 }

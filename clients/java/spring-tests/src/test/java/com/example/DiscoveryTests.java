@@ -4,13 +4,16 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import ch.qos.logback.classic.Level;
 import com.unused.Forgotten;
 import io.github.postrider.Testing;
 import io.github.postrider.spring.PostriderJob;
 import io.github.postrider.spring.PostriderListener;
+import io.github.postrider.spring.WorkerCustomizer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -95,6 +98,21 @@ class DiscoveryTests {
 			.doesNotContain("news.heard");
 		assertThat(this.logs.lines(Level.INFO)).contains("Postrider's event types: news.heard, news.unheard",
 				"Postrider's listeners: news (DiscoveryTests.Listening.on)");
+	}
+
+	@Test
+	void theStarterLeavesTheBacklogAloneIfItsIntervalIsZero() {
+		AtomicBoolean isMeasured = new AtomicBoolean();
+
+		// The application's listener comes after any that the starter has added.
+		application().withBean(Listening.class)
+			.withBean(WorkerCustomizer.class,
+					() -> (worker) -> worker.onBacklog(Duration.ofHours(1), (backlog) -> isMeasured.set(true)))
+			.withPropertyValues("postrider.event-packages=com.unused", "postrider.worker.auto-startup=true",
+					"postrider.worker.backlog-interval=0")
+			.run((context) -> await("the application has the backlog", isMeasured::get));
+
+		assertThat(this.logs.text(Level.WARN)).doesNotContain("No subscription receives");
 	}
 
 	@Import({ Clinic.class, Child.class, Factory.class })

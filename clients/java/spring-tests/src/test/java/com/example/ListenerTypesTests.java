@@ -3,6 +3,7 @@ package com.example;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -11,17 +12,23 @@ import ch.qos.logback.classic.Level;
 import com.values.Events.Audited;
 import com.values.Events.Changed;
 import com.values.Events.Charged;
+import com.values.Events.Code;
 import com.values.Events.Customer;
 import com.values.Events.CustomerChanged;
 import com.values.Events.Deleted;
 import com.values.Events.Imported;
 import com.values.Events.Moved;
+import com.values.Events.Open;
 import com.values.Events.OrderEvent;
+import com.values.Events.Paid;
 import com.values.Events.Placed;
 import com.values.Events.Product;
 import com.values.Events.Refunded;
 import com.values.Events.Renamed;
+import com.values.Events.Saved;
 import com.values.Events.Shipped;
+import com.values.Events.State;
+import com.values.Events.Switched;
 import io.github.postrider.Delivery;
 import io.github.postrider.NewEvent;
 import io.github.postrider.Testing;
@@ -82,6 +89,90 @@ class ListenerTypesTests {
 					new Imported<>(List.of()));
 			assertThat(HEARD.get("changed-customers")).map(Object::toString).containsExactly(bound.toString());
 			assertThat(HEARD.get("changed-products")).map(Object::toString).containsExactly(passedOn.toString());
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void anEventWithoutTheHeaderMayHaveAnyArgument(boolean isStrict) {
+		listening(States.class, isStrict).run((context) -> {
+			Switched<Open> event = new Switched<>(new Open(1), new Open(2));
+			inTransaction(context, () -> template(context).record(NewEvent.of("state.switched", "entity", event)));
+			testing(context).runDue();
+
+			assertThat(HEARD.get("open")).containsExactly(event);
+			assertThat(HEARD.get("any-states")).containsExactly(event);
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void anEventWithoutTheHeaderMayBeOfASubclass(boolean isStrict) {
+		listening(Subclasses.class, isStrict).run((context) -> {
+			inTransaction(context,
+					() -> template(context).record(NewEvent.of("money.moved", "account", Map.of("cents", 5))));
+			deliver(context, new Moved());
+
+			assertThat(HEARD.get("refunded")).hasSize(1);
+			assertThat(HEARD.get("moved")).hasSize(2);
+		});
+	}
+
+	@Test
+	void valuesOfSeveralClassesDoNotShowTheArgument() {
+		listening(MixedStates.class, true).run((context) -> {
+			Switched<State> event = new Switched<>(new Open(1), new Paid(2));
+			Imported<State> list = new Imported<>(List.of(new Open(1), new Paid(2)));
+			deliver(context, event);
+			assertThat(HEARD.get("states")).containsExactly(event);
+
+			inTransaction(context, () -> context.publishEvent(list));
+			assertThat(testing(context).runDueAllowingFailures()).singleElement()
+				.satisfies((run) -> assertThat(run.message().headers().get("java-class")).endsWith("<?>"));
+		});
+	}
+
+	@Test
+	void aSupertypeOfTheArgumentIsNoProof() {
+		listening(States.class, true).run((context) -> {
+			Switched<Open> event = new Switched<>(new Open(1), new Open(2));
+			inTransaction(context, () -> template(context).record(NewEvent.of("state.switched", "entity", event)
+				.header("java-class", Switched.class.getName() + "<" + State.class.getName() + ">")));
+			testing(context).runDue();
+
+			assertThat(HEARD.get("open")).containsExactly(event);
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void mapsAndSimpleValuesAreConverted(boolean isStrict) {
+		UUID id = new UUID(1, 2);
+		listening(SavedCustomers.class, isStrict).run((context) -> deliver(context,
+				new Saved<>(Map.of("id", 1, "name", "Ada")), new Saved<>(PRODUCT), new Saved<>(5)));
+		assertThat(HEARD.remove("saved")).containsExactly(CUSTOMER);
+
+		clear();
+		listening(SavedNumbers.class, isStrict).run((context) -> deliver(context, new Saved<>(5), new Saved<>(PRODUCT),
+				new Saved<>(List.of(6)), new Saved<>(new int[] { 7 })));
+		assertThat(HEARD.remove("saved")).containsExactlyInAnyOrder(5L, List.of(6L), List.of(7L));
+
+		clear();
+		listening(SavedTexts.class, isStrict).run((context) -> deliver(context, new Saved<>(id),
+				new Saved<>(Thread.State.NEW), new Saved<>(new Code("tea"))));
+		assertThat(HEARD.remove("saved")).containsExactlyInAnyOrder(id.toString(), "NEW", "tea");
+	}
+
+	@Test
+	void aClassThatNoListenerTakesIsWarnedOfOnce() {
+		listening(Generics.class, false).run((context) -> {
+			deliver(context, new Deleted<>(PRODUCT), new Imported<>(List.of(PRODUCT)),
+					new Imported<>(List.of(PRODUCT)));
+
+			assertThat(this.logs.lines(Level.WARN)).filteredOn((line) -> line.contains("passes over"))
+				.singleElement()
+				.asString()
+				.contains("Imported<" + Product.class.getName(), "No other listener");
 		});
 	}
 
@@ -217,6 +308,66 @@ class ListenerTypesTests {
 		@Transactional
 		void changedProducts(List<Changed<? extends Product>> events) {
 			events.forEach((event) -> hear("changed-products", event));
+		}
+
+	}
+
+	static class States {
+
+		@PostriderListener("open")
+		void open(Switched<Open> event) {
+			hear("open", event);
+		}
+
+		@PostriderListener("any-states")
+		void any(Switched<?> event) {
+			hear("any-states", event);
+		}
+
+	}
+
+	static class MixedStates {
+
+		@PostriderListener("states")
+		void switched(Switched<State> event) {
+			hear("states", event);
+		}
+
+		@PostriderListener("imported-states")
+		void imported(Imported<?> event) {
+			hear("imported-states", event);
+		}
+
+	}
+
+	static class SavedCustomers {
+
+		@PostriderListener("saved-customers")
+		void on(Saved<Customer> event) {
+			hear("saved", event.value());
+		}
+
+	}
+
+	static class SavedNumbers {
+
+		@PostriderListener("saved-numbers")
+		void one(Saved<Long> event) {
+			hear("saved", event.value());
+		}
+
+		@PostriderListener("saved-lists")
+		void many(Saved<List<Long>> event) {
+			hear("saved", event.value());
+		}
+
+	}
+
+	static class SavedTexts {
+
+		@PostriderListener("saved-texts")
+		void on(Saved<String> event) {
+			hear("saved", event.value());
 		}
 
 	}

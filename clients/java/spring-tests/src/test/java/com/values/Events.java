@@ -3,6 +3,8 @@ package com.values;
 import java.util.List;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.github.postrider.spring.RecordedEvent;
 
 import org.springframework.core.ResolvableType;
@@ -34,6 +36,28 @@ public interface Events {
 	/** Unlike {@link Deleted}, this does not state its type argument. */
 	@RecordedEvent(type = "entity.imported", subject = "entity")
 	record Imported<T>(List<T> entities) {
+	}
+
+	@JsonTypeInfo(use = JsonTypeInfo.Id.CLASS)
+	sealed interface State {
+
+	}
+
+	record Open(int days) implements State {
+	}
+
+	record Paid(int cents) implements State {
+	}
+
+	@RecordedEvent(type = "state.switched", subject = "entity")
+	record Switched<T extends State>(T before, T after) {
+	}
+
+	@RecordedEvent(type = "value.saved", subject = "entity")
+	record Saved<T>(T value) {
+	}
+
+	record Code(@JsonValue String text) {
 	}
 
 	@RecordedEvent(type = "money.moved", subject = "account")

@@ -276,7 +276,8 @@ final class Arrival {
 	}
 
 	private static @Nullable Object keyOf(@Nullable Object element) {
-		return (element instanceof Map.Entry<?, ?> entry) ? entry.getKey() : element;
+		Object key = (element instanceof Map.Entry<?, ?> entry) ? entry.getKey() : element;
+		return (key != null) ? PlatformValues.comparable(key) : null;
 	}
 
 	/** A mapper may leave out null, and {@code get} then has the same answer. */

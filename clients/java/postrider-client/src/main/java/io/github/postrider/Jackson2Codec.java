@@ -40,11 +40,19 @@ public final class Jackson2Codec implements JsonCodec {
 
 	/** Uses the application's mapper, without changing it. */
 	public Jackson2Codec(ObjectMapper mapper) {
+		this(mapper, !mapper.getSerializationConfig().hasExplicitTimeZone());
+	}
+
+	/**
+	 * Unless {@code keepsOffsets} is set, the mapper's
+	 * {@code ADJUST_DATES_TO_CONTEXT_TIME_ZONE} applies. That is on by default, so a
+	 * mapper does not show whether it was chosen.
+	 */
+	public Jackson2Codec(ObjectMapper mapper, boolean keepsOffsets) {
 		this.writer = mapper.writer().without(JsonWriteFeature.WRITE_NAN_AS_STRINGS);
 
 		ObjectReader exact = mapper.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
-		this.reader = mapper.getSerializationConfig().hasExplicitTimeZone() ? exact
-				: exact.without(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+		this.reader = keepsOffsets ? exact.without(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE) : exact;
 	}
 
 	@Override

@@ -2,6 +2,7 @@ package io.github.postrider;
 
 import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
+import java.net.URL;
 import java.sql.Timestamp;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
@@ -79,6 +80,9 @@ final class PlatformValues {
 			// JPA fills a Date with a Timestamp, and those are never equal.
 			return time.getTime() == copy.getTime() && belowMillis(time) == belowMillis(copy);
 		}
+		if (sent instanceof URL && arrived instanceof URL) {
+			return comparable(sent).equals(comparable(arrived));
+		}
 		if (sent.equals(arrived)) {
 			return true;
 		}
@@ -98,6 +102,13 @@ final class PlatformValues {
 
 		// Objects that are equal only to themselves, such as locks, cannot be compared.
 		return !HAS_EQUALS.get(sent.getClass());
+	}
+
+	/**
+	 * A URL's {@code equals} and {@code hashCode} resolve its host, so its text serves.
+	 */
+	static Object comparable(Object value) {
+		return (value instanceof URL url) ? url.toExternalForm() : value;
 	}
 
 	/** Explains a difference that has a cure of its own. */

@@ -1,6 +1,10 @@
 package io.github.postrider;
 
 import java.math.BigDecimal;
+import java.net.InetAddress;
+import java.net.URL;
+import java.net.URLConnection;
+import java.net.URLStreamHandler;
 import java.sql.Timestamp;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -86,6 +90,15 @@ class ArrivalTest extends DatabaseTest {
 		assertRefused(Kind.INVALID, "fewer elements", () -> send(codec, NewJob.of("kind", colliding)));
 	}
 
+	@ParameterizedTest
+	@MethodSource("codecs")
+	@SuppressWarnings("deprecation")
+	void aUrlIsComparedWithoutResolvingItsHost(JsonCodec codec) throws Exception {
+		URL url = new URL(null, "file:/manual", new Unresolvable());
+
+		assertThat(send(codec, JobKind.of("kind", Links.class).job(new Links(url, Set.of(url))))).isNotNull();
+	}
+
 	@Test
 	void theRefusalOfAClassWithoutPropertiesDoesNotLeadToLosingThem() {
 		for (JsonCodec codec : codecs()) {
@@ -159,6 +172,24 @@ class ArrivalTest extends DatabaseTest {
 			member.id = id;
 			member.lastSeen = 1;
 			return member;
+		}
+
+	}
+
+	record Links(URL first, Set<URL> all) {
+	}
+
+	/** A URL asks this for its host's address in {@code equals} and {@code hashCode}. */
+	static class Unresolvable extends URLStreamHandler {
+
+		@Override
+		protected InetAddress getHostAddress(URL url) {
+			throw new AssertionError("the host was resolved");
+		}
+
+		@Override
+		protected URLConnection openConnection(URL url) {
+			throw new AssertionError("the URL was opened");
 		}
 
 	}

@@ -24,11 +24,17 @@ import org.springframework.util.ReflectionUtils;
 /**
  * The header that names an event's class where its type does not: for a subclass that
  * inherits {@link RecordedEvent}, and for type arguments, as in
- * {@code a.Deleted<a.Order>}.
+ * {@code a.Deleted<a.Order>}. An event without it may be of any subclass and argument.
  */
 final class ClassHeader {
 
 	static final String NAME = "java-class";
+
+	/**
+	 * Says that an event is of the annotated class and of no subclass. Without a name,
+	 * that class can be renamed, and another service can have its own.
+	 */
+	static final String ANNOTATED_CLASS = "this";
 
 	private static final String UNKNOWN = "?";
 
@@ -47,8 +53,13 @@ final class ClassHeader {
 		}
 		catch (RuntimeException ex) {
 			// An ignored collection of a detached entity cannot be looked into.
-			return normalized(ResolvableType.forClass(event.getClass()), 0);
+			return withUnknownArguments(event.getClass());
 		}
+	}
+
+	/** Spring would take the bound of a type variable for its argument. */
+	static ResolvableType withUnknownArguments(Class<?> type) {
+		return normalized(ResolvableType.forClass(type), 0);
 	}
 
 	static String write(ResolvableType type) {
@@ -163,13 +174,11 @@ final class ClassHeader {
 			return inferred(values.get(0), depth);
 		}
 
-		Class<?> ancestor = values.isEmpty() ? null : declarable(values.get(0).getClass());
-		for (Object value : values) {
-			if (ancestor != null) {
-				ancestor = ClassUtils.determineCommonAncestor(ancestor, declarable(value.getClass()));
-			}
-		}
-		return normalized(ResolvableType.forClass((ancestor != null) ? ancestor : Object.class), depth);
+		// Several classes may have been sent as any of the supertypes that they share.
+		Set<Class<?>> classes = values.stream()
+			.map((value) -> declarable(value.getClass()))
+			.collect(Collectors.toSet());
+		return withUnknownArguments((classes.size() == 1) ? classes.iterator().next() : Object.class);
 	}
 
 	/**

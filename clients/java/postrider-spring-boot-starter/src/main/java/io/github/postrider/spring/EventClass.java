@@ -1,5 +1,6 @@
 package io.github.postrider.spring;
 
+import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -44,7 +45,9 @@ final class EventClass {
 
 	private final RecordedEvent annotation;
 
-	private final boolean needsHeader;
+	private final boolean needsName;
+
+	private final boolean isFinal;
 
 	private final EventType<Object> type;
 
@@ -62,7 +65,8 @@ final class EventClass {
 			throw new IllegalArgumentException(source.getName() + " is no event. Annotate it with @RecordedEvent.");
 		}
 		this.annotation = annotation;
-		this.needsHeader = !hasOwnType(source) || source.getTypeParameters().length > 0;
+		this.needsName = !hasOwnType(source) || source.getTypeParameters().length > 0;
+		this.isFinal = Modifier.isFinal(source.getModifiers());
 		requireHiddenSource(source);
 
 		EventType<Object> type = EventType.of(annotation.type(), TypeRef.ofType(source)).version(annotation.version());
@@ -156,7 +160,10 @@ final class EventClass {
 
 	NewEvent event(Object data, JsonCodec json) {
 		String subject = fill(this.subject, data);
-		NewEvent event = this.needsHeader ? withClass(subject, data, json) : this.type.event(subject, data);
+		NewEvent event = this.needsName ? withClass(subject, data, json) : this.type.event(subject, data);
+		if (!this.needsName && !this.isFinal) {
+			event = event.header(ClassHeader.NAME, ClassHeader.ANNOTATED_CLASS);
+		}
 
 		event = event.tenant(fill(this.tenant, data));
 		return this.annotation.key().isEmpty() ? event : event.key(fill(this.key, data));

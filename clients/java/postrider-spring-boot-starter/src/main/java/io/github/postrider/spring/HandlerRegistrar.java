@@ -43,6 +43,8 @@ final class HandlerRegistrar {
 
 	private final StrictRules rules;
 
+	private final PassedOverLog passedOver;
+
 	private final List<String> packages = new ArrayList<>();
 
 	private final Inventory inventory = new Inventory();
@@ -56,9 +58,10 @@ final class HandlerRegistrar {
 		this.transactions = transactions;
 		this.worker = worker;
 		this.rules = new StrictRules(context.getBean(Postrider.class).isStrict());
+		this.passedOver = new PassedOverLog(this.rules.isStrict());
 	}
 
-	void register(List<BeanMethod> methods, List<String> eventPackages) {
+	void register(List<BeanMethod> methods, List<String> eventPackages, boolean measuresBacklog) {
 		this.packages.addAll(eventPackages);
 		if (AutoConfigurationPackages.has(this.context)) {
 			this.packages.addAll(AutoConfigurationPackages.get(this.context));
@@ -97,7 +100,10 @@ final class HandlerRegistrar {
 		new Forwards(this.context, this.eventClasses).declare(this.worker, this.inventory);
 
 		this.eventClasses.forEach((source) -> this.inventory.type(EventClass.of(source).typeName()));
-		this.inventory.report(this.worker);
+		this.inventory.report();
+		if (measuresBacklog) {
+			this.inventory.watchUnreceivedTypes(this.worker);
+		}
 	}
 
 	private void addSubscription(BeanMethod source, PostriderListener listener) {
@@ -108,9 +114,13 @@ final class HandlerRegistrar {
 		HandlerMethod handler = handler(source, false);
 
 		String name = claimName(source, listener.value(), listener.formerName());
-		Subscription<Object> subscription = Subscription
-			.of(name, handler.payloadType(), types(source, listener, handler))
-			.payloadTypes(new ListenerTypes(name, handler.payload(), this.eventClasses, this.packages, this.rules))
+		String[] types = types(source, listener, handler);
+		ListenerTypes payloadTypes = new ListenerTypes(name, handler.payload(), this.eventClasses, this.packages,
+				this.rules, this.passedOver);
+		this.passedOver.addListener(types, payloadTypes::takes);
+
+		Subscription<Object> subscription = Subscription.of(name, handler.payloadType(), types)
+			.payloadTypes(payloadTypes)
 			.policy(policy(listener, handler));
 		subscription = withText(subscription, listener.filter(), Subscription::filter);
 		subscription = withText(subscription, listener.backfill(), Subscription::backfill);

@@ -48,10 +48,11 @@ final class Inventory {
 		this.inboxes.add(source.shortName());
 	}
 
-	/** Logs the names now, and later warns of the types that nothing receives. */
-	void report(Worker.Builder worker) {
+	void watchUnreceivedTypes(Worker.Builder worker) {
 		worker.onBacklog(Duration.ofHours(1), this::warnOfUnreceivedTypes);
+	}
 
+	void report() {
 		log("event types", this.types);
 		log("listeners", this.listeners);
 		log("jobs", this.jobs);

@@ -6,13 +6,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 import io.github.postrider.PayloadTypes;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.ResolvableType;
@@ -25,10 +21,6 @@ import org.springframework.util.function.SingletonSupplier;
  */
 final class ListenerTypes implements PayloadTypes {
 
-	private static final int PASSED_OVER_MAX = 100;
-
-	private static final Log logger = LogFactory.getLog(ListenerTypes.class);
-
 	private final String listener;
 
 	private final ResolvableType wanted;
@@ -40,17 +32,17 @@ final class ListenerTypes implements PayloadTypes {
 
 	private final StrictRules rules;
 
-	/** The classes that the log has named. */
-	private final Set<String> passedOver = ConcurrentHashMap.newKeySet();
+	private final PassedOverLog passedOver;
 
 	/** {@code eventClasses} is read at the first event, when it is complete. */
 	ListenerTypes(String listener, ResolvableType wanted, Collection<Class<?>> eventClasses, List<String> packages,
-			StrictRules rules) {
+			StrictRules rules, PassedOverLog passedOver) {
 		this.listener = listener;
 		this.wanted = wanted;
 		this.owners = SingletonSupplier.of(() -> byTypeName(eventClasses, wanted.toClass()));
 		this.packages = packages;
 		this.rules = rules;
+		this.passedOver = passedOver;
 	}
 
 	private static Map<String, Class<?>> byTypeName(Collection<Class<?>> eventClasses, Class<?> wanted) {
@@ -68,27 +60,36 @@ final class ListenerTypes implements PayloadTypes {
 		}
 
 		String header = headers.get(ClassHeader.NAME);
-		ResolvableType sent = (header != null) ? ClassHeader.read(header, owner.getClassLoader())
-				: ResolvableType.forClass(owner);
+		ResolvableType unnamed = ClassHeader.withUnknownArguments(owner);
+		ResolvableType sent = (header == null || header.equals(ClassHeader.ANNOTATED_CLASS)) ? unnamed
+				: ClassHeader.read(header, owner.getClassLoader());
 		if (sent == null || !owner.isAssignableFrom(sent.toClass())) {
 			refuse("gets an event of the type %s whose header %s names no class of this application."
 				.formatted(eventType, ClassHeader.NAME), "Deploy that class, or take a class without @RecordedEvent.");
-			return this.wanted.toClass().isAssignableFrom(owner) ? readAs(ResolvableType.forClass(owner)) : declared();
+			return this.wanted.toClass().isAssignableFrom(owner) ? readAs(unnamed) : declared();
 		}
 
 		Type chosen;
 		if (this.wanted.toClass().isAssignableFrom(sent.toClass())) {
-			chosen = accepts(this.wanted, sent) ? readAs(sent) : null;
+			chosen = TypeArguments.mayFit(this.wanted, sent) ? readAs(sent) : null;
 		}
 		else {
 			chosen = ofOtherClass(owner, header != null);
 		}
 
-		if (chosen == null && this.passedOver.size() < PASSED_OVER_MAX && this.passedOver.add(sent.toString())) {
-			logger.info(
-					"The listener %s takes %s, so it passes over each %s".formatted(this.listener, this.wanted, sent));
+		if (chosen == null) {
+			this.passedOver.report(this.listener, this.wanted, eventType, sent);
 		}
 		return chosen;
+	}
+
+	/**
+	 * Says whether the listener is called with an event that is known to be of this
+	 * class.
+	 */
+	boolean takes(ResolvableType sent) {
+		return !takesEventClasses()
+				|| (this.wanted.toClass().isAssignableFrom(sent.toClass()) && TypeArguments.mayFit(this.wanted, sent));
 	}
 
 	private boolean takesEventClasses() {
@@ -99,38 +100,15 @@ final class ListenerTypes implements PayloadTypes {
 
 	private @Nullable Type ofOtherClass(Class<?> owner, boolean hasHeader) {
 		Class<?> parameter = this.wanted.toClass();
-		boolean isRelative = owner.isAssignableFrom(parameter);
-
-		// Earlier versions wrote no header, so without one it may still be the subclass.
-		boolean isCertain = isRelative ? (hasHeader || this.rules.isStrict())
-				: Modifier.isAbstract(parameter.getModifiers());
-		if (isCertain) {
-			return null;
+		if (owner.isAssignableFrom(parameter) || Modifier.isAbstract(parameter.getModifiers())) {
+			// Earlier versions wrote no header, so without one it may still be a
+			// subclass.
+			return (!hasHeader && TypeArguments.mayShareObjects(owner, parameter)) ? declared() : null;
 		}
 
 		refuse("reads a %s as a %s.".formatted(owner.getName(), parameter.getName()),
 				"Take a supertype of both, or a class without @RecordedEvent, or narrow its types.");
 		return declared();
-	}
-
-	/** An argument may be a subclass, and one that is not known is no obstacle. */
-	private static boolean accepts(ResolvableType wanted, ResolvableType sent) {
-		if (isUntyped(wanted.toClass()) || sent.toClass().equals(Object.class)) {
-			return true;
-		}
-		if (!wanted.toClass().isAssignableFrom(sent.toClass())) {
-			// The platform's containers stand in for each other, as they do in JSON.
-			return isContainer(wanted.toClass()) && isContainer(sent.toClass())
-					&& accepts(wanted.asCollection().getGeneric(0), sent.asCollection().getGeneric(0));
-		}
-
-		ResolvableType seen = sent.as(wanted.toClass());
-		for (int index = 0; index < wanted.getGenerics().length; index++) {
-			if (!accepts(wanted.getGeneric(index), seen.getGeneric(index))) {
-				return false;
-			}
-		}
-		return true;
 	}
 
 	private Type readAs(ResolvableType sent) {
@@ -159,12 +137,14 @@ final class ListenerTypes implements PayloadTypes {
 	}
 
 	/**
-	 * Returns what the listener declares for a type variable of the class that was sent.
+	 * Returns what the listener declares for a type variable of the class that was sent,
+	 * or else the variable with its bound.
 	 */
 	private static ResolvableType declaredFor(ResolvableType wanted, Class<?> sent, int variable) {
 		ResolvableType[] passedOn = ResolvableType.forClass(sent).as(wanted.toClass()).getGenerics();
 		for (int index = 0; index < passedOn.length; index++) {
-			if (passedOn[index].getType().equals(sent.getTypeParameters()[variable])) {
+			if (passedOn[index].getType().equals(sent.getTypeParameters()[variable])
+					&& wanted.getGeneric(index).resolve() != null) {
 				return wanted.getGeneric(index);
 			}
 		}
@@ -188,14 +168,6 @@ final class ListenerTypes implements PayloadTypes {
 
 	private void refuse(String problem, String advice) {
 		this.rules.refuse(new SetupException("The listener " + this.listener + " " + problem, advice));
-	}
-
-	private static boolean isUntyped(Class<?> type) {
-		return type.equals(Object.class) || Map.class.isAssignableFrom(type) || type.getName().endsWith(".JsonNode");
-	}
-
-	private static boolean isContainer(Class<?> type) {
-		return Collection.class.isAssignableFrom(type) && isPlatform(type);
 	}
 
 	static boolean isPlatform(Class<?> type) {

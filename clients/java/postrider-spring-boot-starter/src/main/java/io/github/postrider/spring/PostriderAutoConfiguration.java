@@ -13,6 +13,8 @@ import io.github.postrider.Worker;
 import io.github.postrider.spring.migration.PostriderMigration;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -50,6 +52,8 @@ import org.springframework.util.function.SingletonSupplier;
 @EnableConfigurationProperties(PostriderProperties.class)
 @Import(DatabaseInitializationDependencyConfigurer.class)
 public final class PostriderAutoConfiguration {
+
+	private static final Log logger = LogFactory.getLog(PostriderAutoConfiguration.class);
 
 	PostriderAutoConfiguration() {
 	}
@@ -118,6 +122,13 @@ public final class PostriderAutoConfiguration {
 	PostriderWorker postriderWorker(Postrider postrider, PostriderProperties properties,
 			SpringTransactions transactions, Observations observations, AnnotatedMethods methods,
 			ApplicationContext context) {
+		if (context.getEnvironment().containsProperty("postrider.strict")
+				&& properties.strict() != postrider.isStrict()) {
+			logger.warn(("postrider.strict=%s does not reach the application's own Postrider bean, which decides. "
+					+ "Call strict(%s) on its builder")
+				.formatted(properties.strict(), properties.strict()));
+		}
+
 		Supplier<Worker.Builder> builder = () -> {
 			Worker.Builder worker = postrider.worker().migrate(false).transactions(transactions).observer(observations);
 
@@ -132,7 +143,8 @@ public final class PostriderAutoConfiguration {
 				worker.threadFactory(new VirtualThreadTaskExecutor("postrider-").getVirtualThreadFactory());
 			}
 
-			new HandlerRegistrar(context, transactions, worker).register(methods.all(), properties.eventPackages());
+			new HandlerRegistrar(context, transactions, worker).register(methods.all(), properties.eventPackages(),
+					!properties.worker().backlogInterval().isZero());
 			UnusedMethods.warn(context, methods.all());
 			if (!context.getEnvironment().containsProperty("postrider.schema")
 					&& postrider.schema().equals(properties.schema())) {

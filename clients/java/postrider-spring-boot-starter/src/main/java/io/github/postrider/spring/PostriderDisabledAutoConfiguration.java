@@ -1,5 +1,7 @@
 package io.github.postrider.spring;
 
+import java.util.function.Supplier;
+
 import io.github.postrider.JsonCodec;
 import io.github.postrider.Postrider;
 import io.github.postrider.StandIn;
@@ -8,6 +10,7 @@ import org.apache.commons.logging.LogFactory;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -16,11 +19,13 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Lets an application start with {@code postrider.enabled=false}. In a test, a
- * {@link StandIn} keeps its events and jobs. Elsewhere the template refuses them, and the
- * log names each class of event that is published in vain.
+ * {@link StandIn} keeps its events and jobs. Elsewhere there is no template bean, code
+ * that requires one gets one that refuses, and the log names each class of event that is
+ * published in vain.
  */
 @AutoConfiguration(after = PostriderAutoConfiguration.class)
 @ConditionalOnMissingBean(TransactionTracker.class)
@@ -45,21 +50,29 @@ public final class PostriderDisabledAutoConfiguration {
 	}
 
 	@Bean
+	@ConditionalOnBean(name = TEST_MARKER)
 	@ConditionalOnMissingBean
-	PostriderTemplate postriderTemplate(ObjectProvider<StandIn> standIn, BeanFactory beans) {
-		return new PostriderTemplate(new DisabledOutbox(json(beans), standIn.getIfAvailable()));
+	PostriderTemplate postriderTemplate(StandIn standIn, BeanFactory beans) {
+		return new PostriderTemplate(new DisabledOutbox(json(beans), standIn));
+	}
+
+	@Bean
+	static BeanFactoryPostProcessor postriderRequiredTemplate() {
+		return (beans) -> RequiredTemplate.install(beans, SingletonSupplier.of(() -> refusing(beans)));
 	}
 
 	// Version 0.2 ignored events while it was disabled, so only `strict` refuses them.
 	@Bean
 	static EventRecorder postriderEventRecorder(ObjectProvider<PostriderTemplate> template,
-			ConfigurableEnvironment environment) {
+			ConfigurableEnvironment environment, BeanFactory beans) {
 		StrictRules rules = new StrictRules(isStrict(environment));
 		boolean wasChosen = !environment.getPropertySources().contains(DETECTED);
+		Supplier<PostriderTemplate> recorder = SingletonSupplier
+			.of(() -> template.getIfAvailable(() -> refusing(beans)));
 
 		return new EventRecorder((event) -> {
 			try {
-				template.getObject().record(event);
+				recorder.get().record(event);
 			}
 			catch (RuntimeException ex) {
 				if (rules.isStrict() || !wasChosen) {
@@ -72,6 +85,10 @@ public final class PostriderDisabledAutoConfiguration {
 				rules.refuse(new SetupException("A " + event.getClass().getName() + " is not recorded.", reason));
 			}
 		});
+	}
+
+	private static PostriderTemplate refusing(BeanFactory beans) {
+		return new PostriderTemplate(new DisabledOutbox(json(beans), null));
 	}
 
 	private static JsonCodec json(BeanFactory beans) {

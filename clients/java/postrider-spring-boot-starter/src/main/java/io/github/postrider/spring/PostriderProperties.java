@@ -68,7 +68,8 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 * @param grace Time that handlers get to finish at shutdown.
 	 * @param stuckAfter Time that an interrupted handler may continue.
 	 * @param backlogInterval Pause between two measurements of the backlog for
-	 * Micrometer, from one second. Zero turns the gauges off.
+	 * Micrometer, from one second. Zero turns off the gauges, and the warning of types
+	 * that no subscription receives.
 	 * @param name Name of the worker, by default the host and process id.
 	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
 	 * @param sinks Whether to also deliver to brokers and webhook endpoints.

@@ -25,7 +25,7 @@ public final class RecordedEvents {
 		String application = eventClass.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
 		return EventType.of(name, eventClass)
 			.payloadTypes(new ListenerTypes("of " + name, ResolvableType.forClass(eventClass), List.of(),
-					List.of(application), new StrictRules(false)));
+					List.of(application), new StrictRules(false), new PassedOverLog(false)));
 	}
 
 }
