@@ -341,7 +341,7 @@ const FUNCTIONS_REVISION: i32 = 61;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x39df_5b6a_720e_3af6;
+const FUNCTIONS_HASH: u64 = 0x78a4_f37a_882a_7dff;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -53,8 +53,10 @@ create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
 declare
-  -- Client libraries let the commit after a caught refusal pass only if it loses nothing.
-  writes text := case when pg_current_xact_id_if_assigned() is null then 'no_writes' else '' end;
+  -- Client libraries let the commit after a caught refusal pass only if it loses nothing. A
+  -- caller that has itself made the first write says so with the setting.
+  writes text := case when pg_current_xact_id_if_assigned() is null
+    or current_setting('postrider.is_first_write', true) = 'on' then 'no_writes' else '' end;
 begin
   -- Negative positions refer to jobs, positive ones to events.
   problem := coalesce(case when batch_position < 0 then 'job ' || -batch_position
@@ -414,6 +416,8 @@ declare
   event_id uuid;
   seq bigint;
   occurred_at timestamptz;
+  earlier_xid xid8 := pg_current_xact_id_if_assigned();
+  batch_setting text;
 begin
   -- Typical events pass in one expression; each extra one would slow down every event. The limit on
   -- `data` is never below 1024 bytes.
@@ -447,8 +451,16 @@ begin
     from {schema}.event_type t where t.type = record.type and not t.is_limited
       and (t.rules is null or {schema}.data_fit(record.data, t.broken, t.texts));
   if not found then
+    if earlier_xid is null then
+      batch_setting := coalesce(current_setting('postrider.is_first_write', true), '');
+      perform set_config('postrider.is_first_write', 'on', true);
+    end if;
     perform {schema}.check_unfit(type, data, batch_position);
     perform {schema}.check_backlog(type, tenant, seq, batch_position);
+    if earlier_xid is null then
+      perform set_config('postrider.is_first_write', batch_setting, true);
+    end if;
+
     insert into {schema}.event as e
         (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
       values (seq, occurred_at, event_id, record.tenant, record.type, record.subject,

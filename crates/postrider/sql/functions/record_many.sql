@@ -142,9 +142,15 @@ begin
 
   -- Setting up the statements below costs more than recording one event.
   if jsonb_array_length(events) < 2 or not {schema}.check_events(events) then
-    return array(
+    -- The events before a refused one are no writes of the caller; see `refuse`.
+    if pg_current_xact_id_if_assigned() is null then
+      perform set_config('postrider.is_first_write', 'on', true);
+    end if;
+    ids := array(
       select {schema}.record_element(e.event, e.place::integer)
       from jsonb_array_elements(events) with ordinality e(event, place));
+    perform set_config('postrider.is_first_write', '', true);
+    return ids;
   end if;
 
   -- The transaction id first, the sequence second: the relay's watermark relies on this order.

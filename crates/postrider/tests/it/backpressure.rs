@@ -55,6 +55,36 @@ async fn without_an_engine_a_limit_refuses_exactly_the_new_events_of_its_tenant_
 }
 
 #[tokio::test]
+async fn a_refusal_says_whether_its_transaction_had_written() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["full", "limited", "free"]).await;
+    let admin = fixture.admin().await;
+    admin.limit_backlog(BacklogScope::Type, "full", 1).await.unwrap();
+    admin.limit_backlog(BacklogScope::Type, "limited", 100).await.unwrap();
+    assert!(!is_refused(&fixture, "'full', 's'").await);
+
+    let record = |name: &str| format!("select postrider.record('{name}', 's')");
+    let batch = |last: &str| {
+        let events = ["limited", last].map(|name| format!(r#"{{"type":"{name}","subject":"s"}}"#));
+        format!("select postrider.record_many('[{}]')", events.join(","))
+    };
+    let enqueue = "select postrider.enqueue('undeclared')".to_owned();
+    let writes = [record("free"), record("limited"), batch("free"), "create table t ()".to_owned()];
+
+    for refused in [record("full"), record("undeclared"), batch("full"), enqueue] {
+        let befores = writes.iter().map(|write| (write.as_str(), false));
+        for (before, is_marked) in befores.chain([("select 1", true)]) {
+            let sql = format!("begin; {before}; {refused}");
+            let error = fixture.client.batch_execute(&sql).await.unwrap_err();
+            let error = error.as_db_error().unwrap();
+            assert!(error.code().code().starts_with("PR"), "{error}");
+            assert_eq!(error.datatype() == Some("no_writes"), is_marked, "{sql}");
+            fixture.sql("rollback").await;
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_writer_that_counts_and_then_crashes_delays_nobody_and_leaves_no_count() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a"]).await;
