@@ -435,6 +435,9 @@ export class App<Strict extends boolean = boolean> {
    * `name` in this process, as after a hot reload. A signal that the application does not handle
    * ends the process only after a graceful stop.
    */
+  start(options?: RunOptions): Promise<void>;
+  /** As above, with a choice of what follows when the engine ends. */
+  start(options?: StartOptions): Promise<void>;
   async start({ restart = this.#rules.isStrict, ...options }: StartOptions = {}): Promise<void> {
     if (typeof restart !== "boolean") throw invalid("restart", "must be true or false");
 

@@ -14,7 +14,7 @@ use crate::program::{Ended, Program, command, end, needs_owner};
 
 /// The commands that use no database of the caller's, or run until they are stopped.
 const LEFT_OUT: &str = "bench completions demo help listen mcp pipe serve tail testing torture up \
-    verify endpoints-test replays-wait citus tenants";
+    cloud-password verify endpoints-test replays-wait citus tenants";
 /// The value for each placeholder of a usage line, where `x` would be refused or find nothing.
 const VALUES: [(&str, &str); 12] = [
     ("PRESET", "github"),

@@ -111,12 +111,13 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 22] = [
+const OF_SERVER: [&str; 23] = [
     "access_",
     "adoption_",
     "applied_",
     "audit_",
     "backlog_limit_put",
+    "endpoint_is_former",
     "erasure_mentions",
     "erasure_next",
     "fleet_declarations",

@@ -79,6 +79,7 @@ class CaughtRefusalTest extends DatabaseTest {
 		List<Exception> failures = new ArrayList<>();
 		Postrider bare = postrider.withoutSavepoints(failures::add);
 		db.setAutoCommit(false);
+		write(db, "at stake");
 
 		assertRefused(Kind.TOO_LARGE, "data", () -> bare.record(db, LARGE));
 		assertThat(failures).singleElement().isInstanceOf(PostriderException.class);
