@@ -31,10 +31,10 @@ public final class Applications {
 
 	static {
 		SQL.execute("""
-				create table note (id bigint primary key, text varchar(10));
-				create table orders (id bigint);
-				create table receipt (id bigint);
-				create table invoice (text text)""");
+				create table public.note (id bigint primary key, text varchar(10));
+				create table public.orders (id bigint);
+				create table public.receipt (id bigint);
+				create table public.invoice (text text)""");
 	}
 
 	private Applications() {
