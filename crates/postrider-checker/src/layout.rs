@@ -1,5 +1,5 @@
 //! Lets one query read the jobs of schemas with and without batches, and tells whether a schema has
-//! steps, moves of tenants and pipelining.
+//! steps, schedules, moves of tenants and pipelining.
 
 use crate::database::fill;
 use crate::{Database, Error};
@@ -7,6 +7,7 @@ use crate::{Database, Error};
 const HAS_BATCHES: &str = include_str!("../sql/has_batches.sql");
 const HAS_MOVES: &str = include_str!("../sql/has_moves.sql");
 const HAS_PIPELINING: &str = include_str!("../sql/has_pipelining.sql");
+const HAS_SCHEDULES: &str = include_str!("../sql/has_schedules.sql");
 const HAS_STEPS: &str = include_str!("../sql/has_steps.sql");
 const HAS_STEP_KINDS: &str = include_str!("../sql/has_step_kinds.sql");
 const HEARS: &str = include_str!("../sql/hears.sql");
@@ -26,6 +27,7 @@ pub(crate) struct Layout {
     pub(crate) has_batches: bool,
     pub(crate) has_moves: bool,
     pub(crate) has_pipelining: bool,
+    pub(crate) has_schedules: bool,
     pub(crate) has_steps: bool,
     has_step_kinds: bool,
 }
@@ -36,6 +38,7 @@ impl Layout {
             has_batches: !database.query(HAS_BATCHES, &[]).await?.is_empty(),
             has_moves: !database.query(HAS_MOVES, &[]).await?.is_empty(),
             has_pipelining: !database.query(HAS_PIPELINING, &[]).await?.is_empty(),
+            has_schedules: !database.query(HAS_SCHEDULES, &[]).await?.is_empty(),
             has_steps: !database.query(HAS_STEPS, &[]).await?.is_empty(),
             has_step_kinds: !database.query(HAS_STEP_KINDS, &[]).await?.is_empty(),
         })

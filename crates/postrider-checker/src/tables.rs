@@ -59,6 +59,13 @@ const STEP_CHECKS: [(Rule, &str, &str); 8] = checks![
     Stuck "group_finishes" "that closed groups finish",
 ];
 
+/// The further checks of a schema with schedules, deadlines and logs.
+const SCHEDULE_CHECKS: [(Rule, &str, &str); 3] = checks![
+    Duplicate "tick_is_single" "that no tick of a schedule has two jobs",
+    Lost "log_is_whole" "that no log lacks an entry",
+    Stuck "clock_is_followed" "that schedules tick and jobs expire",
+];
+
 /// The further checks of a schema with moves of tenants.
 const MOVE_CHECKS: [(Rule, &str, &str); 2] = checks![
     Order "move_keeps_event_order" "the order of events at the end of a tenant's move",
@@ -115,6 +122,7 @@ impl Database<'_> {
         let further =
             further.chain(PIPELINING_CHECKS.into_iter().filter(|_| layout.has_pipelining));
         let further = further.chain(STEP_CHECKS.into_iter().filter(|_| layout.has_steps));
+        let further = further.chain(SCHEDULE_CHECKS.into_iter().filter(|_| layout.has_schedules));
         let further = further.chain(MOVE_CHECKS.into_iter().filter(|_| layout.has_moves));
 
         for (rule, subject, cases) in CHECKS.into_iter().chain(further) {

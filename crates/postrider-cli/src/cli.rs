@@ -49,6 +49,7 @@ mod replay;
 mod replays;
 mod retention;
 mod roles;
+mod schedules;
 mod serve;
 mod signals;
 mod sources;
@@ -158,6 +159,9 @@ enum Command {
     /// Declare, list, pause, resume, run and delete periodic jobs.
     #[command(subcommand)]
     Periodic(periodic::Command),
+    /// List and delete the schedules that applications have set.
+    #[command(subcommand)]
+    Schedules(schedules::Command),
     /// Set how long events are kept, by type, and estimate their storage.
     #[command(subcommand)]
     Retention(retention::Command),
@@ -416,6 +420,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Queues(command) => queues::run(command, context).await,
         Command::Backpressure(command) => backpressure::run(command, context).await,
         Command::Periodic(command) => periodic::run(command, context).await,
+        Command::Schedules(command) => schedules::run(command, context).await,
         Command::Retention(command) => retention::run(command, context).await,
         Command::Alerts(command) => alerts::run(command, context).await,
         Command::Roles(args) => roles::run(args, context).await,

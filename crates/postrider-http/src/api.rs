@@ -31,6 +31,7 @@ mod reference;
 mod replays;
 mod resource;
 mod retention;
+mod schedules;
 #[cfg(feature = "openapi")]
 mod schemas;
 mod sources;
@@ -90,6 +91,7 @@ fn resources() -> Vec<Resource> {
         queues::resource(),
         retention::resource(),
         replays::resource(),
+        schedules::resource(),
         sources::resource(),
         subscriptions::resource(),
         tokens::resource(),

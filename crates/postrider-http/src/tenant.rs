@@ -41,6 +41,7 @@ pub(crate) enum Object {
     Group,
     Job,
     Replay,
+    Schedule,
     Source,
     Subscription,
     /// A backlog limit, whose path has the tenant's name.
@@ -55,7 +56,7 @@ impl Rule {
             ("GET", ["endpoints" | "events" | "groups" | "jobs"] | ["jobs", "errors"]) => {
                 Self::Filter
             }
-            ("GET", ["fleet", "search"]) => Self::Filter,
+            ("GET", ["fleet", "search"] | ["schedules"]) => Self::Filter,
             ("GET", ["me"]) => Self::Same,
 
             ("POST", ["endpoints" | "replays" | "sources" | "subscriptions"]) => Self::Body,
@@ -69,6 +70,7 @@ impl Rule {
             (_, ["groups", "{id}", ..]) => Self::Owner(Object::Group),
             (_, ["jobs", "{id}", ..]) => Self::Owner(Object::Job),
             (_, ["replays", "{id}", ..]) => Self::Owner(Object::Replay),
+            (_, ["schedules", "{id}"]) => Self::Owner(Object::Schedule),
             (_, ["sources", "{name}"]) => Self::Owner(Object::Source),
             (_, ["subscriptions", "{name}", ..]) => Self::Owner(Object::Subscription),
             (_, ["backpressure", "{scope}", "{name}"]) => Self::Owner(Object::Limit),
@@ -173,7 +175,8 @@ impl Object {
             (Self::Group, Ok(id)) => admin.group(id).await?.map(|group| group.summary.tenant),
             (Self::Job, Ok(id)) => admin.job(id).await?.map(|job| job.summary.tenant),
             (Self::Replay, Ok(id)) => admin.replay(id).await?.tenant,
-            (Self::Group | Self::Job | Self::Replay, Err(_)) => None,
+            (Self::Schedule, Ok(id)) => admin.schedule_tenant(id).await?,
+            (Self::Group | Self::Job | Self::Replay | Self::Schedule, Err(_)) => None,
             (Self::Source, _) => Some(sources.get(name).await?.values().text(TENANT).to_owned()),
             (Self::Subscription, _) => {
                 admin.subscription(name).await?.and_then(|info| info.declared.tenant)
@@ -188,6 +191,7 @@ impl Object {
             Self::Group => "group",
             Self::Job => "job",
             Self::Replay => "replay",
+            Self::Schedule => "schedule",
             Self::Source => "source",
             Self::Subscription => "subscription",
             Self::Limit => "backlog limit",

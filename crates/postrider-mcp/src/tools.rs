@@ -37,7 +37,7 @@ const fn tool(name: &'static str, operation: &'static str, effect: Effect) -> To
     Tool { name, operation, effect, is_idempotent: true, is_open_world: false }
 }
 
-pub(crate) static TOOLS: [Tool; 43] = [
+pub(crate) static TOOLS: [Tool; 45] = [
     tool("show_fleet", "fleet_overview", Reads),
     tool("search_fleet", "fleet_search", Reads),
     tool("show_overview", "overview_overview", Reads),
@@ -49,6 +49,7 @@ pub(crate) static TOOLS: [Tool; 43] = [
     tool("show_job", "jobs_show", Reads),
     tool("show_job_steps", "jobs_steps", Reads),
     tool("show_job_step", "jobs_step", Reads),
+    tool("read_job_log", "jobs_log", Reads),
     tool("explain_waiting_job", "jobs_waiting", Reads),
     tool("list_job_near_misses", "jobs_near_misses", Reads),
     tool("preview_job_retry", "jobs_preview_retry", Reads),
@@ -64,6 +65,7 @@ pub(crate) static TOOLS: [Tool; 43] = [
     tool("list_subscriptions", "subscriptions_list", Reads),
     tool("show_subscription", "subscriptions_show", Reads),
     tool("list_periodic_jobs", "periodic_list", Reads),
+    tool("list_schedules", "schedules_list", Reads),
     tool("list_held_keys", "keys_list", Reads),
     tool("list_audit_entries", "audit_list", Reads),
     tool("retry_job", "jobs_retry", Adds).repeats().sends(),

@@ -81,6 +81,11 @@ pub(super) fn clock(at: OffsetDateTime) -> String {
     at.to_offset(time::UtcOffset::UTC).format(&format).unwrap_or_default()
 }
 
+/// Formats the time of day, in UTC.
+pub(super) fn clock_with_seconds(at: OffsetDateTime) -> String {
+    format!("{}:{:02}", clock(at), at.second())
+}
+
 /// Formats the date and time in UTC, without the year.
 pub(super) fn day(at: OffsetDateTime) -> String {
     let format = format_description!("[day] [month repr:short] [hour]:[minute]");

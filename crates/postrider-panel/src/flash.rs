@@ -43,6 +43,7 @@ const MESSAGES: &[(&str, &str)] = &[
     ("retention", "The rules were changed. Engines apply them within minutes."),
     ("paused", "Paused."),
     ("resumed", "Resumed."),
+    ("schedule-deleted", "The schedule was deleted. The jobs that it has enqueued stay."),
     ("limited", "The limit was set. Workers apply it within a few seconds."),
     ("unlimited", "The limit was removed. Each worker still keeps its own."),
     ("released", "The key was released."),

@@ -3,15 +3,16 @@
 //! Returns 404 for an unknown job.
 
 mod banners;
+pub(super) mod log;
 pub(super) mod result;
 pub(super) mod retry;
 mod steps;
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::Priority;
 use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, NearMiss, Waiting};
 use postrider::webhook::DELIVERY;
+use postrider::{LogEntry, Priority};
 use postrider_http::{As, Operator, Path, Problem, ShownJob, Viewer};
 
 use super::event::{json, payload};
@@ -45,8 +46,9 @@ pub(super) async fn page(
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let urls = caller.redacted().endpoint_urls(endpoint_id(job).as_slice()).await?;
     let url = urls.values().next().map(String::as_str);
+    let entries = log::latest(caller.redacted(), id).await?;
 
-    let body = view(&frame, &shown, waiting.as_ref(), &near_misses, url);
+    let body = view(&frame, &shown, waiting.as_ref(), &near_misses, &entries, url);
     Ok(frame.page(Section::Jobs, &format!("{}, job {id}", job.summary.subscription), &body))
 }
 
@@ -55,6 +57,7 @@ fn view(
     shown: &ShownJob,
     waiting: Option<&Waiting>,
     near_misses: &[NearMiss],
+    entries: &[LogEntry],
     url: Option<&str>,
 ) -> Markup {
     let ShownJob { detail: job, steps: stored, .. } = shown;
@@ -88,6 +91,7 @@ fn view(
         }
         section #progress data-live { (steps::progress(frame, stored)) }
         section #steps data-live { (steps::timeline(frame, of, &stored.steps, can_retry(job))) }
+        section #log data-live { (log::section(of.id, entries)) }
         section #attempts data-live { (attempts(frame, shown)) }
         div .two {
             section { (work(job)) }
@@ -228,6 +232,7 @@ fn about(frame: &Frame, shown: &ShownJob, url: Option<&str>) -> Markup {
         ("Priority", html! { @if let Some(priority) = priority { (priority.as_str()) } }),
         ("Created", time_or_none(Some(of.created_at), frame.now)),
         ("Due", time_or_none(of.due_at.filter(|_| of.state != JobView::Running), frame.now)),
+        ("Expires", time_or_none(context.expires_at, frame.now)),
         ("Finished", time_or_none(of.finished_at, frame.now)),
         ("Tick", time_or_none(job.tick_at, frame.now)),
         ("Cancellation requested", time_or_none(of.cancel_requested_at, frame.now)),

@@ -39,6 +39,7 @@ mod query;
 mod queues;
 mod replays;
 mod retention;
+mod schedules;
 mod search;
 mod sign_in;
 mod sinks;
@@ -86,6 +87,7 @@ fn router() -> Router<Web> {
         .route("/jobs/{id}", get(job::page))
         .route("/jobs/{id}/allow", post(job::allow))
         .route("/jobs/{id}/cancel", post(job::cancel))
+        .route("/jobs/{id}/log", get(job::log::page))
         .route("/jobs/{id}/result", get(job::result::page))
         .route("/jobs/{id}/retry", get(job::retry::confirm))
         .route("/jobs/{id}/retry", post(job::retry::submit))
@@ -98,6 +100,8 @@ fn router() -> Router<Web> {
         .route("/periodic/{name}/pause", post(periodic::pause))
         .route("/periodic/{name}/resume", post(periodic::resume))
         .route("/periodic/{name}/run", post(periodic::run))
+        .route("/schedules", get(schedules::page))
+        .route("/schedules/{id}/delete", post(schedules::delete))
         .route("/queues", get(queues::page))
         .route("/queues/{name}/limit", post(queues::limit))
         .route("/queues/{name}/pause", post(queues::pause))

@@ -9,7 +9,8 @@ use postrider_http::{As, Operator, Path, Problem, RedactedAdmin, Viewer};
 
 use super::frame::{Frame, Section};
 use super::parts::{
-    ButtonStyle, Table, address, button, empty_state, facts, segment, state, time, time_or_none,
+    ButtonStyle, Table, address, button, empty_state, facts, segment, state, state_tab, time,
+    time_or_none,
 };
 use super::query::PageQuery;
 use super::{FlashQuery, display, flash, form, subscriptions};
@@ -27,9 +28,18 @@ pub(super) async fn page(
                 a .button href="/declare/periodic" { "New periodic job" }
             } }
         }
+        (tabs(false))
         div #periodic data-live { (list(&frame, &all)) }
     };
     Ok(frame.page(Section::Periodic, "Periodic jobs", &body))
+}
+
+/// Renders the links to the periodic jobs and to the schedules of applications.
+pub(super) fn tabs(is_at_schedules: bool) -> Markup {
+    html! { ul .tabs {
+        (state_tab("/periodic", "declared", !is_at_schedules, None))
+        (state_tab("/schedules", "schedules", is_at_schedules, None))
+    } }
 }
 
 /// Returns the path of a periodic job's page.

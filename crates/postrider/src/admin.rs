@@ -59,6 +59,7 @@ pub(crate) mod reserved;
 mod retention;
 mod retries;
 mod roles;
+mod schedules;
 mod search;
 #[cfg(feature = "webhook")]
 mod sources;
@@ -164,6 +165,7 @@ pub use crate::model::request_key::RequestKey;
 pub use crate::model::retention::format_bytes;
 pub use crate::model::retention::{Retention, RetentionRule, RetentionSet};
 pub use crate::model::retry_preview::{RetriedStep, RetryPreview, StepEffect};
+pub use crate::model::schedule::ScheduleFilter;
 pub use crate::model::session::{RunningJob, Workload};
 #[doc(hidden)]
 pub use crate::model::source::SourceUpdate;

@@ -33,10 +33,12 @@ pub use consume::pull::{
     NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledDelivery, PulledJob, Receipt,
     ReceiptStatus, Refusal, WORKER_JOBS_MAX,
 };
-pub use consume::{Batch, Children, Delivery, FailedAttempt, Job, Race, Steps, Winner};
+pub use consume::{
+    Batch, Children, Delivery, FailedAttempt, Job, JobLogWriter, Race, Steps, Winner,
+};
 pub use lifecycle::Handle;
 pub use observer::Observer;
-pub use pipe::Pipe;
+pub use pipe::{FollowerPipe, Pipe};
 pub use signals::{ATTEMPT_BUCKETS_MS, Counts, Health, Part, RunReport, Trouble};
 
 /// The engine of Postrider: build it, start it, run it until shutdown.

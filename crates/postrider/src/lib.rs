@@ -1,6 +1,7 @@
 //! <!-- The crate documentation is the README; its examples are tested with feature `engine`. -->
 #![cfg_attr(any(feature = "engine", not(doctest)), doc = include_str!("../README.md"))]
 
+mod catch_up;
 mod error;
 mod inbox;
 mod record;
@@ -18,6 +19,8 @@ mod engine;
 #[cfg(feature = "engine")]
 #[doc(hidden)]
 pub mod fields;
+#[cfg(feature = "engine")]
+mod follower;
 #[cfg(feature = "engine")]
 #[doc(hidden)]
 pub mod for_tests;
@@ -38,6 +41,7 @@ pub mod testing;
 #[cfg(feature = "webhook")]
 pub mod webhook;
 
+pub use catch_up::CatchUp;
 pub use error::{Blame, Error, ErrorKind};
 pub use inbox::{Connection, Consumed, Inbox, Received};
 pub use postrider_core::{
@@ -51,7 +55,8 @@ pub use postrider_core::{
 pub use record::ImportedEvent;
 pub use record::{
     Cancellation, Enqueued, GroupState, GroupStatus, JobArguments, JobLease, JobRef, JobRequest,
-    JobStatus, Recorder, Transaction, TransactionError, TypedEvent,
+    JobStatus, NewSchedule, Recorder, ScheduleInfo, ScheduleSet, Transaction, TransactionError,
+    TypedEvent,
 };
 pub use schema::{DEFAULT_SCHEMA, Schema};
 
@@ -64,9 +69,15 @@ pub use engine::{
     Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Race, RunReport, Trouble, Winner,
 };
 #[cfg(feature = "engine")]
+pub use engine::{FollowerPipe, JobLogWriter};
+#[cfg(feature = "engine")]
+pub use follower::Follower;
+#[cfg(feature = "engine")]
 pub use master_keys::MasterKeys;
 #[cfg(feature = "engine")]
 pub use model::awaited::{Awaited, JobEnd};
+#[cfg(feature = "engine")]
+pub use model::job_log::{LogEntry, LogLevel, LogPage};
 #[cfg(feature = "engine")]
 pub use model::rehearsal::{Forecast, Rehearsal, RehearsalFinding};
 #[cfg(feature = "engine")]
@@ -74,4 +85,4 @@ pub use model::step_failure::{StepFailed, StepOptions};
 #[cfg(feature = "engine")]
 pub use model::wait::Wait;
 #[cfg(feature = "engine")]
-pub use periodic::{CatchUp, Periodic};
+pub use periodic::Periodic;

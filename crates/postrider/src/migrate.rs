@@ -56,6 +56,7 @@ macro_rules! migration {
 }
 
 const OF_BATCHES: &str = "(id) where batch_size is not null";
+const OF_ENQUEUED_KEYS: &str = "(key, tenant) where key is not null and event_seq is null";
 
 const MIGRATIONS: &[Migration<'static>] = &[
     migration!(1, "core", "0001_core"),
@@ -227,6 +228,23 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(75, "long_runs", "0075_long_runs"),
     migration!(76, "app_declarations", "0076_app_declarations"),
     migration!(77, "former_endpoints", "0077_former_endpoints"),
+    migration!(78, "following", "0078_following"),
+    Migration {
+        indexes: &[
+            Index {
+                name: "job_to_expire",
+                table: "job",
+                definition: "(expires_at) where expires_at is not null",
+            },
+            Index { name: "job_of_key", table: "job", definition: OF_ENQUEUED_KEYS },
+            Index {
+                name: "job_history_of_key",
+                table: "job_history",
+                definition: OF_ENQUEUED_KEYS,
+            },
+        ],
+        ..migration!(79, "job_lookups", "0079_job_lookups")
+    },
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -293,6 +311,11 @@ const FUNCTIONS: &[&str] = &[
     function!("step_record"),
     function!("job_control"),
     function!("debounce"),
+    function!("expiry"),
+    function!("job_log"),
+    function!("follow"),
+    function!("cron"),
+    function!("schedules"),
     function!("erase_rows"),
     function!("erase_steps"),
     function!("erase_neighbours"),
@@ -337,7 +360,7 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 61;
+const FUNCTIONS_REVISION: i32 = 62;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]

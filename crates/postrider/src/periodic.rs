@@ -7,30 +7,11 @@ mod month_end;
 pub(crate) mod schedule;
 
 use postrider_core::{Invalid, NewJob, Priority, has_large_exponents};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::value::RawValue;
 
 use self::schedule::Schedule;
-
-/// How to handle ticks that were missed because no engine was running.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "lowercase")]
-pub enum CatchUp {
-    /// Skip them: a tick that is more than a minute late gets no job.
-    Skip,
-    /// Enqueue one job, for the latest tick.
-    #[default]
-    Once,
-    /// Enqueue a job for each tick, in order. Above the limit, the oldest ticks are skipped.
-    All,
-}
-
-postrider_core::names!(pub CatchUp parsed as "catch_up" {
-    Skip = "skip",
-    Once = "once",
-    All = "all",
-});
+use crate::CatchUp;
 
 /// A job that is enqueued on a cron schedule.
 ///

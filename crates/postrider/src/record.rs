@@ -12,6 +12,7 @@ mod groups;
 mod import;
 mod job_control;
 mod job_request;
+mod schedules;
 mod trace;
 mod transaction;
 
@@ -40,6 +41,7 @@ pub use groups::{GroupState, GroupStatus};
 pub use import::ImportedEvent;
 pub use job_control::{Cancellation, JobRef, JobStatus};
 pub use job_request::JobRequest;
+pub use schedules::{NewSchedule, ScheduleInfo, ScheduleSet};
 pub use transaction::{Transaction, TransactionError};
 
 use self::trace::with_active_trace;

@@ -42,6 +42,7 @@ mod event_type;
 mod fanout;
 mod fanout_failure;
 pub(crate) mod fleet;
+mod followers;
 mod functions;
 mod guard;
 mod idle_check;
@@ -64,6 +65,7 @@ mod kept_plans;
 mod lane;
 mod lease;
 mod lease_batches;
+mod log_entry;
 mod maintenance;
 mod master_key;
 mod moved;
@@ -80,6 +82,7 @@ mod request_key;
 mod retention_rule;
 mod route;
 mod sample;
+mod schedule;
 mod session;
 mod source;
 #[cfg(feature = "webhook")]
@@ -147,6 +150,7 @@ pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
 pub(crate) use pull::{PullOpening, Pullable, RetryState, WorkerLease};
 pub(crate) use sample::AfterSample;
+pub(crate) use schedule::{DueSchedule, SchedulePlan};
 pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
 pub(crate) use tally::CountedAttempt;
@@ -215,6 +219,7 @@ pub(crate) struct Store {
     keys: Option<MasterKeys>,
     /// The renames that a rehearsal must not store, but takes as done.
     pub(crate) rehearsed_renames: Arc<[Rename]>,
+    pub(crate) followers: Arc<followers::Followers>,
     tally: Arc<tally::Tally>,
     step_saves: Arc<job_step_save::StepSaves>,
 }
@@ -236,6 +241,7 @@ impl Store {
             guard: Guard::Free,
             keys: None,
             rehearsed_renames: Arc::default(),
+            followers: Arc::default(),
             tally: Arc::default(),
             step_saves: Arc::default(),
         }
@@ -283,7 +289,8 @@ impl Store {
 
     /// Returns a store for another database, with the same permissions and keys.
     pub(crate) fn sibling(&self, database: &Database) -> Self {
-        Self { pool: Pool::new(database.clone(), self.pool.backends.clone()), ..self.clone() }
+        let pool = Pool::new(database.clone(), self.pool.backends.clone());
+        Self { pool, followers: Arc::default(), ..self.clone() }
     }
 
     /// Returns this database's entry in the list of its fleet.

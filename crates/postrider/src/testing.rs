@@ -122,7 +122,7 @@ impl Testing {
         self.list(transaction, calls::Enqueued.into()).await
     }
 
-    /// Lets time pass for delays, backoffs, rates, unique keys and periodic jobs. Call it while no
+    /// Lets time pass for delays, backoffs, rates, unique keys, deadlines and ticks. Call it while no
     /// engine runs.
     ///
     /// # Errors
@@ -133,7 +133,7 @@ impl Testing {
         self.change(calls::AdvanceTime { milliseconds: Some(&milliseconds) }.into()).await
     }
 
-    /// Deletes all events, jobs and periodic jobs. Other declarations stay.
+    /// Deletes all events, jobs, periodic jobs and schedules. Other declarations stay.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] unless it is a test database, as for [`Testing::advance_time`].

@@ -11,13 +11,13 @@ const ROOT: &str = "crates/postrider/src/";
 
 /// The modules of each layer, lowest first.
 const LAYERS: &[&[&str]] = &[
-    &["error", "jitter"],
+    &["error", "jitter", "catch_up"],
     &["schema", "master_keys", "periodic", "strict"],
     &["fields", "sql"],
     &["record", "model"],
     &["inbox", "connect", "webhook"],
     &["migrate"],
-    &["store", "testing"],
+    &["store", "follower", "testing"],
     &["admin"],
     &["engine"],
     &["for_tests"],

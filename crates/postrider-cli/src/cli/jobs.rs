@@ -6,6 +6,7 @@ mod bulk;
 mod enqueue;
 mod kinds;
 mod list;
+mod log;
 mod retry;
 mod steps;
 mod versions;
@@ -50,6 +51,9 @@ pub(super) enum Command {
     /// Show one job with its steps and attempts.
     #[command(after_help = SHOW_HELP)]
     Show(ShowArgs),
+    /// Print what a job's handlers have logged.
+    #[command(after_help = log::HELP)]
+    Log(log::Args),
     /// Run a waiting job now, or retry a discarded or cancelled job.
     #[command(after_help = retry::HELP)]
     Retry(retry::Args),
@@ -101,6 +105,8 @@ struct Shown {
     job_context: JobContext,
     waiting: Option<Waiting>,
     near_misses: Vec<NearMiss>,
+    /// How many entries its log has.
+    log_length: i32,
     #[serde(flatten)]
     stored: JobSteps,
 }
@@ -122,6 +128,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Show(ShowArgs { job, step: Some(name) }) => {
             show_step(job.id, &name, context).await
         }
+        Command::Log(args) => log::run(args, context).await,
         Command::Retry(args) => retry::run(args, context).await,
         Command::Cancel(JobArgs { id }) => cancel(id, context).await,
         Command::Allow(args) => versions::allow(args, context).await,
@@ -158,8 +165,9 @@ async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let stored = admin.job_steps(id).await?;
     let near_misses = admin.near_misses(id).await?;
     let job_context = admin.job_context(&detail).await?;
+    let log_length = admin.log_length(id).await?;
 
-    let shown = Shown { detail, job_context, waiting, near_misses, stored };
+    let shown = Shown { detail, job_context, waiting, near_misses, log_length, stored };
     context.output.print(&shown, |shown| render(shown, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -175,7 +183,7 @@ async fn show_step(id: i64, name: &str, context: &Context) -> Result<ExitCode, F
 
 /// Renders the lines above the tables of steps and attempts.
 fn facts(shown: &Shown, output: Output) -> String {
-    let Shown { detail, job_context, waiting, near_misses, stored } = shown;
+    let Shown { detail, job_context, waiting, near_misses, log_length, stored } = shown;
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {
@@ -226,11 +234,20 @@ fn facts(shown: &Shown, output: Output) -> String {
         ("tries", tries(job)),
         ("created", time(job.created_at)),
         ("due", if is_final { String::new() } else { time_or_none(job.due_at) }),
+        ("expires", time_or_none(job_context.expires_at)),
         ("ended", time_or_none(job.finished_at)),
         ("stop requested", time_or_none(job.cancel_requested_at)),
         ("worker", safe(job.worker.as_deref().unwrap_or_default())),
         ("output", safe(detail.output.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("error", error_lines(job.unresolved_error())),
+        (
+            "log",
+            if *log_length > 0 {
+                format!("see: postrider jobs log {}", job.id)
+            } else {
+                String::new()
+            },
+        ),
     ])
 }
 

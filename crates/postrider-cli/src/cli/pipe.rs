@@ -7,7 +7,7 @@ use std::io::Write as _;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use postrider::{Engine, EngineBuilder, ErrorKind, Pipe, SinkKind, SinkType};
+use postrider::{Engine, EngineBuilder, ErrorKind, FollowerPipe, Pipe, SinkKind, SinkType};
 use postrider_system::Parent;
 
 use super::context::Context;
@@ -50,6 +50,9 @@ pub(super) struct Args {
     /// Report what the worker would do with its unfinished jobs, and exit. Runs no step.
     #[arg(long, conflicts_with_all = ["declare_only", "until_idle", "migrate", "once"])]
     rehearse: bool,
+    /// Run no worker, and answer an application that waits for the results and logs of jobs.
+    #[arg(long, conflicts_with_all = ["declare_only", "until_idle", "rehearse", "migrate", "once"])]
+    follow: bool,
     #[command(flatten)]
     once: OnceArgs,
     /// Leave fan-out, periodic jobs, retention and alerts to other processes.
@@ -101,6 +104,10 @@ async fn serve(
     is_stuck: &mut bool,
 ) -> Result<(), Failure> {
     let mut signals = Signals::new();
+    if args.follow {
+        return follow(args, context, &parent).await;
+    }
+
     let pipe = tokio::select! {
         pipe = Pipe::open(tokio::io::stdin(), tokio::io::stdout()) => pipe?,
         () = signals.next() => return Ok(()),
@@ -132,6 +139,21 @@ async fn serve(
         pipe.run(builder, signals.next()).await
     };
     Ok(ended.inspect_err(|error| *is_stuck = error.kind() == ErrorKind::Stuck)?)
+}
+
+/// Serves a follower until its application has ended. Signals are left to that: a web server that
+/// shuts down gracefully still has requests that wait.
+async fn follow(args: &Args, context: &Context, parent: &Parent) -> Result<(), Failure> {
+    let database = match args.engine.session_database(context)? {
+        Some(direct) => direct,
+        None => context.database()?,
+    };
+
+    let (input, output) = (tokio::io::stdin(), tokio::io::stdout());
+    tokio::select! {
+        ended = FollowerPipe::serve(input, output, database, context.schema.clone()) => Ok(ended?),
+        () = exit_of(parent) => Ok(()),
+    }
 }
 
 /// Describes the engine of a worker that forwards events to `own_sinks`.

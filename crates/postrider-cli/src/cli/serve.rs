@@ -217,11 +217,19 @@ impl EngineArgs {
             return Ok(builder.poll_only());
         }
 
+        Ok(self
+            .session_database(context)?
+            .into_iter()
+            .fold(builder, EngineBuilder::session_database))
+    }
+
+    /// Returns the database of `--session-url`, if that is set.
+    pub(super) fn session_database(&self, context: &Context) -> Result<Option<Database>, Failure> {
         let Some(url) = self.session_url.as_ref().filter(|url| !url.is_empty()) else {
-            return Ok(builder);
+            return Ok(None);
         };
         let database = context.database_at(url).map_err(Failure::of_setting("session_url"));
-        Ok(builder.session_database(database.map_err(|error| error.prefixed("--session-url: "))?))
+        database.map(Some).map_err(|error| error.prefixed("--session-url: "))
     }
 }
 

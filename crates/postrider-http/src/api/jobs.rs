@@ -10,7 +10,7 @@ use postrider::admin::{
     JobSummary, ListedState, NearMiss, Page, Retried, RetryPreview, StateCount, Waiting,
 };
 use postrider::fields::Given;
-use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState};
+use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState, LogPage};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
@@ -37,6 +37,7 @@ pub(super) fn resource() -> Resource {
         POST "/jobs/{id}/retry-from-step" => retry_from_step,
         GET "/jobs/{id}/steps" => steps,
         GET "/jobs/{id}/step" => step,
+        GET "/jobs/{id}/log" => log,
         POST "/jobs/{id}/cancel" => cancel,
         POST "/jobs/{id}/allow" => allow,
     }
@@ -336,6 +337,33 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobRespons
 ))]
 async fn steps(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobSteps>, Problem> {
     Ok(Json(load(&caller, id).await?.steps))
+}
+
+/// Where to read a log.
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
+#[serde(deny_unknown_fields)]
+struct LogParams {
+    /// The number of the last entry that you have.
+    #[cfg_attr(feature = "openapi", param(minimum = 0, default = 0))]
+    after: Option<i32>,
+}
+
+/// Read the log that a job's handlers have written
+///
+/// Go on from the last entry until a page `is_last`.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/{id}/log", tag = "jobs",
+    params(("id" = i64, Path), LogParams),
+    responses((status = 200, description = "The next entries.", body = LogPage)),
+))]
+async fn log(
+    caller: As<Viewer>,
+    Path(id): Path<i64>,
+    Query(LogParams { after }): Query<LogParams>,
+) -> Result<Json<LogPage>, Problem> {
+    let page = caller.redacted().job_log(id, after.unwrap_or_default()).await?;
+    page.map(Json).ok_or_else(|| missing(id))
 }
 
 /// Which step to show.

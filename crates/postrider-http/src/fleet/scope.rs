@@ -24,7 +24,8 @@ use crate::{BasePath, Problem, RedactedAdmin, mount};
 const SHARED: [&str; 9] =
     ["assets", "db", "fleet", "health", "me", "people", "sign-in", "sign-out", "tokens"];
 /// The routes whose paths hold ids.
-const WITH_IDS: [&str; 6] = ["deliveries", "endpoints", "events", "groups", "jobs", "replays"];
+const WITH_IDS: [&str; 7] =
+    ["deliveries", "endpoints", "events", "groups", "jobs", "replays", "schedules"];
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The database of one request, and its turn there. The turn ends with the last clone.

@@ -18,19 +18,19 @@ use postrider::admin::{
     NewToken, Overview, Page, PageAfter, PeriodicDeclared, PeriodicInfo, PeriodicRun, QueueInfo,
     QueueStatus, Rate, Receipt, ReceiptStatus, Refusal, Release, Replay, ReplayAction,
     ReplayChanged, ReplayFilter, ReplayPreview, RequestKey, Requeued, Retention, RetentionSet,
-    Retried, RetryPreview, Since, Skipped, Sources, StateCount, SubscriptionInfo, SubscriptionRate,
-    Throughput, TokenInfo, TypeInfo, Via, Waiting, WorkerInfo,
+    Retried, RetryPreview, ScheduleFilter, Since, Skipped, Sources, StateCount, SubscriptionInfo,
+    SubscriptionRate, Throughput, TokenInfo, TypeInfo, Via, Waiting, WorkerInfo,
 };
 use postrider::fields::Values;
 use postrider::webhook::Webhooks;
 use postrider::{
-    Enqueued, Error, EventType, Glob, Invalid, JobRequest, Kind, NewEvent, Periodic, SinkType,
-    Subscription, Uuid,
+    Enqueued, Error, EventType, Glob, Invalid, JobRequest, Kind, LogPage, NewEvent, Periodic,
+    ScheduleInfo, SinkType, Subscription, Uuid,
 };
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
-use super::jobs::{ShownJob, masked_arguments};
+use super::jobs::{ShownJob, ShownLog, masked_arguments};
 use super::redact::{forward, forward_plain_text, redacted};
 use super::visibility::{CallerVisibility, Judge};
 use super::{MASK, Redaction};
@@ -122,6 +122,13 @@ impl RedactedAdmin {
         Ok(shown.and_then(|mut job| job.steps.steps.pop()))
     }
 
+    /// Returns the entries of a job's log after a number, or `None` if there is no such job.
+    pub async fn job_log(&self, id: i64, after: i32) -> Result<Option<LogPage>, Error> {
+        let log =
+            self.unredacted.job_log(id, after).await?.map(|page| ShownLog { job_id: id, page });
+        Ok(redacted(log, self.judge()).await?.map(|log| log.page))
+    }
+
     /// Returns the arguments of listed jobs, as JSON by job id. Large ones are omitted.
     pub async fn job_arguments(&self, jobs: &[JobSummary]) -> Result<HashMap<i64, String>, Error> {
         let enqueued = jobs.iter().filter(|job| job.event_seq.is_none());
@@ -166,6 +173,7 @@ impl RedactedAdmin {
         fn enqueue_request(request: &JobRequest, key: Option<&RequestKey>) -> Enqueued;
         fn enqueue_requests(requests: &[JobRequest]) -> Vec<Enqueued>;
         fn job(id: i64) -> Option<JobDetail>;
+        fn log_length(id: i64) -> i32;
         fn job_counts(subscription: Option<&str>, queue: Option<&str>) -> Vec<StateCount>;
         fn job_totals(subscription: Option<&str>) -> JobTotals;
         fn subscription_errors(name: &str, state: JobView) -> ErrorGroups;
@@ -232,6 +240,8 @@ impl RedactedAdmin {
         fn pause_periodic(name: &str) -> ();
         fn resume_periodic(name: &str) -> ();
         fn delete_periodic(name: &str) -> ();
+        fn schedules(filter: &ScheduleFilter) -> Page<ScheduleInfo>;
+        fn delete_schedule(id: i64) -> ();
 
         fn queues() -> Vec<QueueInfo>;
         fn queue_statuses() -> Vec<QueueStatus>;
@@ -319,6 +329,9 @@ impl RedactedAdmin {
 
         /// The URLs of endpoints, by id.
         fn endpoint_urls(ids: &[i64]) -> HashMap<i64, String>;
+
+        /// The name of a tenant.
+        fn schedule_tenant(id: i64) -> Option<String>;
 
         /// The names of subscriptions and job kinds, by token id.
         fn token_handles(ids: &[i32]) -> HashMap<i32, Vec<String>>;

@@ -3,11 +3,11 @@
 
 use std::slice;
 
-use postrider::Error;
 use postrider::admin::{
     Alert, AuditEntry, Concern, Held, HeldKey, PeriodicInfo, Replay, ReplayChanged,
     SubscriptionInfo,
 };
+use postrider::{Error, ScheduleInfo};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
 
@@ -92,6 +92,16 @@ impl Redact for PeriodicInfo {
             errors.extend(error.map(|error| (*last_job_id, error)));
         }
         judge.errors(errors).await
+    }
+}
+
+/// Postrider writes a schedule's problem itself.
+impl Redact for ScheduleInfo {
+    async fn redact(schedules: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
+        for schedule in schedules {
+            schedule.arguments = judge.rules.masked(&schedule.arguments);
+        }
+        Ok(())
     }
 }
 

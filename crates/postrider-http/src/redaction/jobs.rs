@@ -2,12 +2,12 @@
 
 use std::slice;
 
-use postrider::Error;
 use postrider::admin::{
     ErrorGroup, EventDetail, EventSummary, EventTrail, JobContext, JobDetail, JobStep, JobSteps,
     JobSummary, Recipient,
 };
 use postrider::webhook::{DELIVERY, Delivered, EndpointTrail, TestSent};
+use postrider::{Error, LogPage};
 use serde_json::value::RawValue;
 
 use super::copies::masked_alert;
@@ -29,6 +29,12 @@ pub struct ShownJob {
     pub context: JobContext,
     /// Its steps, progress and groups.
     pub steps: JobSteps,
+}
+
+/// A page of one job's log.
+pub(super) struct ShownLog {
+    pub(super) job_id: i64,
+    pub(super) page: LogPage,
 }
 
 /// Returns the error, unless Postrider itself wrote it about a webhook delivery.
@@ -121,6 +127,18 @@ impl Redact for ShownJob {
             }
             if let Some(progress) = &mut steps.progress {
                 mask_result(rules, progress, masked.input || masked.output);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Redact for ShownLog {
+    async fn redact(logs: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
+        for Self { job_id, page } in logs {
+            let masked = judge.job(*job_id).await?;
+            for entry in page.entries.iter_mut().filter(|entry| entry.dropped == 0) {
+                mask_result(judge.rules, &mut entry.value, masked.any());
             }
         }
         Ok(())

@@ -109,7 +109,7 @@ macro_rules! has_no_job_text {
 
 // Names, ids, times and counts.
 has_no_job_text! {
-    (), bool, Uuid, OffsetDateTime, (EventState, Count), (Vec<i64>, Vec<i64>), GroupDetail,
+    (), bool, i32, Uuid, OffsetDateTime, (EventState, Count), (Vec<i64>, Vec<i64>), GroupDetail,
     GroupSummary, JobTotals, Left, Names, QueueInfo, QueueStatus, Rate, ReplayPreview, StateCount,
     SubscriptionRate, Throughput,
 }

@@ -2,6 +2,7 @@
 
 mod batches;
 mod moves;
+mod schedules;
 mod steps;
 
 use nix::sys::signal::Signal;

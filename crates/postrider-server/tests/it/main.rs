@@ -31,6 +31,7 @@ mod fleet;
 mod fleet_commands;
 mod fleet_web;
 mod fleet_workers;
+mod following;
 mod groups;
 mod http;
 mod idempotency;

@@ -49,6 +49,9 @@ pub(crate) const FILL: &str = r#"
       due_at, type, subject)
       values (1, 'report', '', now(), now(), 'infinity', to_jsonb('mail'::text), null, null, null),
         (1, 'mail', '', now(), null, 'infinity', null, now(), 'order.placed', 'order:');
+    insert into postrider.log_entry (job_id, at, number, attempt, bytes_so_far, dropped, level, data)
+      values (1, now(), 1, 1, 9, 0, 'error', '"<b>full</b>"'), (1, now(), 2, 2, 9, 3, null, null);
+    select postrider.set_schedule('report', 'user:7', '@yearly');
     insert into postrider.source values ('shop', '', '{"preset": "shopify"}', '', '');
     insert into postrider.source_outcome values ('shop', 'unsigned', 2, now(), now(), 'no `<b>`');
     insert into postrider.job_group (tenant, name) values ('', 'nightly');
@@ -60,7 +63,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-pub(crate) const PAGES: [&str; 26] = [
+pub(crate) const PAGES: [&str; 28] = [
     "/",
     "/?span=week",
     "/events",
@@ -87,6 +90,8 @@ pub(crate) const PAGES: [&str; 26] = [
     "/alerts",
     "/audit",
     "/sign-in",
+    "/jobs/1/log",
+    "/schedules",
 ];
 
 /// A page, a button on it, a part of what is said then, and a question whose answer is one if it

@@ -158,6 +158,10 @@ begin
       ('enqueue_many',
         'return query select r.place, (r.answer ->> ''job_id'')::bigint, '
         'r.answer ->> ''result'' from %s r order by 1'),
+      ('find_job', 'return %s ->> 0'), ('set_schedule', 'return %s ->> 0'),
+      ('delete_schedule', 'return %s ->> 0'),
+      ('list_schedules', 'return query select * from jsonb_to_recordset(%s) r%s'),
+      ('job_log', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('job_status', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('group_status', 'return query select * from jsonb_to_recordset(%s) r%s')) t(name, body)
     join pg_proc p on p.proname = t.name and p.pronamespace = {schema_literal}::regnamespace

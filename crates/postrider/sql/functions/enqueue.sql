@@ -380,6 +380,7 @@ begin
       set arguments = enqueue.arguments, headers = nullif(enqueue.headers, '{}'),
         idempotency_key = gen_random_uuid(), debounced_by = unique_by,
         debounced_at = clock_timestamp(), behind_job_id = null, is_awaited = true,
+        expires_at = null,
         due_at = case when debounce_max is null then due
           else least(due, greatest(at, j.created_at + debounce_max)) end
       where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';
@@ -451,7 +452,8 @@ drop function if exists {schema}.claim_unique_key(bytea, bigint, text[], interva
 create or replace function {schema}.check_job(job jsonb, batch_position integer) returns void
   language plpgsql as $$
 declare
-  converted constant text[] := '{run_at,max_attempts,delay,unique_for,debounce,debounce_max}';
+  converted constant text[] :=
+    '{run_at,max_attempts,delay,unique_for,debounce,debounce_max,expires_at,expires_after}';
   odd text;
 begin
   if jsonb_typeof(job) <> 'object' then
@@ -462,7 +464,7 @@ begin
   select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(job) k
     where k not in ('kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts',
       'tenant', 'key', 'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max',
-      'group', 'headers');
+      'group', 'headers', 'expires_at', 'expires_after');
   if odd is not null then
     perform {schema}.refuse('PR002', 'jobs', 'unknown field: ' || odd, null, batch_position);
   end if;
@@ -482,7 +484,7 @@ begin
     -- takes no transaction id.
     begin
       foreach odd in array converted loop
-        if odd = 'run_at' then
+        if odd in ('run_at', 'expires_at') then
           perform (job ->> odd)::timestamptz;
         elsif odd = 'max_attempts' then
           perform (job ->> odd)::integer;
@@ -494,8 +496,8 @@ begin
       -- Keeps the cast's SQLSTATE, because callers may catch it.
       perform {schema}.refuse(sqlstate, odd,
         format('%s: %s is not %s', odd, left((job -> odd)::text, 100),
-        case odd when 'run_at' then 'a time such as "2027-01-31T06:00:00Z"'
-          when 'max_attempts' then 'a whole number between 1 and 1000'
+        case when odd like '%at' then 'a time such as "2027-01-31T06:00:00Z"'
+          when odd = 'max_attempts' then 'a whole number between 1 and 1000'
           else 'a duration such as "5 minutes"' end), null, batch_position);
     end;
   end if;
@@ -512,8 +514,14 @@ $$;
 -- Enqueues a batch element with `enqueue`.
 create or replace function {schema}.enqueue_element(
   job jsonb, batch_position integer, out job_id bigint, out result text) language plpgsql as $$
+declare
+  expires boolean := coalesce(job ->> 'expires_at', job ->> 'expires_after') is not null;
 begin
   perform {schema}.check_job(job, batch_position);
+  if expires then
+    perform {schema}.check_expiry(job, batch_position);
+  end if;
+
   select e.job_id, e.result into enqueue_element.job_id, enqueue_element.result
   from {schema}.enqueue(job ->> 'kind', coalesce(job -> 'arguments', '{}'),
     (job ->> 'run_at')::timestamptz, (job ->> 'delay')::interval, job ->> 'priority',
@@ -522,5 +530,9 @@ begin
     coalesce({schema}.texts_of(job -> 'unique_states'), '{pending}'),
     (job ->> 'unique_for')::interval, (job ->> 'debounce')::interval,
     (job ->> 'debounce_max')::interval, batch_position, nullif(job -> 'headers', 'null')) e;
+
+  if expires and result <> 'exists' then
+    perform {schema}.set_expiry(job_id, job);
+  end if;
 end
 $$;

@@ -1,7 +1,8 @@
 -- `enqueue_many`: enqueues a batch of jobs with a few statements.
 --
--- One scan validates the batch and one statement writes it. A batch with a unique or an invalid
--- job goes through `enqueue` job by job, which locks the keys in order and reports the first error.
+-- One scan validates the batch and one statement writes it. A batch with a unique, expiring or
+-- invalid job goes through `enqueue` job by job, which locks the keys in order and reports the
+-- first error.
 
 -- Returns whether `enqueue` would accept and insert every job of a batch. In doubt, returns false.
 create or replace function {schema}.are_plain_jobs(jobs jsonb, at timestamptz) returns boolean
@@ -53,8 +54,10 @@ end
 $$;
 
 -- Public API: enqueues an array of up to 10,000 jobs in order, all or none, and returns a row for
--- each in the same order. Each is an object with the arguments of `enqueue`, and optionally the
--- name of a `group` to join.
+-- each in the same order. Each is an object with the arguments of `enqueue`, and optionally:
+-- - `group`: The name of a group to join.
+-- - `expires_at`, `expires_after`: The latest start, as a time or counted from when the job is due.
+--   A job that has not started by then is discarded.
 create or replace function {schema}.enqueue_many(jobs jsonb)
   returns table (batch_place integer, job_id bigint, result text)
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$

@@ -158,9 +158,9 @@ $$;
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
   select case when dry_run and deletes
-      then '{adopted,groups,skip,cancel,ends}'::text[]
-      when dry_run then '{adopted,groups,skip,cancel,ends,clear}'
-      else '{adopted,groups,skip,cancel,await,ends,await,ends,clear,await}' end
+      then '{adopted,schedules,groups,skip,cancel,ends}'::text[]
+      when dry_run then '{adopted,schedules,groups,skip,cancel,ends,clear}'
+      else '{adopted,schedules,groups,skip,cancel,await,ends,await,ends,clear,await}' end
     || '{neighbours,finished,waits,children,copies}'::text[]
     || case when not dry_run then '{orphans}'::text[] end
     || case when deletes then '{delete,names}'::text[] end
@@ -172,6 +172,7 @@ create or replace function {schema}.erase_batch(w jsonb, step text, after bigint
 begin
   case step
     when 'adopted' then select * into last, counts from {schema}.erase_adopted(w, after);
+    when 'schedules' then select * into last, counts from {schema}.erase_schedules(w, after);
     when 'groups' then select * into last, counts from {schema}.erase_groups(w, after);
     when 'skip' then select * into last, counts from {schema}.erase_owed(w, after);
     when 'cancel' then select * into last, counts from {schema}.erase_unfinished(w, after);

@@ -48,7 +48,7 @@ create or replace function {schema}.mentions_sql(
              't.output)::text)'
       else '(%L, t.%1$I::text collate "default")' end, a.attname, {schema_literal}), ', '),
     coalesce('t.' || key || ' > $3 and t.' || key || ' <= $4', 'true'),
-    case when name = 'job_attempt' then format('coalesce(coalesce(
+    case when name in ('job_attempt', 'log_entry') then format('coalesce(coalesce(
         (select j.tenant from %1$s.job j where j.id = t.job_id),
         (select h.tenant from %1$s.job_history h where h.id = t.job_id limit 1)) = $2, true)',
           {schema_literal})
@@ -74,7 +74,8 @@ create or replace function {schema}.mentions_sql(
         -- called.
         and a.attname not in ('action', 'backoff', 'cancel_event', 'catch_up', 'cause', 'counts',
           'discard_event', 'end_reason', 'file', 'format',
-          'glob', 'globs', 'declared_globs', 'include', 'lane_by', 'lane_on_failure', 'outcome',
+          'glob', 'globs', 'declared_globs', 'include', 'lane_by', 'lane_on_failure', 'level',
+          'outcome',
           'phase', 'queue', 'login_secrets', 'oauth_client_auth',
           'result', 'role', 'schema_check', 'schema_name', 'scope', 'section', 'sink', 'source',
           'type', 'via')
@@ -102,9 +103,9 @@ begin
       select row_number() over (order by c.relname) as number, c.oid::regclass as id, k.key,
         {schema}.mentions_sql(c.oid, c.relname, k.key, deletes) as query
       from pg_class c, lateral (select case when c.relname = 'event' then 'seq'
-        when c.relname in ('job_attempt', 'job_step', 'group_member') then 'job_id'
-        when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint', 'job_group')
-          then 'id' end) k(key)
+        when c.relname in ('job_attempt', 'job_step', 'group_member', 'log_entry') then 'job_id'
+        when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint', 'job_group',
+          'schedule') then 'id' end) k(key)
       where c.relnamespace = {schema_literal}::regnamespace and c.relkind in ('r', 'p')
         and not c.relispartition
         -- Copies that maintenance is moving hold nothing that their originals do not.

@@ -229,10 +229,10 @@ begin
     end if;
   end loop;
 
-  -- A job whose filter failed has never run. An erasure must not spread the payload. A
+  -- A delivery whose filter failed has never run. An erasure must not spread the payload. A
   -- debounced job that is replaced leaves its work to the newer one.
   if (case new.state
-      when 'discarded' then new.started_at is not null
+      when 'discarded' then new.started_at is not null or new.origin = 'enqueue'
       else current_setting('postrider.erasing', true) is distinct from 'on'
         and current_setting('postrider.replacing', true) is distinct from 'on' end) then
     perform {schema}.record_end_event(row(new.*)::{schema}.job_history);

@@ -27,7 +27,7 @@ begin
 end
 $$;
 
--- Returns a job, finished or not, with its attempts and steps. Null: it is gone, or stays.
+-- Returns a job, finished or not, with its attempts, steps and log. Null: it is gone, or stays.
 create or replace function {schema}.tenant_job_row(wanted bigint) returns jsonb
   language plpgsql as $$
 declare
@@ -55,7 +55,9 @@ begin
         then jsonb_build_object('error', {schema}.tenant_error(wanted, a.error), 'report', null)
           else '{}' end
       from {schema}.job_attempt a where a.job_id = wanted),
-    'steps', array(select t from {schema}.job_step t where t.job_id = wanted));
+    'steps', array(select t from {schema}.job_step t where t.job_id = wanted),
+    'log', array(select to_jsonb(e) || jsonb_build_object('data', e.data::text)
+      from {schema}.log_entry e where e.job_id = wanted));
 end
 $$;
 
@@ -106,6 +108,9 @@ begin
     from {schema}.endpoint n where n.id = wanted);
   when 'former_endpoint' then return (
     select to_jsonb(f) from {schema}.former_endpoint f where f.id = wanted);
+  when 'schedule' then return (
+    select to_jsonb(c) || jsonb_build_object('arguments', c.arguments::text)
+    from {schema}.schedule c where c.id = wanted and c.cron is not null);
   when 'lane' then return (
     select to_jsonb(l) || jsonb_build_object('name', s.name,
       'held_reason', {schema}.tenant_error(l.held_job_id, l.held_reason))
@@ -247,7 +252,7 @@ create or replace function {schema}.tenant_export_next(place jsonb) returns json
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
   tables constant text[] := '{source,endpoint,former_endpoint,event,job,job_history,job_group,
-    group_member,unique_key,lane,backlog_limit,copied}';
+    group_member,unique_key,lane,backlog_limit,schedule,copied}';
   m {schema}.tenant_move := {schema}.tenant_moving();
   page record;
 begin

@@ -101,7 +101,11 @@ declare
   shard bigint := nullif(tg_argv[1], '');
   recorded record;
 begin
-  if tg_name = 'tenant_seal' then
+  if tg_table_name = 'schedule' then
+    if not {schema}.tenant_moves(coalesce(new.tenant, old.tenant), tg_argv[0], shard) then
+      return null;
+    end if;
+  elsif tg_name = 'tenant_seal' then
     -- After the switch a moving job must not change, because it may have been copied already.
     if tg_argv[2] = '' or not {schema}.tenant_job_moves(old, tg_argv[0], shard) then
       return null;
@@ -147,7 +151,7 @@ declare
 begin
   -- This lock blocks no writer, and is awaited long enough for autovacuum to give way.
   perform set_config('lock_timeout', '3s', true);
-  lock table {schema}.owed, {schema}.job in share update exclusive mode;
+  lock table {schema}.owed, {schema}.job, {schema}.schedule in share update exclusive mode;
   perform set_config('lock_timeout', '100ms', true);
 
   for try in 1..10 loop
@@ -157,18 +161,22 @@ begin
         -- them.
         alter table {schema}.owed disable trigger tenant_hold;
         alter table {schema}.job disable trigger tenant_hold, disable trigger tenant_seal;
+        alter table {schema}.schedule disable trigger user;
       elsif m.id is null then
-        lock table {schema}.owed, {schema}.job;
+        lock table {schema}.owed, {schema}.job, {schema}.schedule;
         drop trigger if exists tenant_hold on {schema}.owed;
         drop trigger if exists tenant_hold on {schema}.job;
         drop trigger if exists tenant_seal on {schema}.job;
+        drop trigger if exists tenant_seal on {schema}.schedule;
       else
         execute format(
           'create or replace trigger tenant_hold after insert on %1$s.owed for each row when (%2$s;
           create or replace trigger tenant_hold before insert or update of due_at, state on %1$s.job
           for each row when (new.state = ''pending'' and %2$s;
           create or replace trigger tenant_seal after delete or update of arguments on %1$s.job
-          for each row when (old.state = ''pending'' and %2$s', {schema_literal}, action);
+          for each row when (old.state = ''pending'' and %2$s;
+          create or replace trigger tenant_seal after insert or delete or update of cron
+          on %1$s.schedule for each row when (%2$s', {schema_literal}, action);
       end if;
 
       return;

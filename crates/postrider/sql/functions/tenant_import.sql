@@ -197,7 +197,7 @@ begin
 end
 $$;
 
--- Inserts a job's attempts and steps, and names it in its event's fan-out.
+-- Inserts a job's attempts, steps and log, and names it in its event's fan-out.
 create or replace function {schema}.tenant_import_job_parts(j {schema}.job, copy jsonb) returns void
   language plpgsql as $$
 declare
@@ -221,6 +221,11 @@ begin
   for w in select * from jsonb_populate_recordset(null::{schema}.job_step, copy -> 'steps') loop
     perform {schema}.tenant_import_step(j, w);
   end loop;
+
+  insert into {schema}.log_entry (job_id, at, number, attempt, bytes_so_far, dropped, level, data)
+    select j.id, e.at, e.number, e.attempt, e.bytes_so_far, e.dropped, e.level, e.data::jsonb
+    from jsonb_to_recordset(copy -> 'log') e(at timestamptz, number integer, attempt integer,
+      bytes_so_far integer, dropped integer, level text, data text);
 end
 $$;
 
@@ -389,6 +394,7 @@ begin
   when 'lane' then return {schema}.tenant_import_lane(copy);
   when 'source' then perform {schema}.tenant_import_source(copy);
   when 'unique_key' then perform {schema}.tenant_import_unique_key(copy);
+  when 'schedule' then perform {schema}.tenant_import_schedule(copy);
   when 'former_endpoint' then
     insert into {schema}.former_endpoint (tenant, hash)
       values (copy ->> 'tenant', (copy ->> 'hash')::bytea) on conflict do nothing;

@@ -63,6 +63,17 @@ begin
 end
 $$;
 
+create or replace function {schema}.tenant_pass_delete_schedules(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.tenant_window(m, 'schedule');
+  delete from {schema}.schedule c where c.id = any(ids);
+end
+$$;
+
 create or replace function {schema}.tenant_pass_delete_members(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -210,7 +221,8 @@ begin
   perform set_config('postrider.moving', 'on', true);
   if plan ? 'in_steps' then
     return {schema}.tenant_advance(plan,
-      '{delete_unique_keys,delete_limits,delete_former_endpoints}'::text[] || passes);
+      '{delete_unique_keys,delete_limits,delete_former_endpoints,delete_schedules}'::text[]
+        || passes);
   end if;
 
   -- Programs before schema 63 pass the `jobs` to end here. They copy no unique keys, limits or

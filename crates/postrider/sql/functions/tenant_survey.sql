@@ -30,6 +30,7 @@ begin
     'has_trace', exists (select from {schema}.endpoint n
         where n.tenant = wanted and not exists (
           select from {schema}.applied a where a.endpoint_id = n.id))
+      or exists (select from {schema}.schedule c where c.tenant = wanted)
       or exists (select from (select tenant from {schema}.job limit 100000) j
         where j.tenant = wanted)
       or exists (select from (select tenant from {schema}.event order by seq desc limit 100000) e

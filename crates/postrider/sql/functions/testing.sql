@@ -12,15 +12,16 @@ create or replace function {schema}.enqueued() returns jsonb
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(jsonb_agg(jsonb_build_object(
       'id', j.id, 'kind', s.name, 'arguments', j.arguments, 'tenant', j.tenant, 'key', j.key,
-      'state', j.state, 'due_at', j.due_at, 'output', j.output, 'headers',
-      coalesce(j.headers, '{}'))
+      'state', j.state, 'due_at', j.due_at, 'output', j.output,
+      'headers', coalesce(j.headers, '{}'), 'expires_at', j.expires_at)
     order by j.id), '[]')
   from (
     select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at,
-      null::jsonb as output, w.headers
+      null::jsonb as output, w.headers, w.expires_at
     from {schema}.job w
     union all
-    select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output, h.headers
+    select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output, h.headers,
+      null
     from {schema}.job_history h) j
   join {schema}.subscription s on s.id = j.subscription_id
   where s.source = 'enqueue' and not {schema}.is_own(s.name)
@@ -51,6 +52,7 @@ begin
 
   perform {schema}.keep_batches_whole(true);
   update {schema}.job set due_at = due_at - span, created_at = created_at - span,
+    expires_at = expires_at - span,
     idempotency_key = {schema}.job_idempotency_key(idempotency_key, origin, id, created_at);
   perform {schema}.keep_batches_whole(false);
   update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,
@@ -69,6 +71,8 @@ begin
   update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
   update {schema}.fanout_failure set retry_at = retry_at - span;
   update {schema}.periodic set next_due_at = next_due_at - span;
+  update {schema}.schedule set due_at = due_at - span, counts_from = counts_from - span,
+    next_tick_at = next_tick_at - span, revision = revision + 1;
 
   -- A tick can now come again.
   delete from {schema}.periodic_tick;
@@ -76,7 +80,7 @@ end
 $$;
 
 -- Public API: deletes all events and jobs, and what remembers them. Declarations stay, except for
--- periodic jobs, whose next tick is part of the work. Works only in a test database.
+-- periodic jobs and schedules, whose next tick is part of the work. Works only in a test database.
 create or replace function {schema}.clear_work() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
@@ -89,7 +93,7 @@ begin
     'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane', 'unique_key', 'record_key',
     'request_key', 'inbox', 'periodic', 'alert', 'event', 'job_step', 'wait_feed', 'wait_call',
     'listed_event', 'job_group', 'group_member', 'group_call', 'source_outcome', 'watch_snapshot',
-    'subscription_sample']
+    'subscription_sample', 'schedule']
   loop
     execute format('delete from %s.%I', {schema_literal}, name);
   end loop;

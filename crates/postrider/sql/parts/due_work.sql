@@ -9,7 +9,7 @@
 --
 -- Gives the CTE `due_work (condition, at)`, and its helpers `active` and `next_job`.
 --
--- Indexes: those of the part `next_job`; owed_pkey from the watermark.
+-- Indexes: those of the part `next_job`; owed_pkey from the watermark; schedule_due; job_to_expire.
 {ordered_types},
 
 {next_job(
@@ -48,6 +48,24 @@ due_work(condition, at) as (
   select 'periodic_tick', min(p.next_due_at)
   from {schema}.periodic p
   where {relays} and p.paused_at is null
+
+  union all
+
+  select 'schedule_tick', min(c.due_at)
+  from {schema}.schedule c
+  where {relays}
+
+  union all
+
+  select 'expired_job', j.expires_at
+  from (
+    select j.expires_at
+    from {schema}.job j
+    where j.expires_at is not null
+      and j.state = 'pending'
+      and j.due_at < (select {schema}.tenant_horizon())
+    order by j.expires_at limit 1) j
+  where {relays}
 
   union all
 

@@ -11,6 +11,7 @@ mod clients;
 mod connection;
 mod master_keys;
 mod replays;
+mod schedules;
 mod server;
 #[cfg(feature = "webhook")]
 mod sources;
@@ -304,6 +305,7 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     findings.extend(waits::unwatched(&admin.store.unwatched_conditions(None).await?));
     findings.extend(apps::dropped(&admin.store.dropped_declarations().await?));
     findings.extend(replays::stalled(admin).await?);
+    findings.extend(schedules::problems(admin).await?);
 
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));

@@ -21,7 +21,7 @@ use crate::model::job_search::{ErrorGroups, JobSearch, JobTotals, StateCount};
 use crate::model::page::{Page, check_limit};
 use crate::model::step::{JobStep, JobSteps};
 use crate::store::FoundJob;
-use crate::{Awaited, Error, JobEnd, JobState};
+use crate::{Awaited, Error, JobEnd, JobState, LogPage};
 
 /// How often to check whether a job has finished.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -174,6 +174,30 @@ impl Admin {
         })
     }
 
+    /// Returns the entries of a job's log that follow the number `after`, or `None` if there is no
+    /// such job.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_log(&self, id: i64, after: i32) -> Result<Option<LogPage>, Error> {
+        // The state is read first, so the log of a job that has ended is complete.
+        let Some(job) = self.store.find_job(id).await? else { return Ok(None) };
+        let entries = self.store.read_log(id, after).await?;
+
+        let read_to = entries.last().map_or(after, |entry| entry.number);
+        let is_last =
+            job.summary.state.stored().is_final() && self.log_length(id).await? <= read_to;
+        Ok(Some(LogPage { entries, is_last }))
+    }
+
+    /// Returns the number of the last entry of a job's log, or zero.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn log_length(&self, id: i64) -> Result<i32, Error> {
+        self.store.log_length(id).await
+    }
+
     /// Returns the JSON payloads by job id: the arguments and headers of a job or the data and
     /// headers of its event, and those of the events that it has waited for. A job is omitted if
     /// one of them is not JSON, has expired or is too large.
@@ -212,8 +236,8 @@ impl Admin {
         self.store.job_arguments(jobs, PAYLOAD_BYTES_MAX).await
     }
 
-    /// Waits up to `timeout` for a job to finish, polling five times a second. In a process with an
-    /// engine, [`crate::Observer::await_job`] is faster and needs fewer queries.
+    /// Waits up to `timeout` for a job to finish, polling five times a second. For an enqueued
+    /// job, a [`crate::Follower`] is faster and needs fewer queries.
     ///
     /// # Errors
     /// [`crate::ErrorKind::NotFound`] when the job does not exist: its transaction has not

@@ -57,7 +57,9 @@ impl Loop {
     pub(crate) fn while_idle(self) -> impl Iterator<Item = &'static str> {
         let conditions = match (self, self.while_asleep()) {
             (Self::Rescue, _) => &["late_session", "silent_client"][..],
-            (Self::Periodic, _) => &["periodic_tick", "unnoted_job"],
+            (Self::Periodic, _) => {
+                &["periodic_tick", "schedule_tick", "expired_job", "unnoted_job"]
+            }
             (Self::Backpressure, _) => &["backlog_limit"],
             (_, WhileAsleep::WakesOn(conditions)) => conditions,
             (_, WhileAsleep::RunsInUpkeep | WhileAsleep::HasNoWork) => &[],
@@ -74,7 +76,7 @@ impl Loop {
             Self::Endpoints | Self::Worker => WakesOn(&["due_job"]),
             Self::Rescue => WakesOn(&["late_session"]),
             Self::Waits => WakesOn(&["wait_feed", "wait_call", "group_call"]),
-            Self::Periodic => WakesOn(&["periodic_tick"]),
+            Self::Periodic => WakesOn(&["periodic_tick", "schedule_tick", "expired_job"]),
             Self::Replay => WakesOn(&["replay"]),
             // The upkeep measures the limits too, but only once a minute. A limit that refuses
             // writers must be lifted sooner.

@@ -1,6 +1,7 @@
 //! An engine whose handlers run in another process, connected by two streams of JSON lines.
 
 mod backlog;
+mod follow;
 mod health;
 mod start;
 
@@ -11,6 +12,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, BufReader};
 use tokio::task::JoinHandle;
 
+pub use self::follow::FollowerPipe;
 use self::start::WorkerDeclarations;
 use super::builder::EngineBuilder;
 use super::consume::pipe::{CloseReason, Link, ToWorker, read_line};

@@ -5,4 +5,5 @@ pub(super) mod backpressure;
 pub(super) mod housekeeping;
 pub(super) mod periodic;
 pub(super) mod replay;
+pub(super) mod schedules;
 pub(super) mod waits;

@@ -1,11 +1,12 @@
 //! What a job carries besides its payload: headers, and a key for other systems.
 
 use serde::Serialize;
+use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::{Event, Headers};
 
-/// A job's headers and idempotency key.
+/// A job's headers, idempotency key and deadline.
 #[derive(Debug, Clone, Default, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -19,6 +20,10 @@ pub struct JobContext {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub idempotency_key: Option<Uuid>,
+    /// When the job is discarded unless it has started. Absent once it has.
+    #[serde(skip_serializing_if = "Option::is_none", with = "time::serde::rfc3339::option")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub expires_at: Option<OffsetDateTime>,
 }
 
 /// Returns the idempotency key of a delivery. `own` is the key of its job, which only a replay or a

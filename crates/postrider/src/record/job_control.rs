@@ -1,4 +1,4 @@
-//! Reads and cancels an enqueued job in the caller's transaction.
+//! Finds, reads and cancels an enqueued job in the caller's transaction.
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -10,9 +10,9 @@ use crate::{Error, JobState};
 /// Names an enqueued job. Ids can be guessed, so also give the kind if the id comes from a user.
 #[derive(Debug, Clone, Copy)]
 pub struct JobRef<'a> {
-    id: i64,
-    tenant: &'a str,
-    kind: Option<&'a str>,
+    pub(crate) id: i64,
+    pub(crate) tenant: &'a str,
+    pub(crate) kind: Option<&'a str>,
 }
 
 impl<'a> JobRef<'a> {
@@ -69,6 +69,23 @@ pub enum Cancellation {
 }
 
 impl Recorder {
+    /// Returns the id of the newest unfinished job of a kind with this key, or else of the newest
+    /// finished one.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::UndeclaredKind`], [`crate::ErrorKind::Database`] or
+    /// [`crate::ErrorKind::Unreachable`].
+    pub async fn find_job<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        kind: &str,
+        key: &str,
+        tenant: &str,
+    ) -> Result<Option<i64>, Error> {
+        let call = calls::FindJob { kind: Some(kind), key: Some(key), tenant: Some(tenant) };
+        from_json(self.call(transaction, call.into()).await?.as_deref())
+    }
+
     /// Returns a job's state, progress and result, or `None` if there is no such job.
     ///
     /// # Errors

@@ -4,8 +4,14 @@
 //! and a method of [`JobRequest`] that sets it by the name that the SQL function `enqueue_many`
 //! reads. The API, its OpenAPI schema, NDJSON lines, flags and the reference follow from the row.
 
+use std::time::Duration;
+
 use postrider_core::{Headers, Invalid, NewJob, check_header};
 use serde_json::{Map, Value};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+use super::enqueue::interval;
 
 /// A job to enqueue, with the options that are newer than [`NewJob`].
 #[derive(Debug, Clone)]
@@ -21,6 +27,22 @@ impl JobRequest {
     pub fn group(mut self, name: impl Into<String>) -> Self {
         self.options.insert("group".to_owned(), name.into().into());
         self
+    }
+
+    /// Discards the job unless it has started within this time after it is due.
+    #[must_use]
+    pub fn expires_after(mut self, span: Duration) -> Self {
+        self.options.insert("expires_after".to_owned(), interval(span).into());
+        self
+    }
+
+    /// Discards the job unless it has started by this time.
+    ///
+    /// # Errors
+    /// [`Invalid`] if the time is out of range.
+    pub fn expires_at(mut self, at: OffsetDateTime) -> Result<Self, Invalid> {
+        self.options.insert("expires_at".to_owned(), time_text("expires_at", at)?);
+        Ok(self)
     }
 
     /// Adds a header for the handler, replacing one of the same name.
@@ -54,6 +76,11 @@ impl JobRequest {
     }
 }
 
+/// Writes the time of an option as SQL reads it.
+fn time_text(field: &'static str, at: OffsetDateTime) -> Result<Value, Invalid> {
+    at.format(&Rfc3339).map(Value::from).map_err(|_| Invalid::new(field, "is out of range"))
+}
+
 impl From<NewJob> for JobRequest {
     fn from(job: NewJob) -> Self {
         Self { job, headers: Headers::new(), options: Map::new() }
@@ -66,9 +93,10 @@ mod described {
 
     use postrider_core::input::timestamp;
     use postrider_core::{Invalid, JobState, NewJob, Unique};
+    use serde_json::Value;
     use serde_json::value::RawValue;
 
-    use super::JobRequest;
+    use super::{JobRequest, time_text};
     use crate::fields::FieldKind::{Choices, Headers, Json, Names, Number, Span, Text, Time};
     use crate::fields::{Described, Description, Field, PRIORITY, Values};
 
@@ -84,9 +112,17 @@ mod described {
 
     /// The options that go to SQL as they are. The key of a duration ends in `_ms`, which SQL's
     /// name lacks.
-    const NEWER: &[Field] = &[Field::new("group", "Group", Text(1024))
-        .help("The name of a group to add the job to, such as `import:42`.")
-        .flag("--group NAME")];
+    const NEWER: &[Field] = &[
+        Field::new("group", "Group", Text(1024))
+            .help("The name of a group to add the job to, such as `import:42`.")
+            .flag("--group NAME"),
+        Field::new("expires_at", "Expires at", Time)
+            .help("The job is discarded unless it has started by this time.")
+            .flag("--expires-at TIME"),
+        Field::new("expires_after_ms", "Expires after", Span)
+            .help("The job is discarded unless it has started this long after it is due.")
+            .flag("--expires-after TIME"),
+    ];
 
     /// The fields of [`NewJob`].
     const OF_NEW_JOB: &[Field] = &[
@@ -157,6 +193,11 @@ mod described {
             for field in NEWER.iter().filter(|field| !self.get(field.key).is_null()) {
                 let (name, value) = match (field.key.strip_suffix("_ms"), self.get(field.key)) {
                     (Some(name), ms) => (name, format!("{ms} milliseconds").into()),
+                    (None, Value::String(text)) if matches!(field.kind, Time) => {
+                        let at = timestamp::parse(text);
+                        let at = at.map_err(|why| Invalid::new(field.key, why.to_string()))?;
+                        (field.key, time_text(field.key, at)?)
+                    }
                     (None, value) => (field.key, value.clone()),
                 };
                 request.options.insert(name.to_owned(), value);
@@ -237,8 +278,6 @@ mod described {
 
 #[cfg(all(test, feature = "engine"))]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::fields::Given;
     use crate::{Invalid, Priority, Unique};

@@ -92,7 +92,22 @@ impl Store {
         Ok(JobContext {
             headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
             idempotency_key: row.try_get("idempotency_key")?,
+            expires_at: row.try_get("expires_at")?,
         })
+    }
+
+    /// Discards some jobs that have not started by their deadline. Returns whether more may be.
+    pub(crate) async fn expire_jobs(&self) -> Result<bool, Error> {
+        const JOBS_MAX: i32 = 1_000;
+        let row = self.only_row(sql::JobsExpire { jobs_max: &JOBS_MAX }).await?;
+        let looked_at: i32 = row.try_get("looked_at")?;
+
+        if looked_at > 0 {
+            // Their lanes have other jobs, and followers may be waiting for them.
+            self.notify("due").await?;
+            self.followers.note_news();
+        }
+        Ok(looked_at == JOBS_MAX)
     }
 
     /// A job's result, or `None` if the job is unfinished.

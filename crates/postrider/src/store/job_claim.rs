@@ -116,6 +116,7 @@ pub(crate) struct EnqueuedJob {
     pub(crate) tenant: String,
     pub(crate) key: Option<String>,
     pub(crate) tick_at: Option<OffsetDateTime>,
+    pub(crate) enqueued_at: OffsetDateTime,
     pub(crate) is_debounced: bool,
 }
 

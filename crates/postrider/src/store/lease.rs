@@ -134,7 +134,7 @@ impl Store {
     }
 
     /// Reads the jobs of a claim in execution order, until their payloads reach the request's
-    /// limit. The rest return to pending.
+    /// limit. The rest return to pending, and those past their deadline are discarded from there.
     pub(crate) async fn read_claimed(
         &self,
         lease: Option<ClaimedLease>,
@@ -154,13 +154,17 @@ impl Store {
         let mut jobs = Vec::with_capacity(rows.len());
         let mut left = Vec::new();
         let mut lanes = Vec::new();
+        let mut has_expired = false;
         for row in &rows {
             // A prefetched job returns to pending too if an earlier job of its lane does, because
             // it must not overtake that job.
             let is_behind = request.depth > 1
                 && !lanes.is_empty()
                 && row.try_get::<_, Option<i64>>("lane_id")?.is_some_and(|id| lanes.contains(&id));
-            if is_behind || unread.contains(&row.try_get("id")?) {
+            let is_expired = row.try_get::<_, Option<bool>>("is_expired")? == Some(true);
+            has_expired |= is_expired;
+
+            if is_behind || is_expired || unread.contains(&row.try_get("id")?) {
                 left.push(as_it_was(row)?);
                 lanes.extend(row.try_get::<_, Option<i64>>("lane_id")?);
             } else if let Some(mut job) = claimed(row, &lease.policy, &mut large)? {
@@ -181,6 +185,9 @@ impl Store {
                 Whereabouts { lanes: &lanes, in_batches: false },
             )
             .await?;
+        }
+        if has_expired && let Err(error) = self.expire_jobs().await {
+            tracing::warn!(%error, "cannot discard expired jobs; will retry");
         }
         Ok(jobs)
     }
@@ -370,6 +377,7 @@ pub(super) fn found(row: &Row, payload: &Row) -> Result<JobPayload, Error> {
         tenant: row.try_get("tenant")?,
         key: row.try_get("key")?,
         tick_at: row.try_get("tick_at")?,
+        enqueued_at: row.try_get("created_at")?,
         is_debounced: row.try_get::<_, Option<OffsetDateTime>>("debounced_at")?.is_some(),
     }))
 }

@@ -28,7 +28,8 @@ async fn applied(schema: &Schema) -> HashSet<String> {
 /// The catalog. The parts of an index that the program builds singly get PostgreSQL's names.
 async fn objects(client: &Client, schema: &Schema) -> HashSet<String> {
     let all = catalog(client, schema).await.into_iter();
-    all.map(|line| line.replace("_job_history_batches", "_id_idx")).collect()
+    let all = all.map(|line| line.replace("_job_history_batches", "_id_idx"));
+    all.map(|line| line.replace("_job_history_of_key", "_key_tenant_idx")).collect()
 }
 
 async fn expect_same(client: &Client, schema: &Schema, applied: &HashSet<String>, what: &str) {

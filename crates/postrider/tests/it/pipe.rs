@@ -322,3 +322,24 @@ async fn a_branch_that_lags_behind_another_still_gets_its_results_in_their_store
     assert_eq!(worker.next().await["call"], 3);
     assert_eq!(worker.next().await["call"], 2);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_worker_s_entries_are_stored_before_its_answer() {
+    let fixture = Fixture::new().await;
+    let mut worker = Worker::start(&fixture, json!({}), json!({})).await;
+    let id = worker.job().await;
+    for entry in [json!({ "output": "a", "level": "error" }), json!({ "output": null }), json!({})]
+    {
+        let mut line = entry;
+        line["type"] = "log".into();
+        line["id"] = id.clone();
+        worker.send(line).await;
+    }
+    worker.send(json!({ "type": "done", "id": id })).await;
+    worker.send(json!({ "type": "log", "id": id, "output": "too late" })).await;
+
+    fixture.wait_finished().await;
+    let entries = "select concat_ws(' ', level, value, dropped) from postrider.job_log(1)";
+    assert_eq!(fixture.texts(entries).await, ["error \"a\" 0", "null 0", "1"]);
+    worker.exit().await;
+}

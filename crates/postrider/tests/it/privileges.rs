@@ -55,7 +55,7 @@ const BESIDE: [&str; 14] = [
 
 /// The functions that those for batches and lanes call with the caller's privileges, and those that
 /// only engines of 0.2.0 call.
-const CALLED_INSIDE: [&str; 22] = [
+const CALLED_INSIDE: [&str; 23] = [
     "admit_first_job",
     "batch_rows",
     "choose_in_own_lane",
@@ -78,6 +78,7 @@ const CALLED_INSIDE: [&str; 22] = [
     "shared_lane_head",
     "shares_lanes",
     "split_batch",
+    "tenant_delay",
 ];
 
 /// The signatures that only engines of 0.2.0 call, of functions that have a newer one.
@@ -111,7 +112,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 23] = [
+const OF_SERVER: [&str; 24] = [
     "access_",
     "adoption_",
     "applied_",
@@ -135,6 +136,7 @@ const OF_SERVER: [&str; 23] = [
     "watch_end",
     "watch_p",
     "web_session_",
+    "schedule_delete",
 ];
 
 /// A role that may use the schema and nothing else; it goes with the database's name.

@@ -71,6 +71,25 @@ pub(crate) const OF_JOBS: &[(&str, &str, &str)] = &[
          select name, kind, cron, time_zone, arguments, catch_up, catch_up_max, version,
            declared_at from postrider.periodic",
     ),
+    (
+        "schedule",
+        "schedule_pkey",
+        "insert into postrider.schedule (id, tenant, kind, key, time_zone, catch_up, arguments)
+         overriding system value
+         select 1, '', 'k', n::text, 'UTC', 'once', '{}' from generate_series(1, 2) n",
+    ),
+    (
+        "schedule",
+        "a_key_has_one_schedule",
+        "insert into postrider.schedule (tenant, kind, key, time_zone, catch_up, arguments)
+         select '', 'k', 'a', 'UTC', 'once', '{}' from generate_series(1, 2)",
+    ),
+    (
+        "schedule",
+        "a_schedule_catches_up_in_a_known_way",
+        "insert into postrider.schedule (tenant, kind, key, time_zone, catch_up, arguments)
+         values ('', 'k', 'a', 'UTC', 'twice', '{}')",
+    ),
     ("periodic", "name_is_well_formed", "update postrider.periodic set name = 'a b'"),
     ("periodic", "cron_is_short", "update postrider.periodic set cron = ''"),
     ("periodic", "cron_is_short", "update postrider.periodic set cron = repeat('*', 256)"),

@@ -28,6 +28,18 @@ pub(crate) const OF_STEPS: &[(&str, &str, &str)] = &[
         "update postrider.subscription set cancel_event = 'postrider.own'",
     ),
     (
+        "log_entry",
+        "an_entry_is_numbered_once",
+        "insert into postrider.log_entry (job_id, at, number, attempt, bytes_so_far, dropped)
+         select 1, now(), 1, 1, 0, 1 from generate_series(1, 2)",
+    ),
+    (
+        "log_entry",
+        "an_entry_is_a_value_or_a_gap",
+        "insert into postrider.log_entry (job_id, at, number, attempt, bytes_so_far, dropped)
+         values (1, now(), 1, 1, 0, 0)",
+    ),
+    (
         "awaited_type",
         "awaited_type_pkey",
         "insert into postrider.awaited_type values ('a', now()), ('a', now())",

@@ -10,9 +10,11 @@ use postrider_generated::{Page, capitalized, sources};
 const PUBLIC: &str = "Public API: ";
 
 /// The title, the guide and the functions of each section.
-const SECTIONS: [(&str, &str, &str); 7] = [
+const SECTIONS: [(&str, &str, &str); 9] = [
     ("Recording events", "recording", "record record_many record_copies lock_key"),
     ("Jobs", "jobs", "enqueue enqueue_many job_status cancel_job"),
+    ("Following jobs", "following", "find_job job_log"),
+    ("Schedules", "schedules", "set_schedule delete_schedule list_schedules"),
     ("Steps and groups", "steps", "save_step save_step_text close_group cancel_group group_status"),
     ("Handling exactly once", "handlers", "complete complete_many first_time"),
     ("An inbox without an engine", "handlers", "make_partitions forget_inbox"),

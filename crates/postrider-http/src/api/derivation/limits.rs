@@ -28,6 +28,7 @@ const OTHER_VALUE: &str = "(other value)";
 /// The lengths of strings, in bytes.
 const LENGTHS: Table = &[
     (NAME_BYTES_MAX, &["name", "subscription", "queue", "handled_by", "reference"]),
+    (NAME_BYTES_MAX, &["/v1/schedules.kind"]),
     (NAME_BYTES_MAX, &["subscriptions[]", "kinds[]", "handles[]", "headers{}", "Settings{}"]),
     (TENANT_BYTES_MAX, &["tenant", "/v1/backpressure/{scope}/{name}.name"]),
     (TYPE_BYTES_MAX, &["type", "glob", "Glob"]),

@@ -43,12 +43,13 @@ const OBJECTS: [(&str, &str); 12] = [
 ];
 
 /// The routes that show all of one object.
-const DETAILS: [&str; 5] = [
+const DETAILS: [&str; 6] = [
     "/v1/deliveries/{id}",
     "/v1/events/{event}",
     "/v1/jobs/{id}",
     "/v1/jobs/{id}/step",
     "/v1/jobs/{id}/steps",
+    "/v1/jobs/{id}/log",
 ];
 
 /// The queries with which a route is fetched, if it shows more or nothing without them.
@@ -77,6 +78,7 @@ const FIRST_PAGES: [&str; 6] = [
 const QUOTING: &str = "
     /v1/alerts /v1/attention /v1/audit /v1/deliveries /v1/deliveries/{id} /v1/events
     /v1/events/{event} /v1/events/{event}/trail /v1/jobs /v1/jobs/errors /v1/jobs/{id}
+    /v1/jobs/{id}/log /v1/schedules list_schedules read_job_log
     /v1/jobs/{id}/step /v1/jobs/{id}/steps /v1/keys /v1/periodic /v1/periodic/{name} /v1/replays
     /v1/replays/{id} /v1/subscriptions /v1/subscriptions/{name}
     / /alerts /audit /endpoints/3 /events /jobs /keys /periodic /subscriptions/odd

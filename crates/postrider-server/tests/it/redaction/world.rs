@@ -27,7 +27,8 @@ const MARKER_PREFIX: &str = "zq-";
 pub(super) const HARMLESS: &str = "harmless";
 
 /// The ways in which a value reaches an enqueued job.
-const JOB_INPUTS: [&str; 10] = [
+const JOB_INPUTS: [&str; 11] = [
+    "log",
     "arguments",
     "header",
     "step",
@@ -136,13 +137,17 @@ async fn work(job: Job<Value>) -> Result<Outcome, HandlerError> {
             let wait = Wait::new("parcel.packed", "any", Duration::from_secs(3600));
             json!(steps.wait_until("check", wait, async { Ok(Some(secret.document())) }).await?)
         }
-        "progress" | "output" => secret.document(),
+        "progress" | "output" | "log" => secret.document(),
         "none" => json!(steps.call::<Value>("call", NewJob::new("idle").unwrap()).await??),
         _ => json!([job.arguments, job.headers()]),
     };
     let text = quote(&got.to_string());
 
     steps.run("quote", async { Ok(text.clone()) }).await?;
+    job.log(&text);
+    if input == "log" {
+        job.log(&got);
+    }
     steps.report_progress(&if input == "progress" { got.clone() } else { json!(text) }).await?;
     if job.attempt == 1 || job.arguments["succeeds"] != true {
         let fail = async || Err::<(), _>(HandlerError::retry(text.clone()));
@@ -379,6 +384,11 @@ impl World {
                     "arguments": arguments });
                 self.post("/v1/periodic", schedule).await;
                 self.post(&format!("/v1/periodic/{name}/run"), json!({})).await;
+
+                let set =
+                    "select postrider.set_schedule('work', $1, '0 0 29 2 *', $2::text::jsonb)";
+                let client = &self.served.program.client;
+                client.execute(set, &[&name, &arguments.to_string()]).await.unwrap();
             }
         }
     }

@@ -84,3 +84,70 @@ async fn no_transaction_of_a_move_or_its_cancellation_grows_with_the_tenant() {
     }
     assert_eq!(pair.new.count(JOBS).await, rows);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn schedules_logs_and_deadlines_move_and_a_tick_during_the_move_gets_one_job() {
+    let pair = Pair::new().await;
+    let set = |key: &str, arguments: u8| {
+        format!(
+            "select postrider.set_schedule('later', '{key}', '@daily', '{arguments}', 'UTC', 'acme')"
+        )
+    };
+    let fire = "select postrider.fire_schedules(jsonb_agg(jsonb_build_object('id', id,
+          'revision', revision, 'ticks', array[now()], 'next', now() + interval '1 day')), now())
+        from postrider.schedule";
+    let history = format!(
+        "{}; {fire}; {}; {}; select postrider.set_schedule('later', 'other', '@daily');
+         update postrider.job
+         set state = 'running', attempt = 1, started_at = now(), lease_token = 7;
+         select postrider.append_log(1, 7, 1, '{{info,null}}', array['\"a\"', 'null'], '{{0,0}}');
+         update postrider.job set state = 'pending', attempt = 0, started_at = null,
+           lease_token = null, expires_at = '2100-01-01Z'",
+        set("kept", 1),
+        set("changed", 1),
+        set("deleted", 1),
+    );
+    sql(&pair.main, &history).await;
+
+    pair.ok(MOVE).await;
+    sql(&pair.main, &format!("{fire} where tenant = 'acme'")).await;
+    sql(&pair.main, "select postrider.expire_jobs('2101-01-01Z', 10)").await;
+    sql(&pair.new, &set("changed", 2)).await;
+    sql(&pair.new, "select postrider.delete_schedule('later', 'deleted', 'acme')").await;
+    pair.move_with("--switched").await.code(0);
+
+    let text = async |program: &crate::program::Program, query: &str| {
+        program.client.query_one(query, &[]).await.unwrap().get::<_, String>(0)
+    };
+    let listed = "select string_agg(concat_ws(' ', key, arguments, last_job_id), ', ' order by key)
+        from postrider.list_schedules('acme')";
+    assert_eq!(text(&pair.new, listed).await, "changed 2, kept 1 1");
+    let log =
+        "select string_agg(value::text, ' ' order by number) from postrider.job_log(1, 0, 'acme')";
+    assert_eq!(text(&pair.new, log).await, "\"a\" null");
+    assert_eq!(pair.new.count(&format!("{JOBS} where expires_at = '2100-01-01Z'")).await, 1);
+    assert_eq!(pair.new.count(JOBS).await, 1);
+
+    let left = "select string_agg(key, '') || (select count(*) from postrider.log_entry)
+        from postrider.schedule";
+    assert_eq!(text(&pair.main, left).await, "other0");
+    sql(&pair.new, fire).await;
+    assert_eq!(pair.new.count(JOBS).await, 3);
+    assert_eq!(pair.new.count("select count(*) from postrider.schedule").await, 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_schedule_cannot_be_set_after_the_switch_even_under_an_older_snapshot() {
+    let pair = Pair::new().await;
+    let writer = pair.main.db.client().await;
+    writer.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
+    pair.ok(MOVE).await;
+    sql(&pair.main, "select postrider.tenant_switch(to_jsonb(postrider.tenant_moving()))").await;
+
+    let set = |tenant| {
+        format!("select postrider.set_schedule('later', 'a', '@daily', tenant => '{tenant}')")
+    };
+    writer.batch_execute(&set("other")).await.unwrap();
+    let refused = writer.batch_execute(&set("acme")).await.unwrap_err();
+    assert!(format!("{refused:?}").contains("has moved to the database new"), "{refused:?}");
+}

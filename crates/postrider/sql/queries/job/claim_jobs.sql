@@ -116,6 +116,7 @@ running as (
   where j.ctid = any((select addresses from claimed)::tid[])
   returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant,
     j.key, j.tick_at, j.arguments, j.headers, j.idempotency_key, j.debounced_at,
+    j.created_at, j.expires_at <= j.started_at as is_expired,
     case when (select cardinality(c.ids) = 1 from claimed c) then {job_versions(job => j)} end
       as versions
 )
@@ -135,6 +136,7 @@ cross join lateral (
 -- before the commit, and a client that stops reading would keep the jobs locked.
 left join (select * from running limit 1) r on cardinality(c.ids) = 1
   and r.idempotency_key is not null
+  and r.is_expired is not true
   and case
     when pg_column_size(r.arguments) <= 2000 and pg_column_compression(r.arguments) is null
       then octet_length(concat(r.arguments, r.headers)) <= 2000

@@ -1,6 +1,6 @@
 -- Reads every JSON document that the errors and results of jobs could quote: their payloads, the
--- events that they have waited for, and their results. Also lists their neighbours, the other jobs
--- of the calls in which they failed, and their descendants. `is_complete` is false if something
+-- events that they have waited for, their results and logs. Also lists their neighbours, the other
+-- jobs of the calls in which they failed, and their descendants. `is_complete` is false if something
 -- that they could quote is unknown.
 --
 -- Parameters:
@@ -11,7 +11,7 @@
 -- Indexes: the primary keys of job, job_history, job_step, subscription and event, and
 -- job_attempt_of_job, one probe per job; a_group_name_is_unique and a_job_joins_a_group_once.
 --
--- No row for a job of which a payload or step is too large, not JSON, or gone.
+-- No row for a job of which a payload, step or log is too large, not JSON, or gone.
 select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
   array(
     select s.output -> 'data'
@@ -26,7 +26,12 @@ select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
     from {schema}.job_step s
     where s.job_id = w.id
       and s.name <> ''
-      and not {has_heard_event(step => s)}) as of_steps,
+      and not {has_heard_event(step => s)})
+  -- A log's lines have no fields, but may quote those of its other values.
+  || array(
+    select l.data
+    from {schema}.log_entry l
+    where l.job_id = w.id and jsonb_typeof(l.data) in ('object', 'array')) as of_steps,
   (select s.output from {schema}.job_step s where s.job_id = w.id and s.name = '') as progress,
   case when not o.is_large then w.output end as output,
   n.neighbours,
@@ -108,6 +113,11 @@ where (w.event_seq is null or e.seq is not null and e.body is null)
         and (s.output ? 'body' or s.output -> 'headers' ? 'postrider-erased'))
     from {schema}.job_step s
     where s.job_id = w.id) is not true
+  and (
+    select l.bytes_so_far > :bytes_max
+    from {schema}.log_entry l
+    where l.job_id = w.id
+    order by l.number desc limit 1) is not true
   -- Checks the stored size first because it is cheap to know, and then the text, because the stored
   -- value may be compressed.
   and case

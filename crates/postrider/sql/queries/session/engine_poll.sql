@@ -41,6 +41,7 @@ unbounded(indexes) as (
     '{schema_in_literal}.lane_call_due', '{schema_in_literal}.fanout_failure_due',
     '{schema_in_literal}.fanout_failure_behind', '{schema_in_literal}.periodic_due',
     '{schema_in_literal}.replay_unfinished', '{schema_in_literal}.session_live',
+    '{schema_in_literal}.schedule_due', '{schema_in_literal}.job_to_expire',
     '{schema_in_literal}.lease_of_session']::regclass[]
 )
 

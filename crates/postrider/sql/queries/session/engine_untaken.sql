@@ -22,8 +22,12 @@ where j.is_own is not true and j.at <= {now}
 
 union all
 
-select case w.condition when 'owed_event' then 'events (relay)' else 'periodic jobs (relay)' end
+select case w.condition
+  when 'owed_event' then 'events (relay)'
+  when 'periodic_tick' then 'periodic jobs (relay)'
+  else 'schedules (relay)'
+end
 from due_work w
-where w.condition in ('owed_event', 'periodic_tick') and w.at <= {now}
+where w.condition in ('owed_event', 'periodic_tick', 'schedule_tick') and w.at <= {now}
 
 order by 1 limit 20

@@ -10,6 +10,7 @@ mod cancellation;
 mod failures;
 mod halt;
 mod judge;
+mod log;
 mod open_steps;
 mod races;
 mod rank;
@@ -29,6 +30,7 @@ use tokio::sync::watch;
 pub(super) use self::failures::StepError;
 pub(super) use self::halt::StepHalt;
 pub(super) use self::judge::{Caller, serve};
+use self::log::RunLog;
 pub(super) use self::open_steps::OpenSteps;
 pub(super) use self::races::RaceResult;
 pub(super) use self::request::{Branch, Place, Reply, Request, StepChange, Ticket, Work};
@@ -96,6 +98,7 @@ pub(super) struct Checkpoints {
     are_used: AtomicBool,
     /// Whether the handler may rely on this attempt being its last.
     knows_last_attempt: AtomicBool,
+    pub(super) log: RunLog,
 }
 
 /// What a consumer gives the steps of all its jobs.
@@ -140,6 +143,7 @@ impl Checkpoints {
             is_cancelled: AtomicBool::new(false),
             are_used: AtomicBool::new(false),
             knows_last_attempt: AtomicBool::new(false),
+            log: RunLog::new(earlier.is_some()),
         })
     }
 

@@ -55,6 +55,11 @@ impl Delivery {
         self.steps.checkpoints().store.listed()
     }
 
+    /// Appends to the delivery's log; see [`crate::Job::log`]. A batch handler has no log.
+    pub fn log(&self, value: impl serde::Serialize) {
+        self.steps.log(&value);
+    }
+
     /// The named steps, sleeps and waits of this delivery.
     #[must_use]
     pub fn steps(&self) -> &Steps {

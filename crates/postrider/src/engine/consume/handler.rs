@@ -16,6 +16,7 @@ use super::checkpoints::{Host, StepTerms};
 use super::consumer::{Consumer, JobInput};
 use super::delivery::Delivery;
 use super::job::Job;
+use super::log_writer::logging_to;
 use super::pipe::{OnDifference, PipedHandler};
 use super::step_calls::StepCalls;
 use super::steps::Steps;
@@ -64,10 +65,10 @@ impl Consumer for FunctionConsumer {
             };
 
             let outcome = match &self.function {
-                Function::Plain(function) => function(input).await,
+                Function::Plain(function) => logging_to(checkpoints, function(input)).await,
                 Function::InTransaction(function) => {
                     let work = async |transaction: &PgTransaction<'_>| {
-                        let output = function(input, transaction).await?;
+                        let output = logging_to(checkpoints, function(input, transaction)).await?;
                         calls.check_completion(true).await?;
                         Ok(output)
                     };
@@ -183,6 +184,7 @@ fn input_of_job(
             tenant: enqueued.tenant,
             key: enqueued.key,
             tick_at: enqueued.tick_at,
+            enqueued_at: enqueued.enqueued_at,
             headers: enqueued.headers,
             attempt: job.attempt,
             lease: job.lease,

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use serde::Serialize;
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -30,6 +31,7 @@ pub struct Job<A> {
     pub attempt: i32,
     /// The job and the token under which it is leased.
     pub lease: JobLease,
+    pub(super) enqueued_at: OffsetDateTime,
     pub(super) headers: Headers,
     pub(super) is_last_attempt: bool,
     pub(super) steps: Steps,
@@ -41,6 +43,18 @@ impl<A> Job<A> {
     #[must_use]
     pub fn id(&self) -> i64 {
         self.lease.job_id
+    }
+
+    /// When the job was enqueued, by the database's clock. Retries keep it.
+    #[must_use]
+    pub fn enqueued_at(&self) -> OffsetDateTime {
+        self.enqueued_at
+    }
+
+    /// Appends a line or a JSON value to the job's log, which a [`crate::Follower`] reads and the
+    /// panel shows. It neither waits nor fails: what the log cannot take is dropped and counted.
+    pub fn log(&self, value: impl Serialize) {
+        self.steps.log(&value);
     }
 
     /// The headers given when the job was enqueued.
@@ -135,6 +149,7 @@ impl<A> Job<A> {
             tenant: self.tenant,
             key: self.key,
             tick_at: self.tick_at,
+            enqueued_at: self.enqueued_at,
             attempt: self.attempt,
             lease: self.lease,
             headers: self.headers,

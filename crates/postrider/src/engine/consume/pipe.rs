@@ -114,14 +114,15 @@ impl PipeConsumer {
     async fn send(&self, jobs: &[JobInput], context: &CallContext) -> Option<WorkerLines> {
         let first = jobs.first()?;
         let origin = self.origin.as_ref();
+        let run = first.checkpoints(&self.terms, context);
         let line = if self.takes_batches() {
             ToWorker::batch(first, jobs, origin)
         } else {
-            ToWorker::single(first, origin, StepFields::of(first.checkpoints(&self.terms, context)))
+            ToWorker::single(first, origin, StepFields::of(run))
         };
 
         loop {
-            match self.handler.link.send_jobs(jobs, origin, &line) {
+            match self.handler.link.send_jobs(jobs, origin, &line, run) {
                 Ok(lines) => return Some(lines),
                 Err(SendRefusal::Gone) => return None,
                 Err(SendRefusal::StillRunning(ended)) => tokio::select! {

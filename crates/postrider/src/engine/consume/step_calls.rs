@@ -132,6 +132,7 @@ impl StepCalls {
 
     /// Fails if the run must not complete its job.
     pub(super) async fn check_completion(&self, in_transaction: bool) -> Result<(), StepHalt> {
+        self.checkpoints.log.flush().await;
         if self.are_used() || self.checkpoints.has_record() {
             Box::pin(self.ask(Request::Complete { in_transaction })).await?;
         }

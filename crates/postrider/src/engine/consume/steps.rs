@@ -297,6 +297,11 @@ impl Steps {
         Ok(())
     }
 
+    pub(super) fn log(&self, value: &impl Serialize) {
+        let json = exact_json(value).ok();
+        self.calls.checkpoints.append_log(None, json.as_deref().map(RawValue::get));
+    }
+
     /// Returns the result of a wait that needs nothing from the handler.
     pub(super) async fn await_end(
         &self,

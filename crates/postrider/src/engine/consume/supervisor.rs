@@ -344,6 +344,9 @@ impl Supervisor {
             task.exit_within_grace().await;
         }
         let result = task.take_result(&context).await;
+        if let Some(checkpoints) = context.steps.get() {
+            checkpoints.close_log().await;
+        }
 
         let mut call = EndedCall { exit, result, was_asked_to_stop };
         let failures = self.conclude(jobs, &mut call);

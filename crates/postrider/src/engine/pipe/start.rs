@@ -173,16 +173,21 @@ impl WorkerDeclarations {
         })
     }
 
+    /// Returns the source that asks the worker for passwords, if it gives them.
+    pub(super) fn password_source(&self, link: &Arc<Link>) -> Option<PasswordSource> {
+        let link = self.has_password_callback.then(|| Arc::clone(link))?;
+        Some(PasswordSource::callback(move |login| {
+            let link = Arc::clone(&link);
+            async move { link.password(&login).await }
+        }))
+    }
+
     pub(super) fn configure(&self, mut builder: EngineBuilder, link: &Arc<Link>) -> EngineBuilder {
         builder.fleet = builder.fleet.filter(|_| self.knows_fleets);
         builder = self.strict.into_iter().fold(builder, EngineBuilder::strict);
 
-        if self.has_password_callback {
-            let link = Arc::clone(link);
-            builder = builder.password_source(&PasswordSource::callback(move |login| {
-                let link = Arc::clone(&link);
-                async move { link.password(&login).await }
-            }));
+        if let Some(source) = self.password_source(link) {
+            builder = builder.password_source(&source);
         }
 
         for declared in &self.handlers {

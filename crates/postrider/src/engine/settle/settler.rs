@@ -236,6 +236,7 @@ impl Settler {
         }
 
         self.signals.wakes.settled();
+        self.store.followers.note_news();
         if has_freed && may_be_due {
             self.signals.wakes.work.notify_one();
         } else if has_freed {

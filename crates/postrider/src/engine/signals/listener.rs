@@ -48,6 +48,7 @@ pub(crate) async fn run(
         let wait_before = wait;
         let ended = tokio::select! {
             ended = listen(&database, &store, &signals, &room, &mut wait) => ended,
+            never = store.notify_followers() => match never {},
             _ = stop.wait_for(|stop| *stop) => break,
         };
 
@@ -79,9 +80,10 @@ async fn listen(
     room: &Room,
     wait: &mut Duration,
 ) -> Result<(), Error> {
-    let shared = Arc::clone(signals);
+    let shared = (Arc::clone(signals), store.clone());
     let database = database.clone().with_purpose("listen");
-    let connect = database.connect_with(move |notice: Notice| on_notification(&notice, &shared));
+    let connect =
+        database.connect_with(move |notice: Notice| on_notification(&notice, &shared.0, &shared.1));
     let (client, driver) = connect.await.inspect_err(|error| match error.sqlstate() {
         Some(TOO_MANY_CONNECTIONS) => room.make(),
         _ => room.release(),
@@ -181,7 +183,7 @@ fn silent() -> Error {
 }
 
 /// Acts on one notification.
-fn on_notification(notice: &Notice, signals: &Signals) {
+fn on_notification(notice: &Notice, signals: &Signals, store: &Store) {
     let wakes = &signals.wakes;
     match Notification::parse(&notice.payload) {
         Some(Notification::Owed) => wakes.owed.notify_one(),
@@ -195,6 +197,7 @@ fn on_notification(notice: &Notice, signals: &Signals) {
         Some(Notification::Replay) => wakes.replay.notify_one(),
         Some(Notification::Help) => wakes.relay.notify_one(),
         Some(Notification::Changed) => wakes.everything(),
+        Some(Notification::Following) => store.followers.note_announcement(),
         Some(Notification::Hello) => {
             // The relay can now use the wake lock.
             if !wakes.is_listening() {
@@ -226,6 +229,8 @@ enum Notification {
     Changed,
     /// A replay was started or resumed.
     Replay,
+    /// An application is waiting for the end or the log of a job.
+    Following,
     /// A probe; receiving it proves that the listener works.
     Hello,
 }
@@ -242,6 +247,7 @@ impl Notification {
             "help" => Some(Self::Help),
             "changed" => Some(Self::Changed),
             "replay" => Some(Self::Replay),
+            "following" => Some(Self::Following),
             "hello" => Some(Self::Hello),
             _ => None,
         }

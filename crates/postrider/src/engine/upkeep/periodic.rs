@@ -1,4 +1,5 @@
-//! The loop that enqueues periodic jobs. Every process with a relay runs it.
+//! The loop that acts on the clock: it enqueues the jobs of periodic jobs and [`schedules`], and
+//! discards expired jobs. Every process with a relay runs it.
 //!
 //! A schedule's row holds its next tick. The process that finds the tick due, by the database's
 //! clock, computes the following tick and stores it together with the job in one statement. The
@@ -13,6 +14,7 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
+use super::schedules;
 use crate::Error;
 use crate::engine::signals::Signals;
 use crate::model::pace::Pace;
@@ -38,15 +40,34 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
         if let Err(error) = check_at_pace(&store, &signals, &mut full_scans).await {
             tracing::warn!(error = &error as &dyn std::error::Error, "checking schedules failed");
         }
+
+        // One round at a time, so that a burst of schedules delays no periodic job.
+        match round(&store, &signals).await {
+            Ok(true) => signals.wakes.periodic.notify_one(),
+            Ok(false) => {}
+            Err(error) => {
+                tracing::warn!(%error, "cannot fire schedules or expire jobs; will retry");
+            }
+        }
     }
 }
 
-/// Fires every schedule that is due, and keeps the results of earlier jobs.
+/// Does all that is due, and keeps the results of earlier jobs.
 pub(crate) async fn check(store: &Store, signals: &Signals) -> Result<(), Error> {
-    fire_all(store, signals, &full_scan(store).await?).await
+    fire_all(store, signals, &full_scan(store).await?).await?;
+    while round(store, signals).await? {}
+    Ok(())
 }
 
-/// Does a whole [`check`] if a full scan is due, and otherwise fires only recent ticks.
+/// Discards some expired jobs, and fires some schedules. Returns whether more may be due.
+async fn round(store: &Store, signals: &Signals) -> Result<bool, Error> {
+    // A failure of one does not stop the other.
+    let has_more_jobs = store.expire_jobs().await;
+    let has_more_schedules = schedules::fire_some(store, signals).await;
+    Ok(has_more_jobs? | has_more_schedules?)
+}
+
+/// Fires all periodic jobs if a full scan is due, and otherwise only recent ticks.
 async fn check_at_pace(
     store: &Store,
     signals: &Signals,

@@ -27,7 +27,8 @@ const WAYS_IN: &str = "
         content_type => 'text/plain'),
       postrider.record_many(jsonb_build_array(jsonb_build_object(
         'type', 'a', 'subject', who, 'key', 'many', 'tenant', tenant, 'data', data))),
-      postrider.enqueue('k', data, tenant => tenant, key => who, unique_by => '{note}')
+      postrider.enqueue('k', data, tenant => tenant, key => who, unique_by => '{note}'),
+      postrider.set_schedule('k', who, '@yearly', data, tenant => tenant)
     from given;
     insert into public.person select 7, tenant, marker from given;
     insert into public.outbox (type, subject, tenant, payload)
@@ -51,6 +52,7 @@ async fn planted() -> Fixture {
     let dated = eager("dated", &["a"], 1).tenant("acme").filter("$.data.note.datetime()");
     admin.create_subscription(&dated).await.unwrap();
     let quote = async |delivery: Delivery| {
+        delivery.log(format!("looking for secret-{}", delivery.event.tenant));
         Outcome::Discard(format!("no account for secret-{}", delivery.event.tenant))
     };
     let parks = eager("parks", &["a"], 1).in_order(postrider::OnFailure::Park);
@@ -76,8 +78,9 @@ async fn markers_are_gone_even_from_what_outlived_their_jobs_and_events() {
         let admin = fixture.admin().await;
         fixture.sql(expiry).await;
         let mut others = tables_with(&fixture, "secret-other").await;
-        // Nothing says whose an attempt is once its job has expired.
-        others.retain(|table| !(table.starts_with("job_attempt") && expiry.ends_with("history")));
+        // Nothing says whose an attempt or a log is once its job has expired.
+        let is_of_job = |table: &str| table.starts_with("job_attempt") || table == "log_entry";
+        others.retain(|table| !(is_of_job(table) && expiry.ends_with("history")));
         assert!(tables_with(&fixture, "secret-acme").await.contains(&"lane".to_owned()));
         assert!(!admin.preview_erasure(&of_acme(), PATIENCE).await.unwrap().is_clean());
 

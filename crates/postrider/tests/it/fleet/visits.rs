@@ -86,6 +86,14 @@ fn work_for(name: &str, condition: &str) -> &'static str {
         ("waits", "wait_call") => "insert into postrider.wait_call (subject_hash) values (1)",
         ("waits", "group_call") => "select postrider.close_group('empty', 'order.placed')",
         ("periodic", "periodic_tick") => "update postrider.periodic set next_due_at = now()",
+        ("periodic", "schedule_tick") => {
+            "select postrider.set_schedule('report', 'k', '@daily');
+            update postrider.schedule set due_at = now()"
+        }
+        ("periodic", "expired_job") => {
+            "select postrider.enqueue('report', delay => '1 day');
+            update postrider.job set expires_at = now()"
+        }
         ("periodic", "unnoted_job") => "update postrider.periodic set last_job_id = 1",
         ("replay", "replay") => "update postrider.replay set paused_at = null",
         ("backpressure", "refusing_limit" | "backlog_limit") => {

@@ -174,6 +174,7 @@ impl<C: Caller> Judge<'_, C> {
                 self.reply(ticket, Reply::done());
             }
             Request::Complete { in_transaction } => {
+                self.run.log.flush().await;
                 let checked = self.check_completion(in_transaction).await;
                 self.reply(ticket, Reply::of(checked.map(|()| Box::default())));
             }
@@ -509,6 +510,12 @@ impl<C: Caller> Judge<'_, C> {
 
     fn reply(&mut self, ticket: Option<Ticket>, reply: Reply) {
         self.calls.record.note_activity();
+        if matches!(reply, Reply::Run) {
+            self.run.log.note_step(true);
+        } else if self.steps_at_most.is_some() {
+            self.run.log.note_step(self.calls.record.has_caught_up());
+        }
+
         if let Some(ticket) = ticket {
             self.caller.reply(ticket, reply);
             self.turns.note_activity();

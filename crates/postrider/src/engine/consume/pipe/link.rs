@@ -5,16 +5,17 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::io::{
     AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _,
 };
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
-use super::message::{FromWorker, MessageType, StepReply, ToWorker};
+use super::message::{FromWorker, GivenOutput, MessageType, StepReply, ToWorker};
 use super::origin::{Origin, PipeJobId};
 use crate::DatabaseLogin;
+use crate::engine::consume::checkpoints::Checkpoints;
 use crate::engine::consume::consumer::JobInput;
 
 /// The longest line from a worker. The first has all of its declarations.
@@ -75,6 +76,7 @@ struct LinkState {
 
 struct RunningCall {
     lines: mpsc::Sender<Box<FromWorker>>,
+    run: Arc<Checkpoints>,
     /// The jobs of a batch; empty for a single job.
     batch: Vec<PipeJobId>,
     /// Later calls with one of these jobs, which wake when this is dropped.
@@ -82,7 +84,7 @@ struct RunningCall {
 }
 
 impl Link {
-    pub(crate) fn send(&self, message: &ToWorker<'_>) {
+    pub(crate) fn send(&self, message: &impl serde::Serialize) {
         self.queue(&mut self.state(), message);
     }
 
@@ -92,6 +94,7 @@ impl Link {
         jobs: &[JobInput],
         origin: Option<&Origin>,
         line: &ToWorker<'_>,
+        run: &Arc<Checkpoints>,
     ) -> Result<WorkerLines, SendRefusal> {
         let mut state = self.state();
         if state.is_gone {
@@ -114,7 +117,8 @@ impl Link {
         let batch: Vec<PipeJobId> =
             ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
         state.first_ids.extend(batch.iter().map(|id| (id.clone(), first.clone())));
-        state.running.insert(first, RunningCall { lines, batch, waiting: Vec::new() });
+        let run = Arc::clone(run);
+        state.running.insert(first, RunningCall { lines, run, batch, waiting: Vec::new() });
 
         self.queue(&mut state, line);
         Ok(receiver)
@@ -145,7 +149,7 @@ impl Link {
         answer
     }
 
-    fn queue(&self, state: &mut LinkState, message: &ToWorker<'_>) {
+    fn queue(&self, state: &mut LinkState, message: &impl serde::Serialize) {
         // Writing these types to memory cannot fail.
         let _ = serde_json::to_writer(&mut state.unsent, message);
         state.unsent.push(b'\n');
@@ -236,9 +240,9 @@ impl Link {
     }
 
     /// Acts on a line from the worker. Returns the problem if the protocol does not allow it.
-    fn take(&self, line: &[u8]) -> Result<(), String> {
+    pub(crate) fn take(&self, text: &[u8]) -> Result<(), String> {
         self.lines_read.fetch_add(1, Ordering::Relaxed);
-        let line: FromWorker = serde_json::from_slice(line).map_err(|error| error.to_string())?;
+        let line: FromWorker = serde_json::from_slice(text).map_err(|error| error.to_string())?;
         let id = line.id.clone().ok_or("missing field `id`");
 
         match line.r#type {
@@ -251,6 +255,7 @@ impl Link {
                     drop(request.send(line));
                 }
             }
+            MessageType::Log => self.take_entry(&id?, &line, text),
             MessageType::Done | MessageType::Failed | MessageType::Snoozed => {
                 let id = id?;
                 if line.call.is_some() {
@@ -264,6 +269,16 @@ impl Link {
             _ => self.take_request(id?, line.call.ok_or("missing field `call`")?, line),
         }
         Ok(())
+    }
+
+    /// Appends to a job's log at once, so that entries take no room from its requests. Ignores an
+    /// entry for a job that has been answered.
+    fn take_entry(&self, id: &PipeJobId, entry: &FromWorker, text: &[u8]) {
+        let Some(run) = self.state().running.get(id).map(|it| Arc::clone(&it.run)) else { return };
+
+        let is_null = || serde_json::from_slice(text).is_ok_and(|GivenOutput { output }| output);
+        let json = entry.output.as_ref().map(|json| json.get());
+        run.append_log(entry.level, json.or_else(|| is_null().then_some("null")));
     }
 
     fn take_request(&self, id: PipeJobId, call: u64, request: FromWorker) {

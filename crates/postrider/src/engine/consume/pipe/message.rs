@@ -11,6 +11,7 @@ use crate::engine::consume::call::StopReason;
 use crate::engine::consume::checkpoints::Checkpoints;
 use crate::engine::consume::consumer::JobInput;
 use crate::engine::signals::RunReport;
+use crate::model::job_log::LogLevel;
 use crate::model::rehearsal::Rehearsal;
 use crate::store::JobPayload;
 
@@ -40,6 +41,8 @@ pub(crate) enum ToWorker<'a> {
         key: Option<&'a str>,
         #[serde(with = "time::serde::rfc3339::option")]
         tick_at: Option<OffsetDateTime>,
+        #[serde(with = "time::serde::rfc3339")]
+        enqueued_at: OffsetDateTime,
         headers: &'a Headers,
         arguments: &'a RawValue,
     },
@@ -212,6 +215,7 @@ impl<'a> ToWorker<'a> {
                 tenant: &enqueued.tenant,
                 key: enqueued.key.as_deref(),
                 tick_at: enqueued.tick_at,
+                enqueued_at: enqueued.enqueued_at,
                 headers: &enqueued.headers,
                 arguments: &enqueued.arguments,
             },
@@ -242,6 +246,8 @@ pub(crate) struct FromWorker {
     pub(super) r#type: MessageType,
     pub(super) id: Option<PipeJobId>,
     pub(super) output: Option<Box<RawValue>>,
+    /// That of a logger's line.
+    pub(super) level: Option<LogLevel>,
     #[serde(default)]
     pub(super) error: String,
     pub(super) delay_ms: Option<u64>,
@@ -318,6 +324,8 @@ pub(super) enum MessageType {
     Quiet,
     /// Answers a request for a password, with `output` or `error`.
     Password,
+    /// Appends `output` to the log of a job.
+    Log,
     Step,
     Save,
     Saved,
@@ -362,4 +370,15 @@ impl MessageType {
                 | Self::Drop
         )
     }
+}
+
+/// The `output` of a line, which `FromWorker` cannot tell from an absent one if it is null.
+#[derive(Deserialize)]
+pub(super) struct GivenOutput {
+    #[serde(default, deserialize_with = "present")]
+    pub(super) output: bool,
+}
+
+fn present<'de, D: serde::Deserializer<'de>>(value: D) -> Result<bool, D::Error> {
+    serde::de::IgnoredAny::deserialize(value).map(|_| true)
 }

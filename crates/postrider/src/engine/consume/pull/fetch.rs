@@ -91,6 +91,9 @@ pub struct PulledJob {
     /// The scheduled time, if a periodic job enqueued this job.
     #[serde(with = "time::serde::rfc3339::option")]
     pub tick_at: Option<OffsetDateTime>,
+    /// When the job was enqueued.
+    #[serde(with = "time::serde::rfc3339")]
+    pub enqueued_at: OffsetDateTime,
     /// How long this attempt may take, in milliseconds from the pull.
     pub timeout_ms: u64,
     /// Whether the job is ordered or limited, and so must stop once its lease may have expired.
@@ -351,6 +354,7 @@ impl Admin {
                         tenant: enqueued.tenant,
                         key: enqueued.key,
                         tick_at: enqueued.tick_at,
+                        enqueued_at: enqueued.enqueued_at,
                         timeout_ms: u64::try_from(job.policy.timeout.as_millis())
                             .unwrap_or(u64::MAX),
                         is_in_lane: receipt.is_in_lane(),

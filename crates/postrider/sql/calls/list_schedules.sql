@@ -1,0 +1,9 @@
+-- Returns the next of a tenant's schedules as a JSON array.
+--
+-- Parameters:
+--   :tenant  text
+--   :kind    text  or null for all
+--   :after   text  an id
+select coalesce(jsonb_agg(to_jsonb(c) || to_jsonb(t) order by c.id), '[]')::text
+from (select :tenant::text as tenant) t,
+  {schema}.list_schedules(t.tenant, :kind, null, :after::bigint) c

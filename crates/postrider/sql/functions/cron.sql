@@ -1,0 +1,93 @@
+-- Checks the cron expression and the time zone of a schedule, so that a wrong one fails in the
+-- application's transaction. Only engines compute ticks, and they read all that passes here.
+
+-- Returns the numbers that one field matches, or null if it is invalid. `names` stand for the
+-- numbers from `lowest` on.
+create or replace function {schema}.cron_numbers(
+  field text, lowest integer, highest integer, names text[] default '{}')
+  returns integer[] language plpgsql immutable as $$
+declare
+  item text;
+  part text[];
+  bounds integer[];
+  numbers integer[];
+begin
+  foreach item in array string_to_array(field, ',') loop
+    part := regexp_match(item,
+      '^(?:\*|([0-9]{1,2}|[A-Z]{3})(?:-([0-9]{1,2}|[A-Z]{3}))?)(?:/([1-9][0-9]?))?$');
+    if part is null or item = '*' and field <> '*' then
+      return null;
+    end if;
+
+    bounds := array(
+      select case
+        when b.word ~ '^[0-9]' then b.word::integer
+        -- Sunday ends a range of weekdays as 7.
+        when b.word = 'SUN' and b.place = 2 and names[1] = 'SUN' then 7
+        else array_position(names, b.word) - 1 + lowest
+      end
+      from unnest(array[
+        coalesce(part[1], lowest::text),
+        coalesce(part[2], case when part[3] is null then part[1] end, highest::text)])
+        with ordinality b(word, place)
+      order by b.place);
+    if (lowest <= bounds[1] and bounds[1] <= bounds[2] and bounds[2] <= highest) is not true then
+      return null;
+    end if;
+
+    numbers := numbers
+      || array(select generate_series(bounds[1], bounds[2], coalesce(part[3]::integer, 1)));
+  end loop;
+  return numbers;
+end
+$$;
+
+-- Returns what is wrong with a cron expression, or null.
+create or replace function {schema}.cron_problem(cron text) returns text
+  language plpgsql immutable as $$
+declare
+  weekday_names constant text[] := '{SUN,MON,TUE,WED,THU,FRI,SAT}';
+  month_lengths constant integer[] := '{31,29,31,30,31,30,31,31,30,31,30,31}';
+  fields text[] := regexp_split_to_array(upper(btrim(cron) collate "C"), ' +');
+  days integer[];
+  months integer[];
+begin
+  if fields[1] like '@%' then
+    return case when array_to_string(fields, ' ') not in (
+        '@HOURLY', '@DAILY', '@MIDNIGHT', '@WEEKLY', '@MONTHLY', '@YEARLY', '@ANNUALLY')
+      then 'the names are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually' end;
+  elsif cardinality(fields) <> 5 then
+    return 'it needs five fields: minute, hour, day of month, month, day of week';
+  end if;
+
+  days := case when fields[3] in ('L', '?') then '{1}' else {schema}.cron_numbers(fields[3], 1, 31) end;
+  months := {schema}.cron_numbers(fields[4], 1, 12,
+    '{JAN,FEB,MAR,APR,MAY,JUN,JUL,AUG,SEP,OCT,NOV,DEC}');
+
+  return case
+    when {schema}.cron_numbers(fields[1], 0, 59) is null then 'the minute must be from 0 to 59'
+    when {schema}.cron_numbers(fields[2], 0, 23) is null then 'the hour must be from 0 to 23'
+    when days is null then 'the day of month must be from 1 to 31, or L for the last'
+    when months is null then 'the month must be from 1 to 12, or JAN to DEC'
+    when fields[5] !~ '^(\?|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)(#[1-5]|L))$'
+        and {schema}.cron_numbers(fields[5], 0, 7, weekday_names) is null
+      then 'the day of week must be from 0 to 7, or SUN to SAT'
+    when fields[5] in ('*', '?')
+        and not exists (select from unnest(days) d, unnest(months) m where d <= month_lengths[m])
+      then 'none of these months has such a day'
+  end;
+end
+$$;
+
+-- Returns whether a name is one of the IANA time zones. PostgreSQL also takes abbreviations and
+-- POSIX rules, which engines do not. Its list of names takes too long to read.
+create or replace function {schema}.is_time_zone(name text) returns boolean
+  language plpgsql stable as $$
+begin
+  return (name ~ '^(UTC|Etc/GMT([+-]([0-9]|1[0-2])|-1[34]))$'
+      or name ~ '^[A-Z][A-Za-z]+(/[A-Za-z_-]+){1,2}$' and name !~* '^(posix|right)/')
+    and now() at time zone name is not null;
+exception when invalid_parameter_value then
+  return false;
+end
+$$;

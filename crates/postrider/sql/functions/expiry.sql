@@ -1,0 +1,81 @@
+-- Discards the jobs that have not started by their deadline, `job.expires_at`.
+--
+-- Engines look for them whether or not they handle their kind. A claim that comes first gives such
+-- a job back unstarted, so no claim needs a further condition. The deadline is cleared when a run
+-- of the job ends, because a snooze takes `attempt` back to zero.
+
+-- Sets the deadline of a job that `enqueue` has inserted or replaced, from its batch element.
+create or replace function {schema}.set_expiry(job_id bigint, job jsonb) returns void
+  language plpgsql set enable_seqscan = off set jit = off as $$
+begin
+  update {schema}.job j
+    set expires_at = coalesce(
+      (job ->> 'expires_at')::timestamptz,
+      (job ->> 'expires_after')::interval + case
+        when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
+        else greatest(j.due_at, j.created_at) end)
+    where j.id = job_id;
+end
+$$;
+
+-- Rejects the deadline of a batch element that is out of range, or that its job could never meet.
+create or replace function {schema}.check_expiry(job jsonb, batch_position integer) returns void
+  language plpgsql as $$
+declare
+  deadline timestamptz := job ->> 'expires_at';
+  span interval := job ->> 'expires_after';
+begin
+  if deadline is not null and span is not null then
+    perform {schema}.refuse('PR002', 'expires_at',
+      'expires_at: only one of expires_at and expires_after is allowed', null, batch_position);
+  elsif span <= interval '0' or span > interval '366 days' then
+    perform {schema}.refuse('PR002', 'expires_after',
+      format('expires_after: %s is out of range (above 0, up to 1 year)', span), null,
+      batch_position);
+  elsif not deadline between now() - interval '100 years' and now() + interval '100 years' then
+    perform {schema}.refuse('PR002', 'expires_at', 'expires_at: is more than a hundred years away',
+      null, batch_position);
+  elsif deadline <= (job ->> 'run_at')::timestamptz then
+    perform {schema}.refuse('PR002', 'expires_at', 'expires_at: is not after run_at',
+      'To count from the time when the job is due, use expires_after.', batch_position);
+  end if;
+end
+$$;
+
+-- Discards up to `jobs_max` jobs whose deadline is over `at` that time. Returns how many it has
+-- looked at. Jobs that a transaction has locked or a move holds are left for later.
+create or replace function {schema}.expire_jobs(at timestamptz, jobs_max integer) returns integer
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  overdue bigint[] := array(
+    select j.id from {schema}.job j
+    where j.expires_at <= at and j.state = 'pending' and j.due_at < {schema}.tenant_horizon()
+    order by j.expires_at limit jobs_max for no key update skip locked);
+begin
+  if overdue = '{}' then
+    return 0;
+  end if;
+
+  -- A rescue, or a worker of version 0.2.0, leaves the deadline of a job that has started. The
+  -- attempts of a debounced job may only have waited for its predecessor.
+  update {schema}.job j set expires_at = null
+    where j.id = any(overdue) and (j.attempt > 0
+      or {schema}.unique_state(j.id, j.state) <> 'pending'
+      or j.debounced_at is null
+        and (select true from {schema}.job_attempt a where a.job_id = j.id limit 1));
+
+  with gone as (
+    delete from {schema}.job j where j.id = any(overdue) and (j.expires_at is not null) is true
+    returning j.*
+  ),
+  {end_pending_jobs(
+    jobs => gone,
+    state => 'discarded',
+    at => at,
+    error => 'expired before it started')}
+  select overdue into overdue;
+
+  return cardinality(overdue);
+end
+$$;

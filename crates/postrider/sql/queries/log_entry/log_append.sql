@@ -1,0 +1,12 @@
+-- Appends a chunk of a run's entries to its job's log.
+--
+-- Parameters:
+--   :job_id      bigint
+--   :token       bigint     the run's lease
+--   :chunk       integer    the same for a repetition
+--   :levels      text[]
+--   :json_texts  text[]     null for a gap
+--   :gaps        integer[]  how many entries each gap stands for
+--
+-- Always one row: whether the log has room for more.
+select {schema}.append_log(:job_id, :token, :chunk, :levels, :json_texts, :gaps) as has_room

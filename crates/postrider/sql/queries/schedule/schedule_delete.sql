@@ -1,0 +1,9 @@
+-- Deletes a schedule, as its application would.
+--
+-- Parameters:
+--   :id  bigint
+--
+-- Index: schedule_pkey. No row: there is no such schedule.
+select {schema}.delete_schedule(c.kind collate "default", c.key, c.tenant)
+from {schema}.schedule c
+where c.id = :id and c.cron is not null

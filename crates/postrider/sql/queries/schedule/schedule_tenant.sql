@@ -1,0 +1,7 @@
+-- Reads whose a schedule is.
+--
+-- Parameters:
+--   :id  bigint
+--
+-- Index: schedule_pkey. No row: there is no such schedule.
+select c.tenant from {schema}.schedule c where c.id = :id and c.cron is not null

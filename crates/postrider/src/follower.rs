@@ -1,0 +1,126 @@
+//! Lets an application wait for its jobs, in a process that runs no engine.
+//!
+//! One task has one connection for all waiters, and asks for all of them in one statement. It
+//! announces itself with the notification `following`. For a minute after that, engines notify
+//! `news` when they have ended jobs or stored log entries, so they pay nothing while nobody follows.
+//! The task also polls, which finds what others have ended and makes up for lost notifications.
+
+mod checker;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::time::Instant;
+
+use self::checker::{Checker, News, Question, Waiter};
+use crate::model::duration::bounded;
+use crate::{Awaited, Database, Error, ErrorKind, JobEnd, JobRef, LogPage, Schema};
+
+/// The most callers that may wait at once.
+const WAITERS_MAX: usize = 10_000;
+/// How long after its timeout a waiter gives up on a check that is under way.
+const LAST_CHECK_WITHIN: Duration = Duration::from_secs(10);
+
+/// Waits for the results and the logs of enqueued jobs. It needs only the privileges of a producer.
+/// Clones share one connection, which is open only while it is in use.
+///
+/// ```no_run
+/// # async fn example(database: postrider::Database, id: i64) -> Result<(), postrider::Error> {
+/// use std::time::Duration;
+/// use postrider::{Awaited, Follower, JobRef, Schema};
+///
+/// let follower = Follower::new(&database, &Schema::default());
+/// let job = JobRef::new(id).kind("report.build");
+/// if let Awaited::Done(end) = follower.await_job(job, Duration::from_secs(30)).await? {
+///     println!("the report is at {}", end.output::<String>()?);
+/// }
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Debug, Clone)]
+pub struct Follower {
+    waiters: mpsc::UnboundedSender<Waiter>,
+    slots: Arc<Semaphore>,
+}
+
+impl Follower {
+    /// Starts the follower's task, which ends when the last clone is dropped.
+    ///
+    /// # Panics
+    /// Outside a Tokio runtime.
+    #[must_use]
+    pub fn new(database: &Database, schema: &Schema) -> Self {
+        let (waiters, arrivals) = mpsc::unbounded_channel();
+        tokio::spawn(Checker::new(database, schema).run(arrivals));
+        Self { waiters, slots: Arc::new(Semaphore::new(WAITERS_MAX)) }
+    }
+
+    /// Waits up to `timeout` for a job to end, through any outage of the database.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] if there is no such job; [`ErrorKind::Busy`] if 10,000 callers are
+    /// waiting; [`ErrorKind::Unreachable`] if an outage lasts until the timeout.
+    pub async fn await_job(
+        &self,
+        job: JobRef<'_>,
+        timeout: Duration,
+    ) -> Result<Awaited<JobEnd>, Error> {
+        Ok(match self.ask(job, None, timeout).await? {
+            Some(News { state, output, error, .. }) => {
+                Awaited::Done(JobEnd { state, output, last_error: error })
+            }
+            None => Awaited::TimedOut,
+        })
+    }
+
+    /// Waits up to `timeout` until a job's log has entries after the number `after`, or the job has
+    /// ended. Begin with 0, and go on from the last entry until a page `is_last`.
+    ///
+    /// # Errors
+    /// See [`Follower::await_job`].
+    pub async fn read_log(
+        &self,
+        job: JobRef<'_>,
+        after: i32,
+        timeout: Duration,
+    ) -> Result<Awaited<LogPage>, Error> {
+        Ok(match self.ask(job, Some(after), timeout).await? {
+            // A page may have been cut, so only an empty one is known to be the last.
+            Some(News { entries, .. }) => {
+                Awaited::Done(LogPage { is_last: entries.is_empty(), entries })
+            }
+            None => Awaited::TimedOut,
+        })
+    }
+
+    /// Returns the news of a job, or `None` after the timeout.
+    async fn ask(
+        &self,
+        job: JobRef<'_>,
+        after: Option<i32>,
+        timeout: Duration,
+    ) -> Result<Option<News>, Error> {
+        let _slot = self.slots.try_acquire().map_err(|_| {
+            Error::new(ErrorKind::Busy, format!("{WAITERS_MAX} callers are waiting already"))
+                .with_hint("give waits a shorter timeout, or spread them over more processes")
+        })?;
+
+        let (reply, answer) = oneshot::channel();
+        let began = Instant::now();
+        let deadline = began + bounded(timeout);
+        // If the task is gone, so is the sender of the answer.
+        drop(self.waiters.send(Waiter {
+            question: Question::new(job, after)?,
+            began,
+            deadline,
+            reply,
+        }));
+
+        match tokio::time::timeout_at(deadline + LAST_CHECK_WITHIN, answer).await {
+            Ok(Ok(answer)) => answer,
+            Ok(Err(_)) => Err(Error::new(ErrorKind::Bug, "the follower's runtime has shut down")),
+            Err(_) => Err(Error::new(ErrorKind::Unreachable, "the database does not answer")),
+        }
+    }
+}
