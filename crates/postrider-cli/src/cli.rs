@@ -57,6 +57,7 @@ mod subscriptions;
 mod tail;
 mod tenants;
 mod testing;
+mod timeline;
 mod tokens;
 #[cfg(all(feature = "torture", unix))]
 mod torture_worker;
@@ -136,6 +137,8 @@ enum Command {
     /// List and inspect events; requeue or skip events whose fan-out failed.
     #[command(subcommand)]
     Events(events::Command),
+    /// Show all that happened about a subject, in order of time.
+    Timeline(timeline::Args),
     /// Send past events to a subscription.
     Replay(replay::Args),
     /// List, follow, pause, resume and cancel replays.
@@ -412,6 +415,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         #[cfg(all(feature = "torture", unix))]
         Command::TortureWorker(args) => Box::pin(torture_worker::run(args, context)).await,
         Command::Events(command) => events::run(command, context).await,
+        Command::Timeline(args) => Box::pin(timeline::run(args, context)).await,
         Command::Replay(args) => Box::pin(replay::run(args, context)).await,
         Command::Replays(command) => Box::pin(replays::run(command, context)).await,
         Command::Jobs(command) => jobs::run(command, context).await,

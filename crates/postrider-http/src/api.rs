@@ -36,6 +36,7 @@ mod schedules;
 mod schemas;
 mod sources;
 mod subscriptions;
+mod timeline;
 mod tokens;
 mod trace;
 mod types;
@@ -94,6 +95,7 @@ fn resources() -> Vec<Resource> {
         schedules::resource(),
         sources::resource(),
         subscriptions::resource(),
+        timeline::resource(),
         tokens::resource(),
         types::resource(),
         workers::resource(),

@@ -56,7 +56,7 @@ impl Rule {
             ("GET", ["endpoints" | "events" | "groups" | "jobs"] | ["jobs", "errors"]) => {
                 Self::Filter
             }
-            ("GET", ["fleet", "search"] | ["schedules"]) => Self::Filter,
+            ("GET", ["fleet", "search"] | ["schedules" | "timeline"]) => Self::Filter,
             ("GET", ["me"]) => Self::Same,
 
             ("POST", ["endpoints" | "replays" | "sources" | "subscriptions"]) => Self::Body,

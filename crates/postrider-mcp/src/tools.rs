@@ -37,7 +37,7 @@ const fn tool(name: &'static str, operation: &'static str, effect: Effect) -> To
     Tool { name, operation, effect, is_idempotent: true, is_open_world: false }
 }
 
-pub(crate) static TOOLS: [Tool; 45] = [
+pub(crate) static TOOLS: [Tool; 46] = [
     tool("show_fleet", "fleet_overview", Reads),
     tool("search_fleet", "fleet_search", Reads),
     tool("show_overview", "overview_overview", Reads),
@@ -45,6 +45,7 @@ pub(crate) static TOOLS: [Tool; 45] = [
     tool("list_alerts", "alerts_list", Reads),
     tool("list_events", "events_list", Reads),
     tool("show_event", "events_trail", Reads),
+    tool("show_timeline", "timeline_show", Reads),
     tool("list_jobs", "jobs_list", Reads),
     tool("show_job", "jobs_show", Reads),
     tool("show_job_steps", "jobs_steps", Reads),

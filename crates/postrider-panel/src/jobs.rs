@@ -50,6 +50,8 @@ pub(super) struct Params {
     since: String,
     #[serde(default)]
     until: String,
+    #[serde(default)]
+    pub(super) no_children: bool,
     pub(super) before: Option<i64>,
     did: Option<String>,
 }
@@ -92,6 +94,7 @@ impl Params {
             .arguments(non_empty(&self.arguments))
             .error(non_empty(&self.error))
             .waiting(self.listed()?.only_waiting)
+            .no_children(self.no_children)
             .since(time_filter("since", &self.since)?)
             .until(time_filter("until", &self.until)?))
     }
@@ -132,6 +135,7 @@ impl Params {
             ("error", &self.error),
             ("since", &self.since),
             ("until", &self.until),
+            ("no_children", if self.no_children { "true" } else { "" }),
             ("before", before),
         ];
         address(path, &query)
@@ -214,6 +218,10 @@ fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
             (field("error", "Error contains", &params.error, "timeout"))
             (field("since", "Since", &params.since, "12h"))
             (field("until", "Until", &params.until, "2026-12-31T06:00:00Z"))
+            label .tick {
+                input type="checkbox" name="no_children" value="true" checked[params.no_children];
+                "Hide children"
+            }
             button { "Filter" }
         }
         section #errors data-live { (errors::view(frame, params, &data.groups)) }

@@ -45,6 +45,7 @@ mod sign_in;
 mod sinks;
 mod sources;
 mod subscriptions;
+mod timeline;
 mod workers;
 
 use axum::Router;
@@ -114,6 +115,7 @@ fn router() -> Router<Web> {
         .route("/replays/{id}/pause", post(replays::pause))
         .route("/replays/{id}/resume", post(replays::resume))
         .route("/search", get(search::page))
+        .route("/timeline", get(timeline::page))
         .route("/sinks/{sink}", get(sinks::new))
         .route("/sinks/{sink}", post(sinks::create))
         .route("/sources", get(sources::page))

@@ -4,14 +4,14 @@
 
 use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::{Markup, html};
-use postrider::admin::Names;
+use postrider::admin::{Names, Timeline, TimelineFilter};
 use postrider_http::{As, FleetMatch, Matches, Problem, Unsearched, Viewer, split_id};
 use serde::Deserialize;
 
-use super::display;
 use super::frame::{Frame, Section};
 use super::parts::{Table, address, empty_state, prose, segment, state, time};
 use super::query::PageQuery;
+use super::{display, timeline};
 
 /// The most names in each group.
 const NAMES_MAX: usize = 20;
@@ -35,18 +35,24 @@ pub(super) async fn page(
     let text = params.q.trim();
     let mut found = Matches::default();
     let mut names = Names::default();
+    let mut filter = TimelineFilter::new(text);
+    filter.look_max = Matches::EVENTS_READ;
+    let mut story = None;
     if !text.is_empty() {
         found = caller.search(text).await?;
         names = caller.redacted().search_names(text, NAMES_MAX as i64 + 1).await?;
+        story = Some(caller.redacted().timeline(&filter).await?);
+        story.take_if(|story| story.items.is_empty());
     }
 
     let frame = Frame::of(&caller).await?;
     let names = names_view(&names);
-    if let ([only], [], "") = (&*found.by_id, &*found.items, &*names.0) {
+    if let ([only], [], "", None) = (&*found.by_id, &*found.items, &*names.0, &story) {
         return Ok(Redirect::to(&path(&frame, only)).into_response());
     }
 
-    let items = Vec::from_iter(found.by_id.iter().chain(&found.items));
+    let others = found.items.iter().filter(|one| !story.iter().any(|story| shows(story, one)));
+    let items = Vec::from_iter(found.by_id.iter().chain(others));
     let body = html! {
         div .top { h1 { "Search" }
             @if frame.database.is_some() { div .acts {
@@ -56,14 +62,27 @@ pub(super) async fn page(
         (form("/search", text))
         (unsearched(&found.unsearched))
         (older(text, &found))
-        @if items.is_empty() && names.0.is_empty() {
+        @if items.is_empty() && names.0.is_empty() && story.is_none() {
             @let title = if text.is_empty() { "What you can find" } else { "No matches" };
             (empty_state(title, HELP, &[]))
         }
+        @if let Some(story) = &story { section {
+            div .head { h2 { "Timeline" } }
+            (timeline::view(&frame, &filter, story))
+        } }
         (names)
         (matches(&frame, &items))
     };
     Ok(frame.page(Section::Search, "Search", &body).into_response())
+}
+
+/// Returns whether a timeline has a match already.
+fn shows(story: &Timeline, one: &FleetMatch) -> bool {
+    let Ok(id) = split_id(&one.id).1.parse::<i64>() else { return false };
+    story.items.iter().any(|entry| match entry.job_id {
+        Some(job_id) => one.object == "job" && job_id == id,
+        None => one.object == "event" && entry.event_seq == Some(id),
+    })
 }
 
 /// Renders the box for a search text.
@@ -137,6 +156,7 @@ fn older(text: &str, found: &Matches) -> Markup {
         These lists go further back:"
         ul .ids {
             @if found.has_older_events {
+                (link("/timeline", "subject", "Timeline of this subject"))
                 (link("/events", "subject", "Events with this subject"))
                 (link("/events", "key", "Events with this key"))
             }

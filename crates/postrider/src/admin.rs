@@ -63,8 +63,9 @@ mod schedules;
 mod search;
 #[cfg(feature = "webhook")]
 mod sources;
-pub(crate) mod subscriptions;
 #[cfg(feature = "webhook")]
+mod subject_timeline;
+pub(crate) mod subscriptions;
 mod tenant_move;
 mod trail;
 mod types;
@@ -171,9 +172,10 @@ pub use crate::model::session::{RunningJob, Workload};
 pub use crate::model::source::SourceUpdate;
 pub use crate::model::source::{SourceOutcome, WebhookSource};
 pub use crate::model::step::{JobStep, JobSteps, StepAttempt, StepChildren, StepKind, StepState};
+pub use crate::model::subject_timeline::{Timeline, TimelineEntry, TimelineFilter, TimelineKind};
 pub use crate::model::subscription::{Lag, SubscriptionInfo};
 pub use crate::model::trail::{
-    EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,
+    EndedWait, EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,
 };
 pub use crate::model::waiting::{WaitReason, Waiting};
 pub use crate::model::watch::{

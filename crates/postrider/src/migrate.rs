@@ -19,6 +19,7 @@ mod older_engines;
 mod plan;
 mod print;
 mod run;
+mod subject_index;
 
 use std::time::Duration;
 
@@ -29,6 +30,7 @@ pub use locks::{LockMode, TableLock};
 pub use plan::{Plan, Step, plan};
 pub use print::{print, print_from};
 pub(crate) use run::apply as apply_migrations;
+pub use subject_index::set_subject_index;
 
 use crate::{Error, ErrorKind, Schema};
 

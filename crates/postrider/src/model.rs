@@ -48,6 +48,7 @@ pub(crate) mod session;
 pub(crate) mod source;
 pub(crate) mod step;
 pub(crate) mod step_failure;
+pub(crate) mod subject_timeline;
 pub(crate) mod subscription;
 pub(crate) mod timeline;
 pub(crate) mod trail;

@@ -90,6 +90,7 @@ pub(crate) mod source_settings;
 mod state_counts;
 #[cfg(test)]
 pub(crate) mod stopped_clock;
+pub(crate) mod subject_timeline;
 mod subscription;
 mod subscription_rename;
 mod subscription_secret;

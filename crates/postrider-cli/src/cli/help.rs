@@ -15,7 +15,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ("Server commands", &["demo", "up", "serve", "migrate", "pipe", "mcp"]),
     (
         "Event commands",
-        &["types", "subscriptions", "record", "tail", "events", "replay", "replays"],
+        &["types", "subscriptions", "record", "tail", "events", "timeline", "replay", "replays"],
     ),
     ("Job commands", &["jobs", "groups", "keys", "queues", "periodic", "schedules"]),
     ("Webhook commands", &["endpoints", "deliveries", "sources", "listen", "verify"]),

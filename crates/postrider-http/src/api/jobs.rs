@@ -165,8 +165,10 @@ struct ListParams {
     queue: Option<String>,
     /// Filter by tenant.
     tenant: Option<String>,
-    /// Filter by the exact subject of the job's event, or the key of an enqueued job.
+    /// Filter by the exact subject of the job's event or wait, or the key of an enqueued job.
     subject: Option<String>,
+    /// Leave out the jobs that a step has started as its children.
+    no_children: Option<bool>,
     /// Filter by a JSON object or, ignoring case, any other text that the arguments contain.
     arguments: Option<String>,
     /// Filter by a substring of the last error, ignoring case.
@@ -201,6 +203,7 @@ impl ListParams {
             .arguments(self.arguments)
             .error(self.error)
             .waiting(listed.only_waiting)
+            .no_children(self.no_children.unwrap_or_default())
             .since(self.since.map(|at| in_utc("since", at)).transpose()?)
             .until(self.until.map(|at| in_utc("until", at)).transpose()?);
         Ok((filter, search))

@@ -19,7 +19,8 @@ use postrider::admin::{
     QueueStatus, Rate, Receipt, ReceiptStatus, Refusal, Release, Replay, ReplayAction,
     ReplayChanged, ReplayFilter, ReplayPreview, RequestKey, Requeued, Retention, RetentionSet,
     Retried, RetryPreview, ScheduleFilter, Since, Skipped, Sources, StateCount, SubscriptionInfo,
-    SubscriptionRate, Throughput, TokenInfo, TypeInfo, Via, Waiting, WorkerInfo,
+    SubscriptionRate, Throughput, Timeline, TimelineFilter, TokenInfo, TypeInfo, Via, Waiting,
+    WorkerInfo,
 };
 use postrider::fields::Values;
 use postrider::webhook::Webhooks;
@@ -173,6 +174,7 @@ impl RedactedAdmin {
         fn enqueue_request(request: &JobRequest, key: Option<&RequestKey>) -> Enqueued;
         fn enqueue_requests(requests: &[JobRequest]) -> Vec<Enqueued>;
         fn job(id: i64) -> Option<JobDetail>;
+        fn timeline(filter: &TimelineFilter) -> Timeline;
         fn log_length(id: i64) -> i32;
         fn job_counts(subscription: Option<&str>, queue: Option<&str>) -> Vec<StateCount>;
         fn job_totals(subscription: Option<&str>) -> JobTotals;

@@ -4,7 +4,7 @@ use std::slice;
 
 use postrider::admin::{
     ErrorGroup, EventDetail, EventSummary, EventTrail, JobContext, JobDetail, JobStep, JobSteps,
-    JobSummary, Recipient,
+    JobSummary, Recipient, Timeline,
 };
 use postrider::webhook::{DELIVERY, Delivered, EndpointTrail, TestSent};
 use postrider::{Error, LogPage};
@@ -208,6 +208,19 @@ impl Redact for EventTrail {
             EventDetail::redact(slice::from_mut(&mut trail.detail), judge).await?;
             Recipient::redact(&mut trail.subscriptions, judge).await?;
             Recipient::redact(&mut trail.endpoints, judge).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Beside errors, a timeline has only names, ids, times and counts.
+impl Redact for Timeline {
+    async fn redact(timelines: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
+        for timeline in timelines {
+            let errors = Vec::from_iter(timeline.items.iter_mut().filter_map(|entry| {
+                Some((entry.job_id, foreign(&entry.name, entry.error.as_mut())?))
+            }));
+            judge.errors(errors).await?;
         }
         Ok(())
     }

@@ -2,11 +2,11 @@
 
 use maud::{Markup, html};
 use postrider::admin::{
-    EventOutcome, EventTrail, JobView, NoJobReason, Recipient, TrailJob, WaitReason,
+    EndedWait, EventOutcome, EventTrail, JobView, NoJobReason, Recipient, TrailJob, WaitReason,
 };
 
 use crate::frame::Frame;
-use crate::parts::{ButtonStyle, Table, button, prose, state, time_or_none};
+use crate::parts::{ButtonStyle, Table, button, prose, state, time, time_or_none};
 use crate::{display, replays, subscriptions};
 
 /// Renders the badge of an event's overall outcome.
@@ -30,13 +30,16 @@ pub(super) fn view(frame: &Frame, trail: &EventTrail) -> Markup {
     html! {
         section #fanout data-live {
             div .head { h2 { "Deliveries" } }
-            @if related.is_empty() { div .paper .pad .soft {
+            @if !trail.waits.is_empty() { div .paper .rows { (waits(frame, &trail.waits)) } }
+            @if related.is_empty() && trail.waits.is_empty() { div .paper .pad .soft {
                 "No subscription or endpoint matches this event."
                 @if trail.detail.fanned_out_at.is_some() {
                     " A subscription created now receives it only if it starts in the past."
                 }
             } }
-            @else { div .paper .rows { (table(frame, &related, "Recipients, failures first")) } }
+            @if !related.is_empty() {
+                div .paper .rows { (table(frame, &related, "Recipients, failures first")) }
+            }
             @for note in &trail.notes { p .soft { (prose(&display::sentence(note))) } }
         }
         // Not live, because a refresh would collapse it.
@@ -47,6 +50,22 @@ pub(super) fn view(frame: &Frame, trail: &EventTrail) -> Markup {
             div .rows { (table(frame, &unrelated, "Subscribers to other events")) }
         } } }
     }
+}
+
+fn waits(frame: &Frame, waits: &[EndedWait]) -> Markup {
+    let mut table = Table::new(&["Wait", "State", "Ended", "Job"]);
+    for wait in waits {
+        table.row([
+            html! {
+                (display::truncate(&wait.step, 100))
+                @if let Some(name) = &wait.subscription { span .sub { "wait of " (name) } }
+            },
+            state("received"),
+            time(wait.ended_at, frame.now),
+            html! { a href=(format!("/jobs/{}", wait.job_id)) { (frame.id(wait.job_id)) } },
+        ]);
+    }
+    table.render("Waits that this event ended")
 }
 
 fn table(frame: &Frame, recipients: &[&Recipient], caption: &str) -> Markup {

@@ -81,6 +81,7 @@ mod snapshot;
 mod sql;
 mod standards;
 mod steps;
+mod subject_timeline;
 mod tail;
 mod telemetry;
 mod tenant_moves;

@@ -63,7 +63,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-pub(crate) const PAGES: [&str; 28] = [
+pub(crate) const PAGES: [&str; 29] = [
     "/",
     "/?span=week",
     "/events",
@@ -92,6 +92,7 @@ pub(crate) const PAGES: [&str; 28] = [
     "/sign-in",
     "/jobs/1/log",
     "/schedules",
+    "/timeline?subject=order:1",
 ];
 
 /// A page, a button on it, a part of what is said then, and a question whose answer is one if it

@@ -48,7 +48,7 @@ async fn one_text_finds_ids_subjects_keys_and_names_and_says_what_was_left_out()
         ("+3+", "to /jobs/3"),
         ("1", "/events/1 /jobs/1"),
         ("order:2", "/events/1"),
-        ("eve", "/events/1 /jobs/1"),
+        ("eve", "/jobs/1 /events/1"),
         ("once", "/events/2 /jobs/3"),
         (r#"{"n":7}"#, "/jobs/2"),
         ("ORDER", "/subscriptions/order.mail /events?type=order.placed"),
@@ -62,7 +62,7 @@ async fn one_text_finds_ids_subjects_keys_and_names_and_says_what_was_left_out()
     }
     let more = "select count(postrider.enqueue('order.mail')) from generate_series(1, 5001)";
     served.program.count(more).await;
-    assert_eq!(search(&served, &viewer, "eve").await, "/jobs?subject=eve /events/1");
+    assert_eq!(search(&served, &viewer, "eve").await, "/jobs?subject=eve /jobs/1 /events/1");
     assert_eq!(search(&served, &viewer, "1,000").await, "to /jobs/1000");
 }
 

@@ -58,7 +58,11 @@ async fn no_operation_reaches_another_tenant_than_that_of_the_query() {
         let path = values.iter().fold(template.clone(), |path, (from, to)| path.replace(from, to));
         let path =
             path.replace("why/1", &format!("why/{}", uuid::Uuid::nil())).replace("{glob}", "a");
-        let more = if path == "/v1/deliveries" { "&endpoint=1" } else { "" };
+        let more = match path.as_str() {
+            "/v1/deliveries" => "&endpoint=1",
+            "/v1/timeline" => "&subject=s",
+            _ => "",
+        };
 
         for method in methods.as_object().unwrap().keys() {
             let method: Method = method.to_uppercase().parse().unwrap();

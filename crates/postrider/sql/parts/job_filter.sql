@@ -14,11 +14,13 @@
 --   :tenant          text
 --   :rows_max        bigint       the size of the page; never null
 --   :down_to_id      bigint       only jobs from this id on; see `job_scan_bound`
---   :subject         text         the subject of a delivery's event, or the key of an enqueued job
+--   :subject         text         the subject of a delivery's event, the key of an enqueued job, or
+--                                 the subject of one of the job's waits
 --   :arguments_text  text         text in the arguments, ignoring case
 --   :arguments_json  text         JSON that the arguments contain
 --   :error           text         text in the error, ignoring case
 --   :only_waiting    boolean      only jobs that a step has suspended; never null
+--   :no_children     boolean      only jobs that no step has started
 --   :since           timestamptz  the earliest end, or creation of an unfinished job
 --   :until           timestamptz  the end of that range, exclusive
 --
@@ -59,7 +61,19 @@ and (:subject is null
       from {schema}.event e
       where e.seq = {job}.event_seq and e.occurred_at = {job}.event_occurred_at
       limit 1)
-  end)
+  end
+  -- With `exists`, the planner could read the steps of all jobs.
+  or (
+    select true
+    from {schema}.job_step awaiting
+    where awaiting.job_id = {job}.id and {waits_for_subject(step => awaiting, subject => :subject)}
+    limit 1))
+and (:no_children is not true
+  or (
+    select true
+    from {schema}.group_member listed
+    where listed.job_id = {job}.id and listed.job_id > 0 and (listed.place is not null) is true
+    limit 1) is null)
 and (:arguments_text is null
   or position(lower(:arguments_text) in lower({job}.arguments::text)) > 0)
 and (:arguments_json is null or {job}.arguments @> :arguments_json::jsonb)

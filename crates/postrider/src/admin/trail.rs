@@ -53,9 +53,16 @@ impl Admin {
         }
 
         let all: Vec<&Recipient> = subscriptions.iter().chain(&endpoints).collect();
-        let (mut outcome, summary) = summarize(&detail, &all, has_relay);
+        let (mut outcome, mut summary) = summarize(&detail, &all, has_relay);
 
         let max = usize::from(LISTED_MAX);
+        let mut waits = self.store.trail_waits(detail.seq, i64::from(LISTED_MAX) + 1).await?;
+        count_waits(waits.len(), &mut outcome, &mut summary);
+        if waits.len() > max {
+            waits.truncate(max);
+            notes.push(format!("only {max} of the waits that it ended are listed"));
+        }
+
         let is_complete = subscriptions.len() <= max && endpoints_found <= max;
         if subscriptions.len() > max {
             notes.push(format!("only {max} of {} subscriptions are listed", subscriptions.len()));
@@ -78,6 +85,7 @@ impl Admin {
             summary,
             subscriptions,
             endpoints,
+            waits,
             is_complete,
             notes,
         }))
@@ -187,6 +195,23 @@ fn summarize(
         EventState::Owed => (EventOutcome::InProgress, "waiting for a relay to create its jobs"),
     };
     (outcome, text.to_owned())
+}
+
+/// Counts the waits that an event has ended among its recipients.
+fn count_waits(waits: usize, outcome: &mut EventOutcome, summary: &mut String) {
+    let ended = match waits {
+        0 => return,
+        1 => "1 wait ended".to_owned(),
+        _ if waits > usize::from(LISTED_MAX) => format!("over {LISTED_MAX} waits ended"),
+        _ => format!("{waits} waits ended"),
+    };
+
+    if *outcome == EventOutcome::NotSent {
+        *outcome = EventOutcome::Completed;
+        *summary = ended;
+    } else {
+        *summary = format!("{summary}, {ended}");
+    }
 }
 
 /// Counts the recipients by state, as in `1 discarded, 2 completed`.

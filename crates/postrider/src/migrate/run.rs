@@ -83,8 +83,7 @@ pub(crate) async fn apply(
     timeout: Duration,
     progress: impl FnMut(&str) + Send,
 ) -> Result<Vec<String>, Error> {
-    let settings = Settings::ask(client).await?;
-    let mut run = Run { client, schema, settings, timeout, progress };
+    let mut run = Run::new(client, schema, timeout, progress).await?;
 
     let last = migrations.last().map_or(0, |migration| migration.version);
     run.with_retries(Work::Begin, last).await?;
@@ -130,7 +129,18 @@ where
     Ok(only_row(client, &text).await?.try_get("version")?)
 }
 
-impl<F: FnMut(&str) + Send> Run<'_, F> {
+impl<'a, F: FnMut(&str) + Send> Run<'a, F> {
+    /// Starts a run that waits up to `timeout` for each lock.
+    pub(super) async fn new(
+        client: &'a mut Client,
+        schema: &'a Schema,
+        timeout: Duration,
+        progress: F,
+    ) -> Result<Self, Error> {
+        let settings = Settings::ask(client).await?;
+        Ok(Self { client, schema, settings, timeout, progress })
+    }
+
     /// Runs one statement.
     pub(super) async fn statement(&mut self, statement: &str) -> Result<(), Error> {
         self.with_retries(Work::Statement(statement), i32::MAX).await.map(|_| ())

@@ -17,12 +17,14 @@ pub struct JobSearch {
     pub(crate) arguments: Option<String>,
     pub(crate) error: Option<String>,
     pub(crate) only_waiting: bool,
+    pub(crate) no_children: bool,
     pub(crate) since: Option<OffsetDateTime>,
     pub(crate) until: Option<OffsetDateTime>,
 }
 
 impl JobSearch {
-    /// Matches the exact subject of a job's event, or the key of an enqueued job.
+    /// Matches the exact subject of a job's event or of one of its waits, or the key of an
+    /// enqueued job.
     #[must_use]
     pub fn subject(self, subject: Option<String>) -> Self {
         Self { subject, ..self }
@@ -44,6 +46,12 @@ impl JobSearch {
     #[must_use]
     pub fn waiting(self, only_waiting: bool) -> Self {
         Self { only_waiting, ..self }
+    }
+
+    /// Leaves out the jobs that a step has started as its children.
+    #[must_use]
+    pub fn no_children(self, no_children: bool) -> Self {
+        Self { no_children, ..self }
     }
 
     /// Matches jobs that ended at or after this time. An unfinished job counts by its creation.

@@ -25,10 +25,28 @@ pub struct EventTrail {
     pub subscriptions: Vec<Recipient>,
     /// Up to 500 endpoints of the event's tenant, failures first.
     pub endpoints: Vec<Recipient>,
+    /// Up to 500 waits that the event has ended.
+    pub waits: Vec<EndedWait>,
     /// Whether every subscription and every endpoint of the tenant is listed.
     pub is_complete: bool,
     /// Remarks on recipients that are not listed.
     pub notes: Vec<String>,
+}
+
+/// A job's wait that an event has ended.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct EndedWait {
+    /// The job.
+    pub job_id: i64,
+    /// The job's kind or subscription; null if the job is past its retention.
+    pub subscription: Option<String>,
+    /// The name of the wait.
+    pub step: String,
+    /// When it ended.
+    #[serde(with = "time::serde::rfc3339")]
+    pub ended_at: OffsetDateTime,
 }
 
 /// What became of an event, ordered from most to least serious.
@@ -47,9 +65,9 @@ pub enum EventOutcome {
     Cancelled,
     /// A job or recipient is not on record.
     Unknown,
-    /// Every job completed.
+    /// Every job completed, or the event has only ended waits.
     Completed,
-    /// No job was created.
+    /// No job was created, and no wait ended.
     NotSent,
 }
 

@@ -128,6 +128,7 @@ impl Store {
             arguments_json: &object,
             error: &search.error,
             only_waiting: &search.only_waiting,
+            no_children: &search.no_children,
             since: &search.since,
             until: &search.until,
         };

@@ -33,6 +33,12 @@ impl Store {
         self.steps_with_results(id, None).await
     }
 
+    /// A job's steps, none with its result.
+    pub(crate) async fn steps_without_results(&self, id: i64) -> Result<Vec<JobStep>, Error> {
+        // No step has an empty name.
+        Ok(self.steps_with_results(id, Some("")).await?.steps)
+    }
+
     /// One step of a job, with its whole result.
     pub(crate) async fn job_step(&self, id: i64, name: &str) -> Result<Option<JobStep>, Error> {
         // No name has this character, and PostgreSQL refuses it.

@@ -10,7 +10,7 @@ use tokio_postgres::Row;
 
 use super::Store;
 use crate::model::event::EventDetail;
-use crate::model::trail::TrailJob;
+use crate::model::trail::{EndedWait, TrailJob};
 use crate::sql;
 use crate::{Error, Event, Globs, SinkKind, TypeName};
 
@@ -113,6 +113,20 @@ impl Store {
             candidates_max: &limit,
         };
         self.query(query).await?.iter().map(endpoint).collect()
+    }
+
+    /// Lists the waits that an event has ended.
+    pub(crate) async fn trail_waits(&self, seq: i64, limit: i64) -> Result<Vec<EndedWait>, Error> {
+        let rows = self.query(sql::TrailWaits { seq: &seq, rows_max: &limit }).await?;
+        let waits = rows.iter().map(|row| {
+            Ok(EndedWait {
+                job_id: row.try_get("job_id")?,
+                subscription: row.try_get("subscription")?,
+                step: row.try_get("step")?,
+                ended_at: row.try_get("finished_at")?,
+            })
+        });
+        waits.collect()
     }
 
     /// Reads the progress of jobs, omitting those that were deleted.

@@ -14,6 +14,7 @@ mod races;
 mod removal;
 mod selections;
 mod stored;
+mod subjects;
 mod versions;
 mod waits;
 

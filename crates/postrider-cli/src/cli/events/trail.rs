@@ -1,8 +1,8 @@
 //! The text form of an event's trail: one line per recipient, with its details indented below.
 
-use postrider::admin::{EventTrail, NoJobReason, Recipient, WaitReason};
+use postrider::admin::{EndedWait, EventTrail, NoJobReason, Recipient, WaitReason};
 
-use crate::cli::output::{Output, Table, counted, error_line, safe, short, time_or_none};
+use crate::cli::output::{Output, Table, counted, error_line, safe, short, time, time_or_none};
 
 /// Renders the recipients. Those that subscribe to other events are only counted, unless `all`.
 pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
@@ -23,6 +23,11 @@ pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
         }
     }
 
+    if !trail.waits.is_empty() {
+        text.push('\n');
+        text.push_str(&waits(&trail.waits, output));
+    }
+
     let mut notes: Vec<String> = trail.notes.iter().map(|note| safe(note)).collect();
     if omitted > 0 {
         let count = counted(omitted, "subscriber");
@@ -36,6 +41,19 @@ pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
         text.push_str(&format!("\n{}\n", notes.join("\n")));
     }
     text
+}
+
+fn waits(waits: &[EndedWait], output: Output) -> String {
+    let mut table = Table::new(output, &["WAIT", "OF", "JOB", "ENDED"]);
+    for wait in waits {
+        table.row([
+            short(&wait.step, 60),
+            wait.subscription.clone().unwrap_or_default(),
+            wait.job_id.to_string(),
+            time(wait.ended_at),
+        ]);
+    }
+    format!("{}\n", table.render("").trim_end())
 }
 
 fn table(recipients: &[&Recipient], head: &[&'static str], output: Output) -> String {

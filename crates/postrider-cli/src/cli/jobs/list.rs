@@ -62,9 +62,12 @@ pub(in crate::cli) struct ListArgs {
     /// Only this tenant.
     #[arg(long)]
     tenant: Option<String>,
-    /// Only jobs whose event has this subject, or that were enqueued with this key.
+    /// Only jobs whose event or wait has this subject, or that were enqueued with this key.
     #[arg(long)]
     subject: Option<String>,
+    /// Leave out the jobs that a step has started as its children.
+    #[arg(long)]
+    no_children: bool,
     /// Only jobs whose arguments contain this JSON object, or this text (case-insensitive).
     #[arg(long, value_name = "TEXT")]
     arguments: Option<String>,
@@ -95,6 +98,7 @@ impl ListArgs {
             .arguments(self.arguments)
             .error(self.error)
             .waiting(listed.only_waiting)
+            .no_children(self.no_children)
             .since(self.since)
             .until(self.until);
         let filter = JobFilter {

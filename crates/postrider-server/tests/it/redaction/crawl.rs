@@ -18,7 +18,7 @@ use crate::http::{Served, read_json};
 use crate::mcp::Assistant;
 
 /// The names of each collection's objects in paths and arguments, the most telling first.
-const OBJECTS: [(&str, &str); 12] = [
+const OBJECTS: [(&str, &str); 13] = [
     (
         "jobs",
         "(select id from postrider.job order by attempt desc)
@@ -40,10 +40,18 @@ const OBJECTS: [(&str, &str); 12] = [
          order by output::text !~ 'zq-', job_id",
     ),
     ("steps", "select 'quote'"),
+    // The subjects of the deliveries that have an error.
+    (
+        "timeline",
+        "select distinct subject from postrider.event where seq in (
+           select event_seq from postrider.job where last_error is not null
+           union select event_seq from postrider.job_history where last_error is not null)",
+    ),
 ];
 
 /// The routes that show all of one object.
-const DETAILS: [&str; 6] = [
+const DETAILS: [&str; 7] = [
+    "/v1/timeline",
     "/v1/deliveries/{id}",
     "/v1/events/{event}",
     "/v1/jobs/{id}",
@@ -78,7 +86,7 @@ const FIRST_PAGES: [&str; 6] = [
 const QUOTING: &str = "
     /v1/alerts /v1/attention /v1/audit /v1/deliveries /v1/deliveries/{id} /v1/events
     /v1/events/{event} /v1/events/{event}/trail /v1/jobs /v1/jobs/errors /v1/jobs/{id}
-    /v1/jobs/{id}/log /v1/schedules list_schedules read_job_log
+    /v1/jobs/{id}/log /v1/timeline show_timeline /v1/schedules list_schedules read_job_log
     /v1/jobs/{id}/step /v1/jobs/{id}/steps /v1/keys /v1/periodic /v1/periodic/{name} /v1/replays
     /v1/replays/{id} /v1/subscriptions /v1/subscriptions/{name}
     / /alerts /audit /endpoints/3 /events /jobs /keys /periodic /subscriptions/odd
@@ -245,6 +253,10 @@ impl<'a> Crawler<'a> {
         for (tool, required) in assistant.reading_tools().await {
             let calls = match (tool.as_str(), required.as_slice()) {
                 ("search_fleet", _) => vec![json!({ "subject": "poisoned" })],
+                ("show_timeline", _) => {
+                    let subjects = self.values("timeline", "subject", true).iter();
+                    subjects.map(|subject| json!({ "subject": subject })).collect()
+                }
                 ("list_jobs", _) => vec![json!({}), json!({ "state": "discarded" })],
                 ("show_job_step", _) => {
                     let ids = self.values("quoters", "id", true).iter();

@@ -1,0 +1,65 @@
+-- The jobs that deliver some events: those of their fan-outs and replays, and their webhooks. Only
+-- its endpoint leads to a webhook, so the candidates are those of `trail_endpoints`.
+--
+-- Parameters:
+--   :seqs            bigint[]
+--   :times           timestamptz[]  when each of these events occurred
+--   :endpoints_max   bigint         the most endpoints to try for an event, from each source
+--   :deliveries_max  bigint         the most jobs of each event
+--
+-- Indexes: the primary keys of event, fanout and replay_job, an_endpoint_has_a_glob_once,
+-- endpoint_of_tenant, routing_history_deleted, job_of_endpoint, job_history_of_endpoint.
+-- No row: none of the events has a job.
+with kind as materialized (
+  select s.id, s.lane_by
+  from {schema}.subscription s
+  where s.name = 'webhook.delivery'
+)
+
+select wanted.seq, d.job_id
+from unnest(:seqs, :times) wanted(seq, occurred_at)
+cross join lateral (
+  select v.tenant, v.type from {schema}.event_at(wanted.seq, wanted.occurred_at) v) e
+cross join lateral (
+  select unnest(f.job_ids) as job_id
+  from {schema}.fanout f
+  where f.seq = wanted.seq and f.occurred_at = wanted.occurred_at
+  union all
+  select r.job_id
+  from {schema}.replay_job r
+  where r.event_seq = wanted.seq
+  union all
+  select sent.id
+  from kind k
+  cross join (
+    (select g.endpoint_id::text as key
+     from {schema}.endpoint_type m
+     join {schema}.endpoint_glob g on g.tenant = e.tenant and g.glob = m.glob
+     where m.type = e.type
+     limit :endpoints_max)
+    union
+    (select n.id::text
+     from {schema}.endpoint n
+     where n.tenant = e.tenant
+     order by n.id desc limit :endpoints_max)
+    union
+    (select h.key collate "default"
+     from {schema}.routing_history h
+     where h.is_deleted
+       and h.settings ->> 'tenant' = e.tenant
+       and h.replaced_at > wanted.occurred_at
+     order by h.replaced_at limit :endpoints_max)) candidate
+  cross join lateral (
+    select j.id
+    from {schema}.job j
+    where j.lane_id = {schema}.lane_of(k.id, k.lane_by, e.tenant, candidate.key, false)
+      and j.event_seq = wanted.seq
+      and j.key = candidate.key
+    union all
+    select h.id
+    from {schema}.job_history h
+    where h.key = candidate.key
+      and h.event_seq = wanted.seq
+      and h.subscription_id = k.id offset 0) sent
+  limit :deliveries_max) d
+where d.job_id is not null

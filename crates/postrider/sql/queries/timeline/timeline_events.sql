@@ -1,0 +1,55 @@
+-- The newest events with a subject, and how far back the search went.
+--
+-- Parameters:
+--   :subject   text
+--   :tenant    text    null for all
+--   :before    bigint  only events with a lower seq
+--   :scan_max  bigint  the most events to read
+--   :rows_max  bigint
+--
+-- Index: the optional event_of_subject, or else event_is_one of each partition, backwards. Always a
+-- row: its `seq` is null if no event was found, and `down_to` if the scan was not cut short.
+with search as materialized (
+  select i.is_indexed, oldest.seq as down_to, oldest.occurred_at as looked_back_to
+  from (select {has_valid_index(name => 'event_of_subject')} as is_indexed offset 0) i
+  left join lateral (
+    (select e.seq, e.occurred_at
+     from {schema}.event e
+     where not i.is_indexed and e.seq < :before
+     order by e.seq desc offset :scan_max limit 1)
+    union all
+    -- Other tenants may have any number of events with this subject.
+    (select e.seq, e.occurred_at
+     from {schema}.event e
+     where i.is_indexed and :tenant is not null and e.subject = :subject and e.seq < :before
+     order by e.seq desc offset :scan_max limit 1)) oldest on true
+),
+
+found as materialized (
+  select e.seq, e.occurred_at, e.tenant::text as tenant, e.type,
+    e.headers::jsonb ? 'postrider-sender-id' as is_incoming
+  from {schema}.event e
+  where e.subject = :subject
+    and e.seq < :before
+    and e.seq >= (select coalesce(s.down_to, 0) from search s)
+    and (:tenant is null or e.tenant = :tenant)
+  order by e.seq desc limit :rows_max
+)
+
+select s.is_indexed, s.down_to, s.looked_back_to, e.seq, e.occurred_at, e.tenant, e.type,
+  e.is_incoming is true as is_incoming,
+  (select w.schema_name || '.' || w.table_name
+   from {schema}.watch w
+   where w.type = e.type
+   order by w.id limit 1) as watched_table,
+  coalesce(
+    (select case when f.skipped then 'skipped' else 'fanned_out' end
+     from {schema}.fanout f
+     where f.seq = e.seq and f.occurred_at = e.occurred_at),
+    (select case when x.poisoned_at is null then 'failing' else 'poisoned' end
+     from {schema}.fanout_failure x
+     where x.seq = e.seq),
+    'owed') as state
+from search s
+left join found e on true
+order by e.seq desc

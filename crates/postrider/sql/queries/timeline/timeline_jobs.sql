@@ -1,0 +1,17 @@
+-- What a timeline shows of some jobs, newest first.
+--
+-- Parameters:
+--   :job_ids  bigint[]
+--
+-- Indexes: those of `find_job`, and a_step_is_stored_once. No row for a job that was deleted.
+select j.id, j.event_seq, j.tenant, j.key, j.created_at, j.finished_at, j.attempt,
+  v.shown, s.name,
+  coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
+  case when v.shown not in ('scheduled', 'completed') then j.last_error end as error,
+  (select true from {schema}.job_step x where x.job_id = j.id and x.name > '' limit 1) is true
+    as has_steps
+from (select distinct unnest(:job_ids) as id) w
+cross join lateral {find_job(id => w.id)} j
+cross join lateral (select {shown_state(job => j)} as shown) v
+join {schema}.subscription s on s.id = j.subscription_id
+order by j.id desc

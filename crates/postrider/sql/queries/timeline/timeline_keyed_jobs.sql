@@ -1,0 +1,30 @@
+-- The newest jobs that were enqueued with a key. Children are left out if an ancestor has that key
+-- or subject too, because its step stands for them.
+--
+-- Parameters:
+--   :key       text
+--   :tenant    text    null for all
+--   :before    bigint  only jobs with a lower id
+--   :scan_max  bigint  the most jobs to read, in no order
+--   :rows_max  bigint
+--
+-- Indexes: job_of_key and job_history_of_key. Always one row.
+with keyed as materialized (
+  select j.id
+  from {schema}.job j
+  where j.key = :key and j.event_seq is null and (:tenant is null or j.tenant = :tenant)
+  union all
+  select h.id
+  from {schema}.job_history h
+  where h.key = :key and h.event_seq is null and (:tenant is null or h.tenant = :tenant)
+  limit :scan_max
+)
+
+select (select count(*) from keyed) = :scan_max as is_cut,
+  array(
+    select k.id
+    from (select id from keyed where id < :before order by id desc offset 0) k
+    where (
+      select hashtextextended(:key, 0) = any(parent.owner_hashes) and parent.parent_id is not null
+      from ({step_of_child(child => k.id)}) parent) is not true
+    order by k.id desc limit :rows_max) as job_ids
