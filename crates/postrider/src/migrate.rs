@@ -366,7 +366,7 @@ const FUNCTIONS_REVISION: i32 = 62;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x78a4_f37a_882a_7dff;
+const FUNCTIONS_HASH: u64 = 0x3562_8400_ea97_d5a6;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
