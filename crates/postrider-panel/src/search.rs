@@ -38,11 +38,13 @@ pub(super) async fn page(
     let mut filter = TimelineFilter::new(text);
     filter.look_max = Matches::EVENTS_READ;
     let mut story = None;
+    let mut has_older_story = false;
     if !text.is_empty() {
         found = caller.search(text).await?;
         names = caller.redacted().search_names(text, NAMES_MAX as i64 + 1).await?;
         story = Some(caller.redacted().timeline(&filter).await?);
-        story.take_if(|story| story.items.is_empty());
+        has_older_story =
+            story.take_if(|story| story.items.is_empty()).is_some_and(|it| it.next.is_some());
     }
 
     let frame = Frame::of(&caller).await?;
@@ -62,6 +64,10 @@ pub(super) async fn page(
         (form("/search", text))
         (unsearched(&found.unsearched))
         (older(text, &found))
+        @if has_older_story && !found.has_older_events { p .soft {
+            "Only the newest events and waits were searched. "
+            a href=(address("/timeline", &[("subject", text)])) { "Timeline of this subject" }
+        } }
         @if items.is_empty() && names.0.is_empty() && story.is_none() {
             @let title = if text.is_empty() { "What you can find" } else { "No matches" };
             (empty_state(title, HELP, &[]))

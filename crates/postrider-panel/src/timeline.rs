@@ -59,7 +59,8 @@ pub(super) fn view(frame: &Frame, filter: &TimelineFilter, timeline: &Timeline) 
     };
     let newest = filter.before.as_ref().map(|_| url(""));
     let older = timeline.next.as_deref().map(url);
-    let note = if older.is_none() { "Nothing older is on record." } else { "" };
+    let is_whole = older.is_none() && timeline.notes.is_empty();
+    let note = if is_whole { "Nothing older is on record." } else { "" };
 
     let mut table = Table::new(&["What", "State", "Details", "Tenant", "Time (UTC)"]);
     for entry in &timeline.items {

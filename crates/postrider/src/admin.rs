@@ -63,9 +63,9 @@ mod schedules;
 mod search;
 #[cfg(feature = "webhook")]
 mod sources;
-#[cfg(feature = "webhook")]
 mod subject_timeline;
 pub(crate) mod subscriptions;
+#[cfg(feature = "webhook")]
 mod tenant_move;
 mod trail;
 mod types;

@@ -76,11 +76,6 @@ impl Admin {
         ids.extend(&waiting.items);
 
         let mut jobs = store.timeline_jobs(&ids).await?;
-        // A waiting job with the key is on the page that the search for keys gives it.
-        let is_keyed = |job: &TimelineJob| {
-            job.entry.event_seq.is_none() && job.key.as_ref() == Some(&filter.subject)
-        };
-        jobs.retain(|job| own.contains(&job.id) || has_unread_jobs || !is_keyed(job));
         // The job that creates an event's webhooks matters only until it has.
         jobs.retain(|job| job.entry.name != "webhook.fanout" || job.entry.state != "completed");
 
@@ -103,8 +98,13 @@ impl Admin {
     ) -> Result<Vec<i64>, Error> {
         let mut by_event = BTreeMap::<i64, Vec<i64>>::new();
         let rows_max = i64::from(DELIVERIES_MAX) + 1;
-        for (seq, job_id) in self.store.timeline_deliveries(events, rows_max).await? {
+        let (deliveries, has_untried_endpoints) =
+            self.store.timeline_deliveries(events, rows_max).await?;
+        for (seq, job_id) in deliveries {
             by_event.entry(seq).or_default().push(job_id);
+        }
+        if has_untried_endpoints {
+            notes.push("the tenant has so many endpoints that webhooks may be missing".to_owned());
         }
 
         let most = usize::from(DELIVERIES_MAX);

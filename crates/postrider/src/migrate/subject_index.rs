@@ -53,6 +53,9 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
     }
 
     async fn build_subject_index(&mut self) -> Result<(), Error> {
+        // Copies come first. Once `event` has the index, attaching one without it would build it
+        // while writers wait.
+        self.index_copies().await?;
         self.build(&OF_EVENTS).await?;
 
         // PostgreSQL marks the index as complete only when it attaches the last part. That never
@@ -62,12 +65,18 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
             self.build(&OF_EVENTS).await?;
         }
 
+        self.index_copies().await?;
+        self.build(&OF_WAITS).await
+    }
+
+    /// Indexes the copies of days that retention has not attached yet.
+    async fn index_copies(&mut self) -> Result<(), Error> {
         let copies: Vec<String> = self.subject_index_state().await?.try_get("copies")?;
         for table in &copies {
             let name = format!("{table}_of_subject");
             self.build(&Index { name: &name, table, definition: OF_EVENTS.definition }).await?;
         }
-        self.build(&OF_WAITS).await
+        Ok(())
     }
 
     async fn drop_subject_index(&mut self) -> Result<(), Error> {

@@ -96,13 +96,14 @@ impl Store {
     }
 
     /// Pairs of an event's seq and a job that delivers it, up to `deliveries_max` for each event.
+    /// Also tells whether a tenant has more endpoints than were tried.
     pub(crate) async fn timeline_deliveries(
         &self,
         events: &[TimelineEntry],
         deliveries_max: i64,
-    ) -> Result<Vec<(i64, i64)>, Error> {
+    ) -> Result<(Vec<(i64, i64)>, bool), Error> {
         if events.is_empty() {
-            return Ok(Vec::new());
+            return Ok((Vec::new(), false));
         }
 
         let (seqs, times): (Vec<i64>, Vec<OffsetDateTime>) =
@@ -113,8 +114,14 @@ impl Store {
             endpoints_max: &ENDPOINTS_MAX,
             deliveries_max: &deliveries_max,
         };
-        let rows = self.query(query).await?;
-        rows.iter().map(|row| Ok((row.try_get("seq")?, row.try_get("job_id")?))).collect()
+
+        let mut deliveries = Vec::new();
+        let mut has_untried_endpoints = false;
+        for row in self.query(query).await? {
+            deliveries.push((row.try_get("seq")?, row.try_get("job_id")?));
+            has_untried_endpoints |= row.try_get::<_, bool>("has_untried_endpoints")?;
+        }
+        Ok((deliveries, has_untried_endpoints))
     }
 
     /// Reads jobs, newest first, omitting those that were deleted.

@@ -16,10 +16,14 @@ with kind as materialized (
   where s.name = 'webhook.delivery'
 )
 
-select wanted.seq, d.job_id
+select wanted.seq, d.job_id, e.has_untried_endpoints
 from unnest(:seqs, :times) wanted(seq, occurred_at)
 cross join lateral (
-  select v.tenant, v.type from {schema}.event_at(wanted.seq, wanted.occurred_at) v) e
+  select v.tenant, v.type,
+    (select true from {schema}.endpoint n where n.tenant = v.tenant offset :endpoints_max limit 1)
+      is true as has_untried_endpoints
+  from {schema}.event_at(wanted.seq, wanted.occurred_at) v
+  offset 0) e
 cross join lateral (
   select unnest(f.job_ids) as job_id
   from {schema}.fanout f

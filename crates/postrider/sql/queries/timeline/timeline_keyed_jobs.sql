@@ -1,4 +1,4 @@
--- The newest jobs that were enqueued with a key. Children are left out if an ancestor has that key
+-- The newest jobs that were enqueued with a key. Children are left out if their parent has that key
 -- or subject too, because its step stands for them.
 --
 -- Parameters:
@@ -25,6 +25,12 @@ select (select count(*) from keyed) = :scan_max as is_cut,
     select k.id
     from (select id from keyed where id < :before order by id desc offset 0) k
     where (
-      select hashtextextended(:key, 0) = any(parent.owner_hashes) and parent.parent_id is not null
-      from ({step_of_child(child => k.id)}) parent) is not true
+      select :key = case
+        when parent.event_seq is null then parent.key
+        else (
+          select e.subject::text
+          from {schema}.event_at(parent.event_seq, parent.event_occurred_at) e)
+      end
+      from ({step_of_child(child => k.id)}) step
+      cross join lateral {find_job(id => step.parent_id)} parent) is not true
     order by k.id desc limit :rows_max) as job_ids

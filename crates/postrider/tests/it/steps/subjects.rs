@@ -142,3 +142,14 @@ async fn the_index_reaches_new_days_and_copies_and_goes_without_a_trace() {
     let left = "select count(*) from pg_indexes where indexdef ~ '[(]subject, (seq|job_id)[)]'";
     assert_eq!(fixture.count(left).await, 0);
 }
+
+#[tokio::test]
+async fn a_child_with_the_key_is_listed_if_its_parent_is_not() {
+    let fixture = declared().await;
+    fixture.after(r#"select enqueue('k', '"order"', key => 'other')"#, order).await;
+    fixture.after("select record('b', 'x')", order).await;
+
+    let timeline = fixture.admin().await.timeline(&TimelineFilter::new("x")).await.unwrap();
+    let jobs = lines(&timeline).into_iter().filter(|line| line == "job k completed");
+    assert_eq!(jobs.count(), 3, "the parent for its wait, and its children for their key");
+}
