@@ -329,6 +329,7 @@ CREATE TABLE job (
   debounced_by text[],
   debounced_at timestamptz,
   behind_job_id bigint,
+  expires_at timestamptz,
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
@@ -338,6 +339,8 @@ CREATE INDEX job_of_endpoint ON job (lane_id, event_seq, id) WHERE lane_id IS NO
 CREATE INDEX job_to_stop ON job (id) WHERE cancel_requested_at IS NOT NULL;
 CREATE INDEX job_next ON job (subscription_id, priority, due_at, id) WHERE subscription_id IS NOT NULL;
 CREATE INDEX job_batches ON job (id) WHERE batch_size IS NOT NULL;
+CREATE INDEX job_to_expire ON job (expires_at) WHERE expires_at IS NOT NULL;
+CREATE INDEX job_of_key ON job (key, tenant) WHERE key IS NOT NULL AND event_seq IS NULL;
 
 CREATE TABLE job_history (
   id bigint NOT NULL,
@@ -368,6 +371,7 @@ CREATE TABLE job_history (
 ) PARTITION BY LIST (state);
 CREATE INDEX job_history_of_endpoint ON ONLY job_history (key, event_seq) WHERE key IS NOT NULL AND event_seq IS NOT NULL;
 CREATE INDEX job_history_batches ON ONLY job_history (id) WHERE batch_size IS NOT NULL;
+CREATE INDEX job_history_of_key ON ONLY job_history (key, tenant) WHERE key IS NOT NULL AND event_seq IS NULL;
 
 CREATE TABLE job_attempt (
   job_id bigint NOT NULL,
@@ -922,6 +926,7 @@ CREATE TABLE job_step (
   cancel_event_id uuid,
   digests bytea,
   passed_event_ids uuid[],
+  has_log boolean,
   CONSTRAINT a_step_is_stored_once PRIMARY KEY (job_id, name),
   CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL),
   CONSTRAINT versions_are_positive CHECK ((first_version IS NULL) = (highest_version IS NULL) AND LEAST(first_version, highest_version) >= 1) NOT VALID
@@ -1169,6 +1174,45 @@ CREATE TABLE former_endpoint (
   hash bytea NOT NULL,
   CONSTRAINT former_endpoint_pkey PRIMARY KEY (id),
   CONSTRAINT a_former_endpoint_is_noted_once UNIQUE (hash)
+);
+
+CREATE TABLE schedule (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  due_at timestamptz,
+  counts_from timestamptz,
+  next_tick_at timestamptz,
+  last_tick_at timestamptz,
+  last_job_id bigint,
+  revision bigint NOT NULL DEFAULT 1,
+  tenant text NOT NULL,
+  kind text COLLATE "C" NOT NULL,
+  key text NOT NULL,
+  cron text,
+  time_zone text NOT NULL,
+  catch_up text NOT NULL,
+  arguments jsonb NOT NULL,
+  problem text,
+  CONSTRAINT schedule_pkey PRIMARY KEY (id),
+  CONSTRAINT a_key_has_one_schedule UNIQUE (tenant, kind, key),
+  CONSTRAINT a_schedule_catches_up_in_a_known_way CHECK (catch_up = ANY (ARRAY['skip'::text, 'once'::text, 'all'::text]))
+);
+CREATE INDEX schedule_due ON schedule (due_at) WHERE due_at IS NOT NULL;
+CREATE INDEX schedule_of_tenant ON schedule (tenant, id);
+CREATE INDEX schedule_with_problem ON schedule (id) WHERE problem IS NOT NULL;
+
+CREATE TABLE log_entry (
+  job_id bigint NOT NULL,
+  at timestamptz NOT NULL,
+  lease_token bigint,
+  number integer NOT NULL,
+  attempt integer NOT NULL,
+  chunk integer,
+  bytes_so_far integer NOT NULL,
+  dropped integer NOT NULL,
+  level text,
+  data jsonb,
+  CONSTRAINT an_entry_is_numbered_once PRIMARY KEY (job_id, number),
+  CONSTRAINT an_entry_is_a_value_or_a_gap CHECK ((data IS NULL) = (dropped > 0))
 );
 
 -- ALTER TABLE job_completed ADD CONSTRAINT a_completed_job_was_started CHECK (started_at IS NOT NULL) NOT VALID;

@@ -236,7 +236,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
             Index {
                 name: "job_to_expire",
                 table: "job",
-                definition: "(expires_at) where expires_at is not null",
+                definition: "(start_by) where start_by is not null",
             },
             Index { name: "job_of_key", table: "job", definition: OF_ENQUEUED_KEYS },
             Index {
@@ -366,7 +366,7 @@ const FUNCTIONS_REVISION: i32 = 62;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x3562_8400_ea97_d5a6;
+const FUNCTIONS_HASH: u64 = 0xd7e1_3789_9ea3_3b5e;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -4,6 +4,6 @@ select null::bigint, null::bigint, case when d.since < {deadline} then
 from (
   select 'schedules', min(due_at) from {schema}.schedule
   union all
-  select 'the deadlines of jobs', min(expires_at) from {schema}.job
+  select 'the deadlines of jobs', min(start_by) from {schema}.job
   where state = 'pending' and due_at < now() + interval '500 years') d(what, since)
 where d.since is not null

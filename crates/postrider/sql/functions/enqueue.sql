@@ -380,7 +380,7 @@ begin
       set arguments = enqueue.arguments, headers = nullif(enqueue.headers, '{}'),
         idempotency_key = gen_random_uuid(), debounced_by = unique_by,
         debounced_at = clock_timestamp(), behind_job_id = null, is_awaited = true,
-        expires_at = null,
+        start_by = null,
         due_at = case when debounce_max is null then due
           else least(due, greatest(at, j.created_at + debounce_max)) end
       where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';

@@ -1,4 +1,4 @@
--- Discards the jobs that have not started by their deadline, `job.expires_at`.
+-- Discards the jobs that have not started by their deadline, `job.start_by`.
 --
 -- Engines look for them whether or not they handle their kind. A claim that comes first gives such
 -- a job back unstarted, so no claim needs a further condition. The deadline is cleared when a run
@@ -9,7 +9,7 @@ create or replace function {schema}.set_expiry(job_id bigint, job jsonb) returns
   language plpgsql set enable_seqscan = off set jit = off as $$
 begin
   update {schema}.job j
-    set expires_at = coalesce(
+    set start_by = coalesce(
       (job ->> 'expires_at')::timestamptz,
       (job ->> 'expires_after')::interval + case
         when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
@@ -42,6 +42,20 @@ begin
 end
 $$;
 
+-- The earliest deadline that `expire_jobs` would act on, or null. As a function it keeps to the
+-- index in a session with other planner settings, such as one behind a pooler.
+create or replace function {schema}.next_expiry() returns timestamptz
+  language plpgsql stable security definer set search_path = pg_catalog, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
+begin
+  return (
+    select j.start_by from {schema}.job j
+    where j.start_by is not null and j.state = 'pending'
+      and (j.due_at < (select {schema}.tenant_horizon())) is true
+    order by j.start_by limit 1);
+end
+$$;
+
 -- Discards up to `jobs_max` jobs whose deadline is over `at` that time. Returns how many it has
 -- looked at. Jobs that a transaction has locked or a move holds are left for later.
 create or replace function {schema}.expire_jobs(at timestamptz, jobs_max integer) returns integer
@@ -50,8 +64,8 @@ create or replace function {schema}.expire_jobs(at timestamptz, jobs_max integer
 declare
   overdue bigint[] := array(
     select j.id from {schema}.job j
-    where j.expires_at <= at and j.state = 'pending' and j.due_at < {schema}.tenant_horizon()
-    order by j.expires_at limit jobs_max for no key update skip locked);
+    where j.start_by <= at and j.state = 'pending' and j.due_at < {schema}.tenant_horizon()
+    order by j.start_by limit jobs_max for no key update skip locked);
 begin
   if overdue = '{}' then
     return 0;
@@ -59,14 +73,14 @@ begin
 
   -- A rescue, or a worker of version 0.2.0, leaves the deadline of a job that has started. The
   -- attempts of a debounced job may only have waited for its predecessor.
-  update {schema}.job j set expires_at = null
+  update {schema}.job j set start_by = null
     where j.id = any(overdue) and (j.attempt > 0
       or {schema}.unique_state(j.id, j.state) <> 'pending'
       or j.debounced_at is null
         and (select true from {schema}.job_attempt a where a.job_id = j.id limit 1));
 
   with gone as (
-    delete from {schema}.job j where j.id = any(overdue) and (j.expires_at is not null) is true
+    delete from {schema}.job j where j.id = any(overdue) and (j.start_by is not null) is true
     returning j.*
   ),
   {end_pending_jobs(

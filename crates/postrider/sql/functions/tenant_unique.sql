@@ -198,9 +198,9 @@ begin
     continue when standing is null;
 
     update {schema}.job j
-      set (arguments, headers, idempotency_key, due_at, debounced_by, debounced_at, expires_at) = (
+      set (arguments, headers, idempotency_key, due_at, debounced_by, debounced_at, start_by) = (
           early.arguments, early.headers, early.idempotency_key, early.due_at, early.debounced_by,
-          early.debounced_at, early.expires_at),
+          early.debounced_at, early.start_by),
         behind_job_id = null, is_awaited = true
       where j.id = standing and claim.replaces and {schema}.unique_state(j.id, j.state) = 'pending';
 

@@ -13,11 +13,11 @@ create or replace function {schema}.enqueued() returns jsonb
   select coalesce(jsonb_agg(jsonb_build_object(
       'id', j.id, 'kind', s.name, 'arguments', j.arguments, 'tenant', j.tenant, 'key', j.key,
       'state', j.state, 'due_at', j.due_at, 'output', j.output,
-      'headers', coalesce(j.headers, '{}'), 'expires_at', j.expires_at)
+      'headers', coalesce(j.headers, '{}'), 'expires_at', j.start_by)
     order by j.id), '[]')
   from (
     select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at,
-      null::jsonb as output, w.headers, w.expires_at
+      null::jsonb as output, w.headers, w.start_by
     from {schema}.job w
     union all
     select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output, h.headers,
@@ -52,7 +52,7 @@ begin
 
   perform {schema}.keep_batches_whole(true);
   update {schema}.job set due_at = due_at - span, created_at = created_at - span,
-    expires_at = expires_at - span,
+    start_by = start_by - span,
     idempotency_key = {schema}.job_idempotency_key(idempotency_key, origin, id, created_at);
   perform {schema}.keep_batches_whole(false);
   update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,

@@ -1,7 +1,7 @@
 lock table {schema}.job, {schema}.job_step in access exclusive mode;
 
 -- The deadline of a job that has not started; see `functions/expiry.sql`.
-alter table {schema}.job add column expires_at timestamptz;
+alter table {schema}.job add column start_by timestamptz;
 
 -- The schedules that applications set; see `functions/schedules.sql`. They are no rows of
 -- `periodic`, whose ticks version 0.2.0 would enqueue without their tenant.

@@ -57,14 +57,7 @@ due_work(condition, at) as (
 
   union all
 
-  select 'expired_job', j.expires_at
-  from (
-    select j.expires_at
-    from {schema}.job j
-    where j.expires_at is not null
-      and j.state = 'pending'
-      and j.due_at < (select {schema}.tenant_horizon())
-    order by j.expires_at limit 1) j
+  select 'expired_job', {schema}.next_expiry()
   where {relays}
 
   union all

@@ -19,7 +19,7 @@ coalesce({event}.key, {job}.key) as key,
 {event}.occurred_at, {event}.content_type,
 coalesce({event}.headers, {job}.headers) as headers,
 {job}.tick_at, {job}.debounced_at, {job}.created_at,
-{job}.expires_at <= {job}.started_at as is_expired,
+{job}.start_by <= {job}.started_at as is_expired,
 {job_versions(job => {job})} as versions,
 {schema}.job_idempotency_key({job}.idempotency_key, {job}.origin, {job}.id, {job}.created_at)
   as idempotency_key,

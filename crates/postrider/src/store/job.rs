@@ -92,7 +92,7 @@ impl Store {
         Ok(JobContext {
             headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
             idempotency_key: row.try_get("idempotency_key")?,
-            expires_at: row.try_get("expires_at")?,
+            expires_at: row.try_get("start_by")?,
         })
     }
 

@@ -87,11 +87,11 @@ async fn a_job_that_has_started_outlives_its_deadline() {
     }
     let put_off = "select count(*) from postrider.job where due_at > now() + interval '2 hours'";
     fixture.wait_count(put_off, 3).await;
-    let deadlines = "select count(expires_at) from postrider.job";
+    let deadlines = "select count(start_by) from postrider.job";
     assert_eq!(fixture.count(deadlines).await, 0);
 
     // A worker of version 0.2.0 leaves the deadline.
-    fixture.sql("update postrider.job set expires_at = now()").await;
+    fixture.sql("update postrider.job set start_by = now()").await;
     fixture.wait_count(deadlines, 0).await;
     assert_eq!(fixture.count(put_off).await, 3);
     engine.shutdown().await;
@@ -101,7 +101,7 @@ async fn a_job_that_has_started_outlives_its_deadline() {
 async fn a_debounce_takes_the_newest_deadline_and_a_duplicate_leaves_it() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["k"]).await;
-    let year = "select coalesce(to_char(expires_at, 'YYYY'), 'none') from postrider.job";
+    let year = "select coalesce(to_char(start_by, 'YYYY'), 'none') from postrider.job";
 
     for (options, expected) in [
         (r#""expires_at": "2090-06-01Z""#, "2090"),

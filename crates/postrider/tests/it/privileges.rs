@@ -55,7 +55,7 @@ const BESIDE: [&str; 14] = [
 
 /// The functions that those for batches and lanes call with the caller's privileges, and those that
 /// only engines of 0.2.0 call.
-const CALLED_INSIDE: [&str; 23] = [
+const CALLED_INSIDE: [&str; 22] = [
     "admit_first_job",
     "batch_rows",
     "choose_in_own_lane",
@@ -78,7 +78,6 @@ const CALLED_INSIDE: [&str; 23] = [
     "shared_lane_head",
     "shares_lanes",
     "split_batch",
-    "tenant_delay",
 ];
 
 /// The signatures that only engines of 0.2.0 call, of functions that have a newer one.

@@ -10,7 +10,7 @@ const SOUND: &str = "set search_path = postrider;
     insert into log_entry (job_id, at, number, attempt, bytes_so_far, dropped, data)
     select 1, now(), n, 1, n, 0, '1' from generate_series(1, 3) n";
 
-const DAMAGE: &str = "update job set tick_at = '2020-01-01Z', expires_at = '2020-01-01Z';
+const DAMAGE: &str = "update job set tick_at = '2020-01-01Z', start_by = '2020-01-01Z';
     update schedule set due_at = '2020-01-01Z';
     delete from log_entry where number = 2";
 

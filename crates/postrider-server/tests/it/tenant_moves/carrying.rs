@@ -102,7 +102,7 @@ async fn schedules_logs_and_deadlines_move_and_a_tick_during_the_move_gets_one_j
          set state = 'running', attempt = 1, started_at = now(), lease_token = 7;
          select postrider.append_log(1, 7, 1, '{{info,null}}', array['\"a\"', 'null'], '{{0,0}}');
          update postrider.job set state = 'pending', attempt = 0, started_at = null,
-           lease_token = null, expires_at = '2100-01-01Z'",
+           lease_token = null, start_by = '2100-01-01Z'",
         set("kept", 1),
         set("changed", 1),
         set("deleted", 1),
@@ -125,7 +125,7 @@ async fn schedules_logs_and_deadlines_move_and_a_tick_during_the_move_gets_one_j
     let log =
         "select string_agg(value::text, ' ' order by number) from postrider.job_log(1, 0, 'acme')";
     assert_eq!(text(&pair.new, log).await, "\"a\" null");
-    assert_eq!(pair.new.count(&format!("{JOBS} where expires_at = '2100-01-01Z'")).await, 1);
+    assert_eq!(pair.new.count(&format!("{JOBS} where start_by = '2100-01-01Z'")).await, 1);
     assert_eq!(pair.new.count(JOBS).await, 1);
 
     let left = "select string_agg(key, '') || (select count(*) from postrider.log_entry)
@@ -141,7 +141,7 @@ async fn a_schedule_cannot_be_set_after_the_switch_even_under_an_older_snapshot(
     let pair = Pair::new().await;
     let writer = pair.main.db.client().await;
     writer.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
-    pair.ok(MOVE).await;
+    pair.move_with("--from main").await.code(0);
     sql(&pair.main, "select postrider.tenant_switch(to_jsonb(postrider.tenant_moving()))").await;
 
     let set = |tenant| {

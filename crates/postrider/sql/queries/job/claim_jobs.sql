@@ -116,7 +116,7 @@ running as (
   where j.ctid = any((select addresses from claimed)::tid[])
   returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant,
     j.key, j.tick_at, j.arguments, j.headers, j.idempotency_key, j.debounced_at,
-    j.created_at, j.expires_at <= j.started_at as is_expired,
+    j.created_at, j.start_by <= j.started_at as is_expired,
     case when (select cardinality(c.ids) = 1 from claimed c) then {job_versions(job => j)} end
       as versions
 )

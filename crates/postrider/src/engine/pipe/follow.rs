@@ -76,7 +76,9 @@ impl From<Error> for Answer {
             ErrorKind::Configuration => "configuration",
             _ => "database",
         };
-        Self::Failed { code, message: error.chain(), hint: error.hint().map(str::to_owned) }
+        let migrate = "check the schema's name, and run `postrider migrate` or start a worker";
+        let hint = error.hint().or((error.kind() == ErrorKind::Schema).then_some(migrate));
+        Self::Failed { code, message: error.chain(), hint: hint.map(str::to_owned) }
     }
 }
 
@@ -157,7 +159,7 @@ impl FollowerPipe {
             Ok(Request::Await(asked)) => self.begin(asked, false),
             Ok(Request::ReadLog(asked)) => self.begin(asked, true),
             Ok(Request::Forget) => {
-                self.open_calls.remove(&call).iter().for_each(AbortHandle::abort)
+                self.open_calls.remove(&call).iter().for_each(AbortHandle::abort);
             }
             // A value may come from a browser, so it fails only its own request.
             Err(error) => {

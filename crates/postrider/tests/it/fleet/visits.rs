@@ -92,7 +92,7 @@ fn work_for(name: &str, condition: &str) -> &'static str {
         }
         ("periodic", "expired_job") => {
             "select postrider.enqueue('report', delay => '1 day');
-            update postrider.job set expires_at = now()"
+            update postrider.job set start_by = now()"
         }
         ("periodic", "unnoted_job") => "update postrider.periodic set last_job_id = 1",
         ("replay", "replay") => "update postrider.replay set paused_at = null",

@@ -59,10 +59,10 @@ back as (
   set state = 'pending',
     lease_token = null,
     started_at = null,
-    (expires_at, due_at, attempt, crashes, unreached_since, last_error) = (
+    (start_by, due_at, attempt, crashes, unreached_since, last_error) = (
       select
         -- A debounced job that waits for its predecessor has not reached its handler.
-        case when k.outcome = 'unstarted' or j.behind_job_id is not null then j.expires_at end,
+        case when k.outcome = 'unstarted' or j.behind_job_id is not null then j.start_by end,
         case
           -- The unstarted rest of a batch keeps its due time, and so its position among the due
           -- jobs.
