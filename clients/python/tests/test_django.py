@@ -249,7 +249,9 @@ def test_the_engine_refuses_another_database_than_djangos(new_project: Project) 
     from postrider_client.testing import Testing
 
     said = r"(?s)another database than the application.*DATABASES.'default'.*app.database_url"
-    for start in [app.declare, app.run, lambda: asyncio.run(app.serve()), Testing(app).reset]:
+    kind = app.job("followed")(lambda job: None)
+    starts = [app.declare, app.run, lambda: asyncio.run(app.serve()), Testing(app).reset]
+    for start in [*starts, lambda: kind.result(1), lambda: asyncio.run(kind.result_async(1))]:
         with TestCase().assertRaisesRegex(EngineError, said):
             start()
 

@@ -19,6 +19,7 @@ SHOP = """
 
     @app.job("remind", backoff=[3600])
     async def remind(job: Job[Order]):
+        job.log("trying")
         if job.attempt == 1:
             raise KeyError("email")
         return job.arguments.id
@@ -46,6 +47,8 @@ TESTS = """
             assert [run.output for run in asyncio.run(postrider.run_due_async())] == [7]
             [job] = postrider.enqueued(db, remind)
             assert (job.arguments, job.state, job.output) == (Order(7), "completed", 7)
+            assert [entry.attempt for entry in postrider.logged(db, job.id)] == [1, 2]
+            assert remind.result(job.id) == 7
 
     def test_only_this_transaction_is_seen(postrider):
         async def look():

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import assert_type
 
 import psycopg
-from postrider_client import App, ChildFailed, Event, Job, Winner
+from postrider_client import App, ChildFailed, Event, Job, LogEntry, Schedule, Winner
 
 app = App(strict=True)
 paid = app.event("order.paid", int)
@@ -81,3 +81,17 @@ def follow(connection: psycopg.Connection, job_id: int) -> None:
 
     if other := ticket.status(connection, job_id):
         assert_type(other.typed_output, str | None)
+
+    assert_type(receipt.result(job_id), Charge)
+    assert_type(ticket.result(job_id, timeout=5), str)
+    assert_type(next(receipt.follow(job_id)), LogEntry)
+
+    assert_type(receipt.schedules(connection), list[Schedule[int]])
+    receipt.set_schedule(connection, "ada", "@daily", "1")  # type: ignore[arg-type]
+
+
+async def follow_async(job_id: int) -> None:
+    assert_type(await receipt.result_async(job_id), Charge)
+    assert_type(await ticket.result_async(job_id), str)
+    async for entry in ticket.follow_async(job_id):
+        assert_type(entry, LogEntry)

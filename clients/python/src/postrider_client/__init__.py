@@ -12,6 +12,8 @@ from ._base.errors import (
     ForgottenError,
     IdTakenError,
     InvalidError,
+    JobFailedError,
+    JobNotFoundError,
     PostriderError,
     RejectedError,
     RolledBackError,
@@ -21,10 +23,13 @@ from ._base.errors import (
     TooLargeError,
     UndeclaredKindError,
     UndeclaredTypeError,
+    WaitTimeoutError,
 )
 from ._base.fleet import Database, Fleet
 from ._base.outcomes import ChildFailed, Discard, Interrupted, Retry, Snooze, StepFailed, Suspended
+from ._handlers.following import LogEntry
 from ._handlers.kinds import JobKind
+from ._handlers.log_handler import JobLogHandler
 from ._handlers.messages import Batch, Delivery, Job
 from ._http.worker import Worker
 from ._recording.definitions import EventType
@@ -39,6 +44,7 @@ from ._recording.recorder import (
     NewJob,
     Recorder,
 )
+from ._recording.schedule import Schedule, ScheduleOptions
 from ._recording.status import GroupStatus, JobStatus
 from ._steps.child_step import ChildOptions
 from ._steps.children import Children
@@ -71,9 +77,13 @@ __all__ = [
     "Interrupted",
     "InvalidError",
     "Job",
+    "JobFailedError",
     "JobKind",
+    "JobLogHandler",
+    "JobNotFoundError",
     "JobOptions",
     "JobStatus",
+    "LogEntry",
     "NewEvent",
     "NewJob",
     "PeriodicOptions",
@@ -87,6 +97,8 @@ __all__ = [
     "RolledBackError",
     "RunOptions",
     "RunReport",
+    "Schedule",
+    "ScheduleOptions",
     "SchemaError",
     "Snooze",
     "StaleError",
@@ -97,6 +109,7 @@ __all__ = [
     "TooLargeError",
     "UndeclaredKindError",
     "UndeclaredTypeError",
+    "WaitTimeoutError",
     "WatchOptions",
     "Winner",
     "Worker",

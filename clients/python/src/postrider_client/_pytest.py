@@ -52,4 +52,6 @@ def postrider(request: pytest.FixtureRequest) -> Testing:
         raise pytest.UsageError(f"postrider_app: {name} is not an App")
     testing = Testing(app)
     testing.reset()
+    # Its connection would keep the test's database from being dropped.
+    request.addfinalizer(app._follower.release)
     return testing

@@ -14,6 +14,7 @@ from ._base.duration import DAY, Duration, seconds
 from ._base.outcomes import Snooze, Suspended
 from ._base.platform import run_on_new_loop
 from ._handlers.call import Call
+from ._handlers.following import LogEntry, to_log_entry
 from ._handlers.kinds import JobKind
 from ._handlers.messages import Delivery, Job
 from ._recording import drivers
@@ -38,6 +39,7 @@ class EnqueuedJob(Generic[T]):
     """None once the job has finished."""
     output: Any
     headers: Mapping[str, str] = field(default_factory=dict, compare=False)
+    expires_at: datetime | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -101,7 +103,7 @@ class Testing:
         self.app._store(self._program(), migrate=False)
 
     def advance(self, time: Duration) -> None:
-        """Lets time pass for delays, waits, backoffs, rates, unique keys and periodic jobs."""
+        """Lets time pass for delays, waits, backoffs, rates, unique keys, expiry and all ticks."""
         span = seconds("time", time, 0, 3650 * DAY)
         self._program().run("testing", "advance", f"{round(span * 1000)}ms")
 
@@ -186,6 +188,31 @@ class Testing:
         """Like `enqueued`, on an asynchronous connection."""
         return self._jobs(await drivers.run_async(connection, self._list("enqueued")), of)
 
+    def logged(self, connection: Connection, job_id: int, *, tenant: str = "") -> list[LogEntry]:
+        """Returns what a job has logged so far, in all its attempts."""
+        entries: list[LogEntry] = []
+        while page := drivers.run(connection, self._next_entries(entries, job_id, tenant)):
+            entries += (to_log_entry(self.app._codec.loads(row)) for row in page)
+        return entries
+
+    async def logged_async(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
+    ) -> list[LogEntry]:
+        """Like `logged`, on an asynchronous connection."""
+        entries: list[LogEntry] = []
+        while page := await drivers.run_async(
+            connection, self._next_entries(entries, job_id, tenant)
+        ):
+            entries += (to_log_entry(self.app._codec.loads(row)) for row in page)
+        return entries
+
+    def _next_entries(self, earlier: list[LogEntry], job_id: int, tenant: str) -> drivers.Call:
+        function = "job_log((input ->> 0)::bigint, (input ->> 1)::integer, input ->> 2)"
+        rows = f"select to_json(r)::text from {drivers.quote(self.app.schema)}.{function} r"
+        return drivers.Call(
+            f"array({rows})", [job_id, earlier[-1].number if earlier else 0, tenant]
+        )
+
     def _program(self) -> Program:
         return self.app._program().without_fleet()
 
@@ -209,6 +236,7 @@ class Testing:
     def _jobs(self, text: str, of: Any) -> list[EnqueuedJob[Any]]:
         jobs = self._select(text, "kind", "arguments", of)
         for job in jobs:
-            job["due_at"] = job["due_at"] and datetime.fromisoformat(job["due_at"])
+            for name in job.keys() & {"due_at", "expires_at"}:
+                job[name] = job[name] and datetime.fromisoformat(job[name])
         names = EnqueuedJob.__dataclass_fields__.keys()
         return [EnqueuedJob(**{name: job[name] for name in names & job.keys()}) for job in jobs]

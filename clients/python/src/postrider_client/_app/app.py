@@ -41,10 +41,12 @@ from .declarations import (
     SubscriptionOptions,
     WatchOptions,
     declaration,
+    named,
     subscription_to,
 )
+from .follower import Follower
 from .passwords import PasswordCallback
-from .program import Program
+from .program import Program, once_flags
 from .rehearsal import Rehearsal, to_rehearsal
 from .run_report import RunReport, to_run_report
 from .session import Session, Work
@@ -123,6 +125,7 @@ class App:
         self._backfills: dict[str, str] = {}
         self._handlers: dict[str, Handler] = {}
         self._hooks = Hooks()
+        self._follower = Follower(self._program, self._destination, self._codec)
         self._given_back_since = math.inf
         self._sessions: set[Session] = set()
         # The worker command sets these, for its supervisor and its health probe.
@@ -195,7 +198,7 @@ class App:
             self._handle("kinds", declared, handler)
             kind = JobKind[T, R](name, parse, self.schema, self._codec)
             functools.update_wrapper(kind, function, updated=[])
-            kind.function = function
+            kind.function, kind._follower = function, self._follower
             return kind
 
         return register
@@ -499,6 +502,10 @@ class App:
         fleet = self.fleet or fleet_of_environment()
         return Program(self.schema, self.database_url, fleet, self._password)
 
+    def _destination(self) -> object:
+        """Returns a value that changes with the app's database, and is cheap to get."""
+        return Program(self.schema, self.database_url).target()
+
     def _store(self, program: Program, *, migrate: bool) -> None:
         program.declare(self._start_line(self._handlers), migrate=migrate)
 
@@ -584,13 +591,3 @@ class App:
             await session.serve()
         finally:
             self._sessions.discard(session)
-
-
-def once_flags(deadline: Duration) -> list[str]:
-    return ["--once", f"--deadline={round(seconds('deadline', deadline, 0.001, DAY) * 1000)}ms"]
-
-
-def named(name: object) -> str:
-    if not isinstance(name, str):
-        raise invalid("name", 'must come first, as in @app.job("mail.receipt")')
-    return name

@@ -105,3 +105,9 @@ def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:
     for option in rest.keys() & {"discard_event", "cancel_event"}:
         rest[option] = type_name(rest[option])
     return {"name": name, "policy": policy, **rest}
+
+
+def named(name: object) -> str:
+    if not isinstance(name, str):
+        raise invalid("name", 'must come first, as in @app.job("mail.receipt")')
+    return name

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from .._base.duration import DAY, Duration, seconds
 from .._base.errors import EngineError
 from .._base.fleet import Fleet, fleet_variables
 from .._base.platform import APART_FROM_TERMINAL, PROGRAM_FILE
@@ -168,3 +169,7 @@ class Program:
 
         if error or process.returncode:
             raise error or failure(process.returncode)
+
+
+def once_flags(deadline: Duration) -> list[str]:
+    return ["--once", f"--deadline={round(seconds('deadline', deadline, 0.001, DAY) * 1000)}ms"]

@@ -30,6 +30,7 @@ from .._handlers.monitoring import flush
 from .._recording.drivers import quote
 from .._steps.channel import Handover, wake
 from .._steps.flow import ENDED
+from .._steps.job_log import LogLines
 from .._steps.lease import Lease
 from .._values.json import Codec
 from .passwords import Passwords
@@ -78,6 +79,7 @@ class Session:
         self._outbox.put(work.program.first_line(work.start))
         self._main = Database(url=work.program.variables().get("DATABASE_URL", ""))
         self._passwords = Passwords(work.program.password, self._outbox.put)
+        self._log_lines = LogLines(work.codec)
         self._threads = Threads()
         self._tasks: set[asyncio.Task[None]] = set()
         self._unstarted: dict[Call, bool] = {}
@@ -150,6 +152,7 @@ class Session:
             while True:
                 lines = [self._outbox.get()]
                 lines += [self._outbox.get() for _ in range(self._outbox.qsize())]
+                self._log_lines.note_sent()
                 stream.write("".join(f"{line}\n" for line in lines if line).encode())
                 stream.flush()
                 if None in lines:
@@ -305,6 +308,7 @@ class Session:
             database and database["name"],
             fields["token"],
             self._outbox.put,
+            self._log_lines,
             fields.get("can_renew", False),
         )
         if "first_version" in fields:

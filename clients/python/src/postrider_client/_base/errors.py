@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, Literal
 
 
 class PostriderError(Exception):
@@ -73,6 +73,31 @@ class EngineError(PostriderError):
     """The engine could not start, or ended with a failure."""
 
 
+class JobNotFoundError(PostriderError):
+    """No job has this id, kind and tenant. Its transaction may not have committed."""
+
+
+class JobFailedError(PostriderError):
+    """The awaited job was discarded or cancelled. `error` is its last error, if it has one."""
+
+    def __init__(
+        self,
+        message: str,
+        *,
+        job_id: int = 0,
+        state: Literal["discarded", "cancelled"] = "discarded",
+        error: str | None = None,
+    ) -> None:
+        super().__init__(message)
+        self.job_id, self.state, self.error = job_id, state, error
+
+
+class WaitTimeoutError(PostriderError, TimeoutError):
+    """The time to wait for a job's result, or for an entry of its log, is over. The job goes on."""
+
+
+SCHEMA_HINT = "Run `postrider migrate` on this database, or check the schema's name."
+
 # By SQLSTATE, or else by its class: the first two characters.
 BY_CODE: dict[str, type[PostriderError]] = {
     "PR001": UndeclaredTypeError,
@@ -123,7 +148,7 @@ def translated(*, is_batch: bool) -> Iterator[None]:
         if kind is None:
             raise
         if kind is SchemaError:
-            hint = "Run `postrider migrate` on this database, or check the schema's name."
+            hint = SCHEMA_HINT
         elif kind in (UndeclaredKindError, UndeclaredTypeError):
             hint = f"{hint or ''} An `App` declares its own in `run` or `declare`.".strip()
         if not is_batch:

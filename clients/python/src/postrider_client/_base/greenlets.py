@@ -22,13 +22,13 @@ def is_patched(module: str) -> bool:
     return bool(gevent and gevent.is_module_patched(module))
 
 
-def refuse_unfit_patches(*, is_in_thread: bool) -> None:
+def refuse_unfit_patches(*, is_in_thread: bool, subject: str = "a worker") -> None:
     """Refuses the patches under which a worker would block the process, or never start."""
     eventlet = sys.modules.get("eventlet.patcher")
     if eventlet and any(map(eventlet.is_monkey_patched, ("thread", "subprocess"))):
         raise EngineError(
-            "a worker cannot run in a process that eventlet has patched",
-            hint="Run the worker in a process of its own, without the patches, or use gevent.",
+            f"{subject} cannot run in a process that eventlet has patched",
+            hint="Run it in a process of its own, without the patches, or use gevent.",
         )
 
     if is_patched("threading"):
@@ -39,8 +39,8 @@ def refuse_unfit_patches(*, is_in_thread: bool) -> None:
 
     if missing:
         raise EngineError(
-            f"a worker cannot run here, because gevent has left {', '.join(missing)} unpatched",
-            hint="Patch all modules, or run the worker in a process of its own.",
+            f"{subject} cannot run here, because gevent has left {', '.join(missing)} unpatched",
+            hint="Patch all modules, or run it in a process of its own.",
         )
 
 

@@ -19,8 +19,9 @@ from .._steps.failures import logged_failure, unwrapped
 from .._values.annotations import call_problem
 from .._values.json import Codec, dumps
 from .._values.report import cut, describe
+from .log_handler import has_output
 from .loop import BLOCK_LOGGED, BLOCK_MIN, CURRENT, Usage, Watch, Watched, is_ctrl_c
-from .messages import Batch, Delivery, Job
+from .messages import RUNNING, Batch, Delivery, Job
 from .monitor import Failure, Monitor
 from .monitoring import (
     Monitoring,
@@ -38,7 +39,7 @@ Hook = TypeVar("Hook", bound=Callable[[Job | Delivery], Iterator[None] | AsyncIt
 
 def log_by_default() -> None:
     """Shows a worker's log unless the application has set up logging."""
-    if not log.hasHandlers():
+    if not has_output(log):
         handler = logging.StreamHandler()
         handler.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(message)s"))
         log.addHandler(handler)
@@ -200,6 +201,7 @@ class Call:
         """Returns whether the handler succeeded."""
         if lease := self.message._lease:
             lease.thread = threading.get_ident()
+            RUNNING.set(self.message)
 
         try:
             monitors = monitors_of(self.batch or self.message)
@@ -230,6 +232,9 @@ class Call:
         self.output = output
 
     async def run_async(self) -> None:
+        if self.message._lease:
+            RUNNING.set(self.message)
+
         try:
             monitors = monitors_of(self.batch or self.message)
             if not monitors and not self._hooks.all:

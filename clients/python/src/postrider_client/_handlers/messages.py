@@ -2,6 +2,7 @@
 
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Generic
@@ -21,9 +22,13 @@ from .._recording.drivers import (
 from .._recording.event import Event, T, to_event
 from .._steps import requests
 from .._steps.child_methods import ChildMethods
+from .._steps.job_log import Level
 from .._steps.lease import Lease
 
 BATCH_MAX = 1000
+
+# What an app's handler is working on, in its thread or task and in those that inherit its context.
+RUNNING: "ContextVar[Job | Delivery | None]" = ContextVar("postrider_job", default=None)
 
 
 @dataclass(kw_only=True)
@@ -93,7 +98,7 @@ class Message(ChildMethods):
         lease was lost; the transaction then cannot commit.
         """
         lease = self._held_alone()
-        if lease.has_steps or lease.opened:
+        if lease.needs_check:
             # A coroutine may call this too, with a connection that blocks anyway.
             lease.channel.checked(lease.channel.exchange(requests.COMPLETE))
 
@@ -103,7 +108,7 @@ class Message(ChildMethods):
     async def complete_async(self, connection: AsyncConnection, output: object = None) -> None:
         """Like `complete`, on an asynchronous connection."""
         lease = self._held_alone()
-        if lease.has_steps or lease.opened:
+        if lease.needs_check:
             await lease.channel.ask_async(requests.COMPLETE)
 
         await run_in_transaction_async(connection, lease.completion(output))
@@ -118,6 +123,17 @@ class Message(ChildMethods):
         """Like `report_progress`, in a coroutine."""
         if lease := self._lease_for_progress():
             await lease.channel.ask_async(requests.progress(value, lease.codec))
+
+    def log(self, value: object) -> None:
+        """Appends text or any JSON value to the job's log. It never blocks, and never fails.
+
+        It does nothing in a batch handler, over HTTP, or for a job that a test has built.
+        """
+        self._append_to_log(value, None)
+
+    def _append_to_log(self, value: object, level: Level | None) -> None:
+        if self._lease and not (isinstance(self, Delivery) and self.batch):
+            self._lease.log(value, level)
 
     def _lease_for_steps(self) -> Lease | None:
         """Returns None for a message that a test has built."""
@@ -328,7 +344,9 @@ class Job(Message, Generic[T]):
     tenant: str = ""
     key: str | None = None
     tick_at: datetime | None = None
-    """The scheduled time, if a periodic job enqueued this job."""
+    """The scheduled time, if a periodic job or a schedule enqueued this job."""
+    enqueued_at: datetime | None = field(default=None, repr=False, compare=False)
+    """When it was enqueued, by the database's clock. None for a job that a test has built."""
     headers: Mapping[str, str] = field(default_factory=dict, compare=False)
 
     def _tenant(self) -> str:
@@ -353,6 +371,7 @@ def to_delivery(fields: dict[str, Any]) -> Delivery:
 
 
 def to_job(fields: dict[str, Any]) -> Job:
+    enqueued_at = fields.get("enqueued_at")
     return Job(
         attempt=fields["attempt"],
         is_last_attempt=fields.get("is_last_attempt", False),
@@ -364,4 +383,5 @@ def to_job(fields: dict[str, Any]) -> Job:
         tenant=fields["tenant"],
         key=fields["key"],
         tick_at=fields["tick_at"] and datetime.fromisoformat(fields["tick_at"]),
+        enqueued_at=datetime.fromisoformat(enqueued_at) if enqueued_at else None,
     )

@@ -1,6 +1,7 @@
 """Job kinds and event types that know their payload's type."""
 
 from collections.abc import Coroutine, Iterable
+from dataclasses import replace
 from typing import Any, Generic, Literal, TypeVar, Unpack, overload
 from uuid import UUID
 
@@ -17,6 +18,7 @@ from .recorder import (
     NewJob,
     Recorder,
 )
+from .schedule import Schedule, ScheduleChange, ScheduleOptions
 from .status import Cancellation, JobStatus
 
 T = TypeVar("T")
@@ -116,6 +118,71 @@ class Kind(Definition, Generic[T, R_co]):
             connection, job_id, tenant=tenant, kind=self.name
         )
 
+    def find(self, connection: Connection, key: str, *, tenant: str = "") -> int | None:
+        """Returns the id of the newest unfinished job with this key, or else of the newest one."""
+        return self._recorder.find_job(connection, self.name, key, tenant=tenant)
+
+    def set_schedule(
+        self,
+        connection: Connection,
+        key: str,
+        cron: str,
+        arguments: T | None = None,
+        **options: Unpack[ScheduleOptions],
+    ) -> ScheduleChange:
+        """Has a job with this key enqueued at each tick of `cron`, once the transaction commits.
+
+        It replaces the schedule that has the same tenant, kind and key.
+        """
+        checked = self._checked(arguments, "arguments")
+        return self._recorder.set_schedule(connection, self.name, key, cron, checked, **options)
+
+    def delete_schedule(self, connection: Connection, key: str, *, tenant: str = "") -> bool:
+        """Returns whether there was such a schedule."""
+        return self._recorder.delete_schedule(connection, self.name, key, tenant=tenant)
+
+    def schedules(
+        self, connection: Connection, *, tenant: str = "", key: str | None = None
+    ) -> list[Schedule[T]]:
+        """Returns a tenant's schedules of this kind, or the one with this key."""
+        listed = self._recorder.list_schedules(connection, tenant=tenant, kind=self.name, key=key)
+        return [self._typed_schedule(each) for each in listed]
+
+    async def find_async(
+        self, connection: AsyncConnection, key: str, *, tenant: str = ""
+    ) -> int | None:
+        return await self._async_recorder.find_job(connection, self.name, key, tenant=tenant)
+
+    async def set_schedule_async(
+        self,
+        connection: AsyncConnection,
+        key: str,
+        cron: str,
+        arguments: T | None = None,
+        **options: Unpack[ScheduleOptions],
+    ) -> ScheduleChange:
+        checked = self._checked(arguments, "arguments")
+        return await self._async_recorder.set_schedule(
+            connection, self.name, key, cron, checked, **options
+        )
+
+    async def delete_schedule_async(
+        self, connection: AsyncConnection, key: str, *, tenant: str = ""
+    ) -> bool:
+        return await self._async_recorder.delete_schedule(connection, self.name, key, tenant=tenant)
+
+    async def schedules_async(
+        self, connection: AsyncConnection, *, tenant: str = "", key: str | None = None
+    ) -> list[Schedule[T]]:
+        listed = await self._async_recorder.list_schedules(
+            connection, tenant=tenant, kind=self.name, key=key
+        )
+        return [self._typed_schedule(each) for each in listed]
+
+    def _typed_schedule(self, schedule: Schedule[Any]) -> Schedule[T]:
+        place = f"schedule {schedule.id}: arguments"
+        return replace(schedule, arguments=self._parse(schedule.arguments, place))
+
     def _output_type(self) -> Any:
         raise NotImplementedError
 
@@ -123,13 +190,13 @@ class Kind(Definition, Generic[T, R_co]):
         """Calls the handler with a job of these fields, which no engine knows."""
         raise NotImplementedError
 
-    def _output_parser(self) -> Parser:
+    def _output_parser(self, advice: str = "`model=object` gives plain JSON.") -> Parser:
         """Reads the handler's return type on first use, because few programs need it."""
         if self._parse_output is None:
             try:
                 self._parse_output = parser(self._output_type())
             except InvalidError as error:
-                hint = f"This is the return type of {self.name}. `model=object` gives plain JSON."
+                hint = f"This is the return type of {self.name}. {advice}"
                 raise InvalidError(str(error), field="model", hint=hint) from None
         return self._parse_output
 

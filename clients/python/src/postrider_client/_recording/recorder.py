@@ -17,16 +17,18 @@ from typing import (
 from uuid import UUID
 
 from .._base.duration import Duration, seconds
-from .._base.errors import invalid
+from .._base.errors import invalid, reject_unknown
 from .._base.strict import is_strict
 from .._values.json import Codec, Encode, loads
 from .drivers import AsyncConnection, Call, Connection, quote, run, run_async
 from .propagation import add_trace
+from .schedule import SCHEDULES_PER_PAGE, Schedule, ScheduleChange, ScheduleOptions, to_schedule
 from .status import Cancellation, GroupCancellation, GroupStatus, JobState, JobStatus
 
 Status = TypeVar("Status", JobStatus, GroupStatus)
 
 ID_TENANT_KIND = "(input ->> 0)::bigint, input ->> 1, input ->> 2"
+KIND_KEY_TENANT = "input ->> 0, input ->> 1, input ->> 2"
 
 
 class AnyEventType(Protocol):
@@ -58,10 +60,14 @@ class NewEvent(EventOptions):
 
 
 class JobOptions(TypedDict, total=False):
-    """The optional arguments of `postrider.enqueue`."""
+    """The optional arguments of a job in `postrider.enqueue_many`."""
 
     run_at: datetime | None
     delay: Duration | None
+    expires_at: datetime | None
+    """The job is discarded if it has not started by then."""
+    expires_after: Duration | None
+    """The same, counted from when the job is due."""
     priority: Literal["high", "normal", "low", "bulk"] | None
     max_attempts: int | None
     tenant: str | None
@@ -92,14 +98,20 @@ class Enqueued(NamedTuple):
 def element(item: Mapping[str, Any]) -> dict[str, object]:
     """Converts an event or job to the form that the batch functions read."""
     fields = {name: value for name, value in item.items() if value is not None}
-    for name in fields.keys() & {"delay", "unique_for", "debounce", "debounce_max"}:
+    for name in fields.keys() & {
+        "delay",
+        "expires_after",
+        "unique_for",
+        "debounce",
+        "debounce_max",
+    }:
         fields[name] = f"{seconds(name, fields[name]):f} seconds"
     for name in fields.keys() & {"unique_by", "unique_states"}:
         if isinstance(fields[name], str):
             raise invalid(name, f"must be a list, such as [{fields[name]!r}]")
-    run_at = fields.get("run_at")
-    if run_at is not None and (not isinstance(run_at, datetime) or run_at.utcoffset() is None):
-        raise invalid("run_at", "must be a datetime with a time zone, such as datetime.now(UTC)")
+    for name in fields.keys() & {"run_at", "expires_at"}:
+        if not isinstance(fields[name], datetime) or fields[name].utcoffset() is None:
+            raise invalid(name, "must be a datetime with a time zone, such as datetime.now(UTC)")
     if "body" in fields:
         if not isinstance(fields["body"], bytes | bytearray | memoryview):
             raise invalid("body", "must be bytes")
@@ -144,6 +156,33 @@ class BaseRecorder:
 
     def _cancel_job(self, job_id: int, tenant: str, kind: str | None) -> Call:
         return Call(f"{self._schema}.cancel_job({ID_TENANT_KIND})", [job_id, tenant, kind])
+
+    def _find_job(self, kind: str, key: str, tenant: str) -> Call:
+        # In an array, because a driver's null would not be JSON.
+        found = f"{self._schema}.find_job({KIND_KEY_TENANT})"
+        return Call(f"json_build_array({found})", [kind, key, tenant])
+
+    def _set_schedule(
+        self, kind: str, key: str, cron: str, arguments: object, options: ScheduleOptions
+    ) -> Call:
+        reject_unknown(options, ScheduleOptions)
+        defaults = {"arguments": {}, "time_zone": "UTC", "tenant": "", "catch_up": "once"}
+        given = element({"kind": kind, "key": key, "cron": cron, "arguments": arguments, **options})
+        parameters = (
+            "input ->> 'kind', input ->> 'key', input ->> 'cron', input -> 'arguments', "
+            "input ->> 'time_zone', input ->> 'tenant', input ->> 'catch_up'"
+        )
+        function = f"{self._schema}.set_schedule({parameters})"
+        return Call(function, {**defaults, **given}, codec=self._codec)
+
+    def _delete_schedule(self, kind: str, key: str, tenant: str) -> Call:
+        return Call(f"{self._schema}.delete_schedule({KIND_KEY_TENANT})", [kind, key, tenant])
+
+    def _next_schedules(
+        self, earlier: list[Schedule], tenant: str, kind: str | None, key: str | None
+    ) -> Call:
+        function = "list_schedules(input ->> 0, input ->> 1, input ->> 2, (input ->> 3)::bigint)"
+        return self._rows(function, [tenant, kind, key, earlier[-1].id if earlier else 0])
 
     def _close_group(self, name: str, type: object, tenant: str) -> Call:
         function = f"{self._schema}.close_group(input ->> 0, input ->> 1, input ->> 2)"
@@ -212,6 +251,48 @@ class Recorder(BaseRecorder):
     ) -> Cancellation:
         """Cancels a job of this tenant and kind at the commit, and locks it until then."""
         return cast(Cancellation, run(connection, self._cancel_job(job_id, tenant, kind)))
+
+    def find_job(
+        self, connection: Connection, kind: str, key: str, *, tenant: str = ""
+    ) -> int | None:
+        """Returns the id of the newest unfinished job with this key, or else of the newest one."""
+        [job_id] = run(connection, self._find_job(kind, key, tenant))
+        return cast(int | None, job_id)
+
+    def set_schedule(
+        self,
+        connection: Connection,
+        kind: str,
+        key: str,
+        cron: str,
+        arguments: object = None,
+        **options: Unpack[ScheduleOptions],
+    ) -> ScheduleChange:
+        """Creates or replaces the schedule of this tenant, kind and key."""
+        call = self._set_schedule(kind, key, cron, arguments, options)
+        return cast(ScheduleChange, run(connection, call))
+
+    def delete_schedule(
+        self, connection: Connection, kind: str, key: str, *, tenant: str = ""
+    ) -> bool:
+        """Returns whether there was such a schedule."""
+        return bool(run(connection, self._delete_schedule(kind, key, tenant)))
+
+    def list_schedules(
+        self,
+        connection: Connection,
+        *,
+        tenant: str = "",
+        kind: str | None = None,
+        key: str | None = None,
+    ) -> list[Schedule]:
+        """Returns all schedules of a tenant, or those with this kind or key, the oldest first."""
+        schedules: list[Schedule] = []
+        while True:
+            page = run(connection, self._next_schedules(schedules, tenant, kind, key))
+            schedules += map(to_schedule, page)
+            if len(page) < SCHEDULES_PER_PAGE:
+                return schedules
 
     def close_group(
         self, connection: Connection, name: str, type: AnyEventType | str, *, tenant: str = ""
@@ -291,6 +372,48 @@ class AsyncRecorder(BaseRecorder):
         return cast(
             Cancellation, await run_async(connection, self._cancel_job(job_id, tenant, kind))
         )
+
+    async def find_job(
+        self, connection: AsyncConnection, kind: str, key: str, *, tenant: str = ""
+    ) -> int | None:
+        """Returns the id of the newest unfinished job with this key, or else of the newest one."""
+        [job_id] = await run_async(connection, self._find_job(kind, key, tenant))
+        return cast(int | None, job_id)
+
+    async def set_schedule(
+        self,
+        connection: AsyncConnection,
+        kind: str,
+        key: str,
+        cron: str,
+        arguments: object = None,
+        **options: Unpack[ScheduleOptions],
+    ) -> ScheduleChange:
+        """Creates or replaces the schedule of this tenant, kind and key."""
+        call = self._set_schedule(kind, key, cron, arguments, options)
+        return cast(ScheduleChange, await run_async(connection, call))
+
+    async def delete_schedule(
+        self, connection: AsyncConnection, kind: str, key: str, *, tenant: str = ""
+    ) -> bool:
+        """Returns whether there was such a schedule."""
+        return bool(await run_async(connection, self._delete_schedule(kind, key, tenant)))
+
+    async def list_schedules(
+        self,
+        connection: AsyncConnection,
+        *,
+        tenant: str = "",
+        kind: str | None = None,
+        key: str | None = None,
+    ) -> list[Schedule]:
+        """Returns all schedules of a tenant, or those with this kind or key, the oldest first."""
+        schedules: list[Schedule] = []
+        while True:
+            page = await run_async(connection, self._next_schedules(schedules, tenant, kind, key))
+            schedules += map(to_schedule, page)
+            if len(page) < SCHEDULES_PER_PAGE:
+                return schedules
 
     async def close_group(
         self,

@@ -25,6 +25,10 @@ Waiter = asyncio.Future[Reply] | Callable[[Reply], None]
 
 # Shared by all jobs, so that a late reply matches no request of a later attempt.
 CALLS = itertools.count(1)
+STEP_ADVICE = (
+    "await the method that ends in `_async`, such as `step_async`, and read children with "
+    "`async for`"
+)
 
 
 class Handover(NamedTuple):
@@ -146,15 +150,12 @@ class Channel:
             self._write(f'{request[:-1]},"id":{self._id_json},"call":{call}}}')
 
 
-def refuse_on_event_loop() -> None:
+def refuse_on_event_loop(advice: str = STEP_ADVICE) -> None:
     try:
         asyncio.get_running_loop()
     except RuntimeError:
         return
-    raise RuntimeError(
-        "this call would block the event loop: await the method that ends in `_async`, such as "
-        "`step_async`, and read children with `async for`"
-    )
+    raise RuntimeError(f"this call would block the event loop: {advice}")
 
 
 def wake(handovers: list[Handover]) -> None:

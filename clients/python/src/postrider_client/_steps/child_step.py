@@ -2,6 +2,7 @@
 
 import itertools
 from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime
 from typing import Any, Literal, TypedDict
 
 from .._base.duration import Duration
@@ -29,6 +30,8 @@ class ChildOptions(TypedDict, total=False):
     priority: Literal["high", "normal", "low", "bulk"] | None
     max_attempts: int | None
     delay: Duration | None
+    expires_at: datetime | None
+    expires_after: Duration | None
     headers: Mapping[str, str] | None
 
 

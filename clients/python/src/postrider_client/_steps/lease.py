@@ -10,6 +10,7 @@ from .._base.outcomes import Interrupted
 from .._recording.drivers import Call
 from .._values.json import Codec, storable_output
 from .channel import Channel
+from .job_log import Level, LogLines
 
 HELD = "(input ->> 'job')::bigint, (input ->> 'token')::bigint"
 # A job in another database of the fleet can have the same id and token.
@@ -39,10 +40,12 @@ class Lease:
     token: str
     write: Callable[[str], None]
     """Sends a line to the engine."""
+    log_lines: LogLines
     can_renew: bool = False
     """Whether this last attempt earns the job more if it stores a step or is suspended."""
     has_steps: bool = False
     """Whether an earlier run has asked for a step."""
+    has_logged: bool = False
     is_used: bool = False
     completes_itself: bool = False
     """Whether the handler has tried to complete the job. Then only a commit does."""
@@ -67,6 +70,17 @@ class Lease:
         if self.closed_because:
             raise Interrupted(self.closed_because)
         return self.opened
+
+    @property
+    def needs_check(self) -> bool:
+        """Whether the engine must be asked before the handler's transaction completes the job."""
+        return self.has_steps or self.has_logged or self.opened is not None
+
+    def log(self, value: object, level: Level | None) -> None:
+        """Needs no channel, because an entry that crosses the job's answer does no harm."""
+        if not self.closed_because and (line := self.log_lines.line(self.id_json, value, level)):
+            self.has_logged = True
+            self.write(line)
 
     def close(self, reason: str) -> None:
         """Ends the job's open requests, and refuses later ones."""

@@ -19,11 +19,20 @@ class DjangoApp(App):
         # Read each time, because the test runner changes the database's name.
         return super()._program() if self.database_url else self._program_of(DATABASE)
 
+    def _destination(self) -> object:
+        # Not the engine's URL, for which a backend may fetch a new token each time.
+        settings = connections.settings.get(DATABASE, {})
+        return self.database_url or [settings.get(key) for key in ("HOST", "PORT", "NAME")]
+
     def _program_of(self, alias: str) -> Program:
         return connected_as(alias, super()._program(), strict=bool(self._codec.strict))
 
     def _install(self, alias: str) -> None:
         """Leaves out the fleet, whose list does not name the databases of a test."""
+        # This also follows each `TransactionTestCase`, and a connection would keep the test runner
+        # from dropping its database.
+        self._follower.release()
+
         program = self._program() if alias == DATABASE else self._program_of(alias)
         self._store(program.without_fleet(), migrate=True)
 

@@ -19,12 +19,11 @@ from django.core.cache import caches
 from django.db import close_old_connections, connections, reset_queries
 from django.urls import set_script_prefix
 
-from .._handlers.messages import Delivery, Job
+from .._handlers.messages import RUNNING, Delivery, Job
 from ._aliases import DATABASE, alias_of, use_alias
 
 # The names of the context variables behind each `Local`, and behind the choice of a thread.
 ASGIREF_VARIABLES = {"asgiref.local", "thread_sensitive_context", "deadlock_context"}
-RUNNING = contextvars.ContextVar[Job | Delivery | None]("postrider_job", default=None)
 TASK_HEADERS = contextvars.ContextVar[Mapping[str, str] | None]("postrider_headers", default=None)
 
 
@@ -63,7 +62,6 @@ def context_without_locals() -> contextvars.Context:
 def like_a_request(message: Job | Delivery) -> Iterator[None]:
     """Runs around every handler, in a copy of the context that ends with the job."""
     alias = alias_of(message.database)
-    RUNNING.set(message)
     TASK_HEADERS.set(None)
     set_script_prefix(settings.FORCE_SCRIPT_NAME or "/")
 
