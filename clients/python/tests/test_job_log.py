@@ -86,6 +86,8 @@ async def test_records_and_values_reach_the_log_of_their_own_job(
         job.log("before")
         with psycopg.connect(DATABASE_URL) as db:
             job.complete(db)
+            # The engine was asked first. Without that, the entry would only usually be in time.
+            assert job._held().opened
             assert [each.value for each in Testing(app).logged(db, job.id)] == ["before"]
 
     app.declare(migrate=False)
@@ -114,7 +116,8 @@ def test_a_job_that_a_test_has_built_can_log() -> None:
 
 def test_unsent_lines_have_a_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(job_log, "UNSENT_BYTES_MAX", 10_000)
-    lines, unsent = job_log.LogLines(Codec()), []
+    lines = job_log.LogLines(Codec())
+    unsent: list[str] = []
     while len(unsent) < 10_000 and (line := lines.line("1", "x" * 1000, None)):
         unsent.append(line)
     assert sum(map(len, unsent)) < 20_000
