@@ -247,7 +247,7 @@ async def test_a_job_is_retried_only_once_its_handler_is_stuck(server: Server) -
     impatient.job("stuck")(lambda _: gate.wait(PATIENCE))
     renewed = f"""select from job j join lease l on token = lease_token
         join session s on s.id = session_id
-        where j.id = {late} and expires_at > claimed_at + '31 s'"""
+        where j.id = {late} and s.expires_at > claimed_at + '31 s'"""
     async with serving(patient), serving(impatient):
         await until(lambda: state(server, stuck) == ("pending", 1, 1))
         error = "timed out after 0.5 s, and did not stop"
