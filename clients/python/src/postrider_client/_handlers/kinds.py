@@ -30,7 +30,7 @@ class JobKind(Kind[T, R]):
 
     @overload
     def result(
-        self: "JobKind[Any, Coroutine[Any, Any, Awaited]]",
+        self: Kind[T, Coroutine[Any, Any, Awaited]],
         job_id: int,
         *,
         tenant: str = ...,
@@ -67,7 +67,7 @@ class JobKind(Kind[T, R]):
 
     @overload
     async def result_async(
-        self: "JobKind[Any, Coroutine[Any, Any, Awaited]]",
+        self: Kind[T, Coroutine[Any, Any, Awaited]],
         job_id: int,
         *,
         tenant: str = ...,
