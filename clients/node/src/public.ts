@@ -28,6 +28,8 @@ export {
   ForgottenError,
   IdTakenError,
   InvalidError,
+  JobFailedError,
+  JobNotFoundError,
   PostriderError,
   RejectedError,
   RolledBackError,
@@ -36,6 +38,7 @@ export {
   TooLargeError,
   UndeclaredKindError,
   UndeclaredTypeError,
+  WaitTimeoutError,
 } from "./base/errors.js";
 export type { Database, Fleet } from "./base/fleet.js";
 export {
@@ -47,12 +50,14 @@ export {
   StepFailed,
   Suspended,
 } from "./base/outcomes.js";
+export { captureConsole, jobLogStream } from "./handlers/loggers.js";
 export type { Batch, Delivery, Hook, Job, Received } from "./handlers/messages.js";
 export type { SentrySdk } from "./handlers/sentry.js";
 export { type HandlerOptions, Worker, type WorkerOptions } from "./http/worker.js";
 export type { EventType, JobKind } from "./recording/definitions.js";
 export type { Transaction } from "./recording/drivers.js";
 export { type Event, parseEvent } from "./recording/events.js";
+export type { FollowOptions, LogEntry, LogLevel, ResultOptions } from "./recording/following.js";
 export { type FirstTimeOptions, Inbox } from "./recording/inbox.js";
 export {
   type Cancellation,
@@ -67,6 +72,12 @@ export {
   type NewJob,
   Recorder,
 } from "./recording/recorder.js";
+export type {
+  Schedule,
+  ScheduleChange,
+  ScheduleFilter,
+  ScheduleOptions,
+} from "./recording/schedules.js";
 export type {
   Branches,
   ChildOptions,

@@ -2,7 +2,7 @@
 
 import { type App, inside } from "./app/app.js";
 import { runProgram } from "./app/program.js";
-import type { RunningDelivery } from "./app/received.js";
+import { jobIdOfDelivery, type RunningDelivery } from "./app/received.js";
 import { DAY, milliseconds } from "./base/duration.js";
 import { Snooze, Suspended } from "./base/outcomes.js";
 import { BatchOf } from "./handlers/batch.js";
@@ -12,6 +12,7 @@ import { retriedStep, type Verdict } from "./handlers/verdict.js";
 import type { EventType, JobKind } from "./recording/definitions.js";
 import { quote, runExact, type Transaction } from "./recording/drivers.js";
 import { type Event, type EventFields, toEvent } from "./recording/events.js";
+import { type LogEntry, type LogEntryFields, toLogEntry } from "./recording/following.js";
 import { validated } from "./values/payloads.js";
 
 export interface EnqueuedJob {
@@ -25,6 +26,8 @@ export interface EnqueuedJob {
   state: "pending" | "running" | "completed" | "discarded" | "cancelled";
   /** Null once the job has finished. */
   dueAt: Date | null;
+  /** When the job is discarded unless it has started, if ever. */
+  expiresAt?: Date | null;
   output: unknown;
 }
 
@@ -55,7 +58,7 @@ export class Testing {
     await inside(this.#app).declare();
   }
 
-  /** Lets time pass for delays, sleeps, waits, backoffs, rates, unique keys and periodic jobs. */
+  /** Lets time pass for delays, expiry, sleeps, waits, backoffs, rates, unique keys and ticks. */
   async advance(timeMs: number): Promise<void> {
     const span = `${milliseconds("timeMs", timeMs, 0, 3_650 * DAY)}ms`;
     await runProgram(inside(this.#app).database, ["testing", "advance", span]);
@@ -108,11 +111,31 @@ export class Testing {
 
   /** Returns the jobs that the transaction sees, finished ones too, or those of a kind. */
   async enqueued(tx: Transaction, of?: string | Pick<JobKind, "name">): Promise<EnqueuedJob[]> {
-    type Fields = Omit<EnqueuedJob, "dueAt"> & { due_at: string | null };
+    type Fields = Omit<EnqueuedJob, "dueAt" | "expiresAt"> & {
+      due_at: string | null;
+      expires_at?: string | null;
+    };
     const name = typeof of === "object" ? of.name : of;
     return (await this.#list<Fields>(tx, "enqueued"))
       .filter(({ kind }) => name === undefined || kind === name)
-      .map(({ due_at, ...job }) => ({ ...job, dueAt: due_at === null ? null : new Date(due_at) }));
+      .map(({ due_at, expires_at, ...job }) => ({
+        ...job,
+        dueAt: due_at === null ? null : new Date(due_at),
+        expiresAt: expires_at ? new Date(expires_at) : null,
+      }));
+  }
+
+  /** Returns what the log of a job holds so far. It takes a run too, also that of a delivery. */
+  async logged(tx: Transaction, of: { id: number } | Run): Promise<LogEntry[]> {
+    const job = "message" in of ? of.message : of;
+    const id = "event" in job ? jobIdOfDelivery(job) : job.id;
+
+    // The function `job_log` finds no deliveries.
+    const rows = `select number, at, attempt, level, data as value, dropped
+      from ${quote(inside(this.#app).database.schema)}.log_entry
+      where job_id = (input ->> 'id')::bigint`;
+    const query = `select coalesce(json_agg(e order by e.number), '[]') from (${rows}) e`;
+    return (await runExact<LogEntryFields[]>(tx, query, { id })).map(toLogEntry);
   }
 
   async #list<T>(tx: Transaction, name: string): Promise<T[]> {

@@ -9,7 +9,7 @@ import { checkFleet, type Fleet, fleetOfEnvironment } from "../base/fleet.js";
 import { Rules, strictOfEnvironment } from "../base/strict.js";
 import { checkBatch } from "../handlers/batch.js";
 import { flushHooks } from "../handlers/hooks.js";
-import type { Delivery, Hook, Received } from "../handlers/messages.js";
+import type { Hook, Received } from "../handlers/messages.js";
 import { SentryReporter, type SentrySdk } from "../handlers/sentry.js";
 import { runUntilSignal } from "../handlers/signals.js";
 import { EventType, JobKind } from "../recording/definitions.js";
@@ -23,10 +23,13 @@ import {
   type ForwardOptions,
   type KindOptions,
   type PeriodicOptions,
+  type Source,
   type SubscriptionOptions,
+  subscribed,
   type TypeOptions,
   type WatchOptions,
 } from "./declarations.js";
+import { FollowingOf } from "./following.js";
 import type { PasswordCallback } from "./passwords.js";
 import type { Target } from "./program.js";
 import {
@@ -110,8 +113,6 @@ export interface RunOnceOptions extends Omit<RunOptions, "onReady" | "onHealth">
   deadlineMs?: number | undefined;
 }
 
-/** An event type, or a glob such as `order.*`. */
-type Source = string | { name: string; schema: StandardSchema | undefined };
 type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data> | undefined }
   ? Data
   : OfGlobs;
@@ -147,7 +148,7 @@ export let inside: (app: App) => Inside;
 
 /**
  * Declares job kinds, event types and subscriptions, and runs their handlers. Nothing connects
- * until `run`, `start`, `serve` or `declare`.
+ * until `run`, `start`, `serve` or `declare`, or until a kind waits for a job.
  */
 export class App<Strict extends boolean = boolean> {
   readonly #name: string | undefined;
@@ -245,7 +246,9 @@ export class App<Strict extends boolean = boolean> {
       handler: { call, written: handle },
       completesInTransaction,
     });
-    return new JobKind(name, schema, this.#recorder, this.#rules);
+
+    const following = new FollowingOf({ database: this.#database, logger: this.#logger });
+    return new JobKind(name, schema, this.#recorder, this.#rules, following);
   }
 
   /** Declares a subscription to event types, or to globs such as `order.*`, and its handler. */
@@ -602,32 +605,6 @@ export class App<Strict extends boolean = boolean> {
       ...more,
     });
   }
-}
-
-/** Returns a subscription's declaration, and a function that parses a payload in place. */
-function subscribed(
-  name: string,
-  types: Source | readonly Source[],
-  options: SubscriptionOptions<unknown>,
-) {
-  const { data, tenant, filter, coalesce, batch, pipelined, ...more } = options;
-  const { backfill, completesInTransaction, ...policy } = more;
-  checkSchema("data", data);
-  if (batch !== undefined) checkBatch(batch);
-  const sources = [types].flat();
-  const defined = sources.filter((source) => typeof source !== "string");
-  const schemas = new Map(defined.map((type) => [type.name, type.schema]));
-  const parse = async ({ event }: Delivery) => {
-    const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
-    if (schema) event.data = await validated(schema, event.data, "data");
-  };
-  const hasSchema = data !== undefined || defined.some((type) => type.schema);
-  const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
-  // An older program refuses the field `pipelined`, even if it is false.
-  const settings = { globs, tenant, filter, coalesce, batch, pipelined: pipelined || undefined };
-  const declared = { ...declaration(name, policy), ...settings };
-  const section = "subscriptions" as const;
-  return { section, declared, backfill, completesInTransaction, parse, hasSchema };
 }
 
 /** Reads the optional options and the handler that follows them. */

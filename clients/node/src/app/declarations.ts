@@ -2,7 +2,12 @@
 
 import { DAY, milliseconds } from "../base/duration.js";
 import { rejectUnknown } from "../base/errors.js";
-import type { StandardSchema } from "../values/payloads.js";
+import { checkBatch } from "../handlers/batch.js";
+import type { Delivery } from "../handlers/messages.js";
+import { checkSchema, type StandardSchema, validated } from "../values/payloads.js";
+
+/** An event type, or a glob such as `order.*`. */
+export type Source = string | { name: string; schema: StandardSchema | undefined };
 
 /** How the jobs of a kind or subscription run. The engine checks the values. */
 export interface Policy {
@@ -106,4 +111,30 @@ export function declaration(name: string, options: Policy) {
   const discard_event = typeof discardEvent === "object" ? discardEvent?.name : discardEvent;
   const cancel_event = typeof cancelEvent === "object" ? cancelEvent?.name : cancelEvent;
   return { name, policy, discard_event, cancel_event, version };
+}
+
+/** Returns a subscription's declaration, and a function that parses a payload in place. */
+export function subscribed(
+  name: string,
+  types: Source | readonly Source[],
+  options: SubscriptionOptions<unknown>,
+) {
+  const { data, tenant, filter, coalesce, batch, pipelined, ...more } = options;
+  const { backfill, completesInTransaction, ...policy } = more;
+  checkSchema("data", data);
+  if (batch !== undefined) checkBatch(batch);
+  const sources = [types].flat();
+  const defined = sources.filter((source) => typeof source !== "string");
+  const schemas = new Map(defined.map((type) => [type.name, type.schema]));
+  const parse = async ({ event }: Delivery) => {
+    const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
+    if (schema) event.data = await validated(schema, event.data, "data");
+  };
+  const hasSchema = data !== undefined || defined.some((type) => type.schema);
+  const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
+  // An older program refuses the field `pipelined`, even if it is false.
+  const settings = { globs, tenant, filter, coalesce, batch, pipelined: pipelined || undefined };
+  const declared = { ...declaration(name, policy), ...settings };
+  const section = "subscriptions" as const;
+  return { section, declared, backfill, completesInTransaction, parse, hasSchema };
 }

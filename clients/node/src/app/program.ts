@@ -15,6 +15,9 @@ import {
 } from "../base/platform.js";
 import type { PasswordCallback } from "./passwords.js";
 
+/** The program's exit code for an invalid declaration, setting or flag. */
+export const INVALID_USAGE = "2";
+
 export type Child = ChildProcessByStdio<Writable, Readable, Readable | null>;
 
 export interface Target {

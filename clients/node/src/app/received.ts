@@ -2,6 +2,7 @@
 
 import type { Database, DatabaseFields } from "../base/fleet.js";
 import { BatchOf } from "../handlers/batch.js";
+import { type JobLog, replaceLog } from "../handlers/job-log.js";
 import type { Batch, Delivery, Job, Received } from "../handlers/messages.js";
 import type { Transaction } from "../recording/drivers.js";
 import { type Event, type EventFields, toEvent } from "../recording/events.js";
@@ -16,6 +17,7 @@ interface Run {
   readonly controller: AbortController;
   readonly steps: Checkpoints;
   readonly checkpoints: Checkpoints | undefined;
+  readonly log: JobLog | undefined;
   readonly firstVersion: number;
   readonly isSuspended: boolean;
   mayRenew: boolean;
@@ -72,6 +74,7 @@ interface Line {
 
 export interface JobLine extends Line, Pick<Job, "kind" | "tenant" | "key" | "arguments"> {
   type: "job";
+  enqueued_at?: string;
   tick_at: string | null;
   headers?: Record<string, string>;
 }
@@ -225,6 +228,14 @@ class MessageOf {
     return (progress) => this.#run.steps.reportProgress(progress);
   }
 
+  get log(): (value: unknown) => void {
+    return (value) => this.#run.log?.append(value);
+  }
+
+  set log(value: unknown) {
+    replaceLog(this, value);
+  }
+
   get isSuspended(): boolean {
     return this.#run.isSuspended;
   }
@@ -237,6 +248,7 @@ export class JobOf extends MessageOf implements Received<RunningJob> {
   tenant: string;
   key: string | null;
   headers: Record<string, string>;
+  declare enqueuedAt: Date;
   tickAt: Date | null;
 
   constructor(line: JobLine, run: Run) {
@@ -247,6 +259,7 @@ export class JobOf extends MessageOf implements Received<RunningJob> {
     this.tenant = line.tenant;
     this.key = line.key;
     this.headers = line.headers ?? {};
+    if (line.enqueued_at) this.enqueuedAt = new Date(line.enqueued_at);
     this.tickAt = line.tick_at === null ? null : new Date(line.tick_at);
   }
 }

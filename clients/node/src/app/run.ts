@@ -7,6 +7,7 @@ import { type Database, onlyInDatabase, toDatabase } from "../base/fleet.js";
 import { Interrupted, Suspended } from "../base/outcomes.js";
 import { Rules, stemOf } from "../base/strict.js";
 import { within, withSpanHook } from "../handlers/hooks.js";
+import { JobLog, type LogOutlet } from "../handlers/job-log.js";
 import type { Delivery, Hook, Job } from "../handlers/messages.js";
 import { atEndOfTurn, Scope, type StrayEvent } from "../handlers/scope.js";
 import type { Ending } from "../handlers/verdict.js";
@@ -37,6 +38,8 @@ export interface Shared {
   /** Those of the environment by default. */
   rules?: Rules;
   requests: Requests;
+  /** Without it, jobs have no log. */
+  logs?: LogOutlet;
   onStrayError(run: Run, event: StrayEvent): void;
 }
 
@@ -108,6 +111,11 @@ export class Run {
     }
 
     this.scope = new Scope(`${this}`, shared.logger, loopBlockedAtStartMs);
+    if (shared.logs && !this.batch) this.scope.log = new JobLog(this, shared.logs);
+  }
+
+  get log(): JobLog | undefined {
+    return this.scope.log;
   }
 
   get database(): Database {
@@ -194,7 +202,11 @@ export class Run {
 
     this.#completesItself = true;
     const hasSteps = this.checkpoints || ("has_steps" in this.#line && this.#line.has_steps);
-    if (hasSteps && !this.hasEnded) await this.steps.calls.ask({ type: "complete" });
+
+    // The engine stores the log before it replies, so that a follower has it all at the job's end.
+    this.log?.reportGap();
+    const mustAsk = hasSteps || this.log?.isUsed;
+    if (mustAsk && !this.hasEnded) await this.steps.calls.ask({ type: "complete" });
 
     const call = `complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;

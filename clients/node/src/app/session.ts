@@ -8,6 +8,8 @@ import { Interrupted } from "../base/outcomes.js";
 import { writeNow } from "../base/platform.js";
 import type { Rules } from "../base/strict.js";
 import { waitForAll } from "../base/timers.js";
+import { LogOutlet } from "../handlers/job-log.js";
+import { offerJobLogs } from "../handlers/loggers.js";
 import type { Hook } from "../handlers/messages.js";
 import { loopClock, Scope, type StrayEvent, stolenMsMax } from "../handlers/scope.js";
 import type { Ending } from "../handlers/verdict.js";
@@ -99,17 +101,21 @@ export class Session {
     this.#work = work;
     this.#passwords = new Passwords(work.database.password);
     this.#stolenMsMax = stolenMsMax(work.stuckAfterMs);
+
+    const send = (line: string) => this.#send(line, Scope.current());
     this.#shared = {
       ...work,
       schema: quote(work.database.schema),
       mainUrl: work.database.url || process.env.DATABASE_URL || "",
-      requests: new Requests((line) => this.#send(line, Scope.current())),
+      requests: new Requests(send),
+      logs: new LogOutlet(send, () => this.#unsent.length + this.#child.stdin.writableLength),
       onStrayError: (run, event) => this.#takeStrayError(run, event),
     };
 
     const child = startProgram(work.database, ["pipe", ...work.flags]);
     this.#child = child;
     const stopClock = loopClock.start();
+    const withdrawJobLogs = offerJobLogs();
     process.on("exit", this.#answerAtExit);
 
     this.ended = new Promise<void>((resolve, reject) => {
@@ -121,6 +127,7 @@ export class Session {
       });
     }).finally(() => {
       stopClock();
+      withdrawJobLogs();
       process.off("exit", this.#answerAtExit);
       return this.#cleanUp();
     });
@@ -325,6 +332,7 @@ export class Session {
   #answer(run: Run, ending: Ending | undefined): void {
     if (!this.#unanswered.delete(run)) return;
 
+    run.log?.close();
     this.#send(answerLine(run, ending, this.#work.logger), run.scope);
     run.conclude(ending);
   }

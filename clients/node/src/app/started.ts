@@ -4,13 +4,12 @@ import { EngineError } from "../base/errors.js";
 import { backoff, pause } from "../base/timers.js";
 import { SharedSignals } from "../handlers/signals.js";
 import type { Logger } from "../values/report.js";
+import { INVALID_USAGE } from "./program.js";
 import { type Control, exitSoon, namesOfRunning, type Role } from "./role.js";
 import type { Session } from "./session.js";
 
 /** The delay between engines grows, until one has worked for this long. */
 const STEADY_AFTER_MS = 10_000;
-/** The program's exit code for an invalid declaration or setting. */
-const INVALID_USAGE = "2";
 
 export interface Setup {
   control: Control;

@@ -11,7 +11,7 @@ export class PostriderError extends Error {
   /** Each class states its name, because a minifier renames it. */
   static override readonly name: string = "PostriderError";
 
-  /** The SQLSTATE, the HTTP status, or an engine's exit code. */
+  /** The SQLSTATE, the HTTP status, an engine's exit code, or its word for a failed wait. */
   readonly code: string | undefined;
   /** The invalid argument. */
   readonly field: string | undefined;
@@ -84,6 +84,34 @@ export class RolledBackError extends PostriderError {
 /** The engine could not start, or ended with a failure. */
 export class EngineError extends PostriderError {
   static override readonly name: string = "EngineError";
+}
+
+/** There is no job with this id, kind and tenant. It may be uncommitted, or past its retention. */
+export class JobNotFoundError extends PostriderError {
+  static override readonly name: string = "JobNotFoundError";
+}
+
+/** A wait for a job's result, or for the next entry of its log, has timed out. The job goes on. */
+export class WaitTimeoutError extends PostriderError {
+  static override readonly name: string = "WaitTimeoutError";
+}
+
+/** An awaited job has no result, because it was discarded or cancelled. */
+export class JobFailedError extends PostriderError {
+  static override readonly name: string = "JobFailedError";
+
+  readonly jobId: number;
+  readonly state: "discarded" | "cancelled";
+  /** The job's last error, as its history shows it. */
+  readonly error: string | null;
+
+  constructor(kind: string, jobId: number, state: JobFailedError["state"], error: string | null) {
+    const [summary] = (error ?? "").split("\n");
+    super(`job ${jobId} of ${kind} was ${state}${summary && `: ${summary}`}`);
+    this.jobId = jobId;
+    this.state = state;
+    this.error = error;
+  }
 }
 
 /** By SQLSTATE, or else by its class: the first two characters. */

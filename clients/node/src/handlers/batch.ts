@@ -5,6 +5,7 @@ import type { Database } from "../base/fleet.js";
 import { type Event, toEvent } from "../recording/events.js";
 import { stepKey } from "../steps/idempotency.js";
 import { refusedSteps } from "../steps/methods.js";
+import { logNothing, replaceLog } from "./job-log.js";
 import type { Batch, Delivery, DeliveryFields } from "./messages.js";
 
 const BATCH_MAX = 1_000;
@@ -50,6 +51,14 @@ class Member<T> implements Delivery<T> {
 
   get stepIdempotencyKey(): (name: string) => string {
     return (name) => stepKey(this.idempotencyKey, name);
+  }
+
+  get log(): (value: unknown) => void {
+    return logNothing;
+  }
+
+  set log(value: unknown) {
+    replaceLog(this, value);
   }
 
   get batch(): Batch<T> {

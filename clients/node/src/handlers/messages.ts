@@ -4,6 +4,7 @@ import type { Database } from "../base/fleet.js";
 import { type Event, type EventFields, toEvent } from "../recording/events.js";
 import { stepKey } from "../steps/idempotency.js";
 import type { Steps, WorkflowSteps } from "../steps/methods.js";
+import { logNothing } from "./job-log.js";
 
 interface Message {
   /** The number of this attempt, 1 for the first. */
@@ -18,14 +19,20 @@ interface Message {
   idempotencyKey?: string;
   /** Returns a UUID for one step or effect of this job, which is the same on every attempt. */
   readonly stepIdempotencyKey?: (name: string) => string;
+  /**
+   * Appends a JSON value to the job's log, which an application can follow. It never waits or
+   * throws. In a batch handler and over HTTP it does nothing.
+   */
+  readonly log?: (value: unknown) => void;
 }
 
-type Supplied = "headers" | "idempotencyKey" | "stepIdempotencyKey" | "subscription";
+type Supplied =
+  "enqueuedAt" | "headers" | "idempotencyKey" | "log" | "stepIdempotencyKey" | "subscription";
 
 /**
- * A job, delivery or batch as an `App` passes it to a handler. The plain types leave the headers
- * and keys optional, because tests build such objects, and older servers send none. They also lack
- * the `WorkflowSteps`, and leave `isHeldBack` optional.
+ * A job, delivery or batch as an `App` passes it to a handler. The plain types leave the headers,
+ * keys and `enqueuedAt` optional, because tests build such objects, and older servers send none.
+ * They also lack the `WorkflowSteps`, and leave `log` and `isHeldBack` optional.
  */
 export type Received<M> = M extends { deliveries: readonly (infer Member)[] }
   ? { readonly deliveries: readonly Received<Member>[] } & M &
@@ -73,7 +80,9 @@ export interface Job<T = unknown> extends Message {
   tenant: string;
   key: string | null;
   headers?: Record<string, string>;
-  /** The scheduled time, if a periodic job enqueued this job. */
+  /** When the job was enqueued, by the database's clock. It is the same on every attempt. */
+  enqueuedAt?: Date;
+  /** The scheduled time, if a periodic job or a schedule enqueued this job. */
   tickAt: Date | null;
 }
 
@@ -98,11 +107,13 @@ export interface PulledEvent<T> extends DeliveryFields<T> {
   timeout_ms?: number;
 }
 
-export interface PulledJob<T> extends Omit<Job<T>, "tickAt" | "signal" | "isLastAttempt"> {
+export interface PulledJob<T>
+  extends Omit<Job<T>, "enqueuedAt" | "tickAt" | "signal" | "isLastAttempt"> {
   idempotency_key: string;
   receipt: string;
   is_in_lane: boolean;
   is_last_attempt: boolean;
+  enqueued_at?: string;
   tick_at: string | null;
   timeout_ms: number;
 }
@@ -120,7 +131,7 @@ export function toDelivery<T>(
   const { attempt, is_replay: isReplay, replay_id: replayId = null } = pulled;
   const event = toEvent(pulled.event);
 
-  return withKeys({ event, subscription, attempt, isReplay, replayId, signal }, pulled);
+  return supplied({ event, subscription, attempt, isReplay, replayId, signal }, pulled);
 }
 
 export function toJob<T>(pulled: PulledJob<T>, signal: AbortSignal): Job<T> {
@@ -128,14 +139,18 @@ export function toJob<T>(pulled: PulledJob<T>, signal: AbortSignal): Job<T> {
   const tickAt = pulled.tick_at === null ? null : new Date(pulled.tick_at);
   const given = { arguments: pulled.arguments, headers: pulled.headers ?? {}, tenant, key };
 
-  return withKeys({ id, kind, ...given, attempt, isLastAttempt, tickAt, signal }, pulled);
+  const job: Job<T> = { id, kind, ...given, attempt, isLastAttempt, tickAt, signal };
+  if (pulled.enqueued_at) job.enqueuedAt = new Date(pulled.enqueued_at);
+  return supplied(job, pulled);
 }
 
-/** Adds the idempotency keys. The function is not enumerable, like those of an app's jobs. */
-function withKeys<M extends Message>(message: M, pulled: { idempotency_key: string }): M {
+/** Adds the idempotency keys and `log`. The functions are not enumerable, as in an app's jobs. */
+function supplied<M extends Message>(message: M, pulled: { idempotency_key: string }): M {
   const key = pulled.idempotency_key;
   message.idempotencyKey = key;
 
-  const value = (name: string) => stepKey(key, name);
-  return Object.defineProperty(message, "stepIdempotencyKey", { value, configurable: true });
+  return Object.defineProperties(message, {
+    stepIdempotencyKey: { value: (name: string) => stepKey(key, name), configurable: true },
+    log: { value: logNothing, writable: true, configurable: true },
+  });
 }

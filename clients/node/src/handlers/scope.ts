@@ -8,6 +8,7 @@ import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
 import { type Place, TOP } from "../steps/place.js";
 import { describe, type Logger } from "../values/report.js";
+import type { JobLog } from "./job-log.js";
 import { killSubprocessesAtExit } from "./subprocesses.js";
 import type { Verdict } from "./verdict.js";
 
@@ -116,6 +117,12 @@ export function atEndOfTurn(callback: () => void): void {
   });
 }
 
+/** Runs code that belongs to no call of a handler, even if one has caused it. */
+export function outsideOfScopes<T>(work: () => T): T {
+  // Where no handler has run, the storage is still off, and promises cost less.
+  return storage.getStore() ? storage.run(undefined, work) : work();
+}
+
 /** Returns how much of its time a call may get back, so that it is never taken for a stuck one. */
 export function stolenMsMax(stuckAfterMs = 600_000): number {
   return Math.max(stuckAfterMs / 3, 1_000);
@@ -130,6 +137,8 @@ export class Scope {
   wasInterrupted = false;
   /** Set where the package reports to Sentry. Gets the errors that come after the call's end. */
   reportLateError: ((error: UnhandledError) => void) | undefined;
+  /** Where loggers write during the call. A batch, and a call over HTTP, have none. */
+  log: JobLog | undefined;
 
   readonly #logger: Logger;
   readonly #loopBlockedAtStartMs: number;

@@ -4,6 +4,7 @@ import type { Rules } from "../base/strict.js";
 import { type StandardSchema, toStore } from "../values/payloads.js";
 import type { Transaction } from "./drivers.js";
 import type { Event } from "./events.js";
+import type { Following, FollowOptions, LogEntry, ResultOptions } from "./following.js";
 import type {
   Cancellation,
   Enqueued,
@@ -12,6 +13,7 @@ import type {
   JobStatus,
   Recorder,
 } from "./recorder.js";
+import type { Schedule, ScheduleChange, ScheduleFilter, ScheduleOptions } from "./schedules.js";
 
 /** A payload may be left out if `{}` would do. */
 type Payload<Input, Options> =
@@ -43,12 +45,20 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
   readonly schema: StandardSchema<Input, unknown> | undefined;
   readonly #recorder: Recorder;
   readonly #rules: Rules;
+  readonly #following: Following;
 
-  constructor(name: string, schema: JobKind<Input>["schema"], recorder: Recorder, rules: Rules) {
+  constructor(
+    name: string,
+    schema: JobKind<Input>["schema"],
+    recorder: Recorder,
+    rules: Rules,
+    following: Following,
+  ) {
     this.name = name;
     this.schema = schema;
     this.#recorder = recorder;
     this.#rules = rules;
+    this.#following = following;
   }
 
   /** Enqueues a job in the transaction. */
@@ -84,9 +94,70 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
     return this.#recorder.jobStatus(tx, id, { ...options, kind: this.name });
   }
 
+  /**
+   * Waits for a job of this kind, and returns its output. Commit the job's transaction first. This
+   * process need not run a worker.
+   * @throws {JobFailedError} if the job was discarded or cancelled.
+   * @throws {WaitTimeoutError} if it has not ended in time.
+   * @throws {JobNotFoundError} if this kind and tenant have no such job.
+   */
+  result<Kind, Expected>(
+    this: Kind,
+    id: number,
+    options?: ResultOptions,
+  ): Promise<OutputOf<Kind, Expected>>;
+  // This signature lets a test replace the method with a plain function.
+  result(id: number, options?: ResultOptions): Promise<unknown>;
+  result(id: number, options?: ResultOptions): Promise<unknown> {
+    return this.#following.result(this.name, id, options);
+  }
+
+  /**
+   * Yields the entries of a job's log as they come, until the job has ended in any way.
+   * @throws {WaitTimeoutError} if no entry has come in time.
+   * @throws {JobNotFoundError} if this kind and tenant have no such job.
+   */
+  follow(id: number, options?: FollowOptions): AsyncIterableIterator<LogEntry> {
+    return this.#following.follow(this.name, id, options);
+  }
+
+  /** Returns the id of the newest unfinished job with a key, or else of the newest finished one. */
+  find(
+    tx: Transaction,
+    key: string,
+    options?: { tenant?: string | undefined },
+  ): Promise<number | null> {
+    return this.#recorder.findJob(tx, this.name, key, options);
+  }
+
   /** Cancels a job of this kind when the transaction commits. Call it last. */
   cancel(tx: Transaction, id: number, options?: { tenant?: string }): Promise<Cancellation> {
     return this.#recorder.cancelJob(tx, id, { ...options, kind: this.name });
+  }
+
+  /** Creates or changes the schedule with this key, which enqueues a job at each tick of `cron`. */
+  async setSchedule(
+    tx: Transaction,
+    key: string,
+    cron: string,
+    ...[args, options]: Payload<Input, ScheduleOptions>
+  ): Promise<ScheduleChange> {
+    const [stored] = await toStore(this.schema, [args], "arguments", this.#rules);
+    return this.#recorder.setSchedule(tx, this.name, key, cron, stored, options);
+  }
+
+  /** Deletes the schedule with this key, and returns whether there was one. */
+  deleteSchedule(
+    tx: Transaction,
+    key: string,
+    options?: { tenant?: string | undefined },
+  ): Promise<boolean> {
+    return this.#recorder.deleteSchedule(tx, this.name, key, options);
+  }
+
+  /** Returns a tenant's schedules of this kind, the oldest first. */
+  schedules(tx: Transaction, filter?: Omit<ScheduleFilter, "kind">): Promise<Schedule[]> {
+    return this.#recorder.listSchedules(tx, { ...filter, kind: this.name });
   }
 }
 

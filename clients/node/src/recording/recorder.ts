@@ -2,11 +2,19 @@
 
 import { isDate, isUint8Array } from "node:util/types";
 import { milliseconds } from "../base/duration.js";
-import { invalid } from "../base/errors.js";
+import { invalid, rejectUnknown } from "../base/errors.js";
 import { Rules } from "../base/strict.js";
 import { written } from "../values/json.js";
 import { quote, run, runExact, type Transaction } from "./drivers.js";
 import { activeTrace, withTrace } from "./opentelemetry.js";
+import {
+  type Schedule,
+  type ScheduleChange,
+  type ScheduleFilter,
+  type ScheduleOptions,
+  type ScheduleRow,
+  toSchedule,
+} from "./schedules.js";
 
 export interface EventOptions {
   /** The ordering key; defaults to the subject. */
@@ -30,6 +38,10 @@ export interface NewEvent extends EventOptions {
 export interface JobOptions {
   runAt?: Date;
   delayMs?: number;
+  /** Discards the job if it has not started by then. */
+  expiresAt?: Date;
+  /** The same, counted from when the job is due. */
+  expiresAfterMs?: number;
   priority?: "high" | "normal" | "low" | "bulk";
   maxAttempts?: number;
   tenant?: string;
@@ -94,7 +106,11 @@ export interface GroupStatus {
 }
 
 const JOB = "(input ->> 'id')::bigint, coalesce(input ->> 'tenant', ''), input ->> 'kind'";
-const DURATIONS = new Set(["delay", "uniqueFor", "debounce", "debounceMax"]);
+const KIND_AND_KEY = "input ->> 'kind', input ->> 'key'";
+const TENANT = "coalesce(input ->> 'tenant', '')";
+const SCHEDULES_PER_PAGE = 1_000;
+const TIMES = new Set(["runAt", "expiresAt"]);
+const DURATIONS = new Set(["delay", "expiresAfter", "uniqueFor", "debounce", "debounceMax"]);
 
 /** Converts an option to the form that the batch functions read. */
 function convert(name: string, value: unknown, rules: Rules): unknown {
@@ -104,7 +120,7 @@ function convert(name: string, value: unknown, rules: Rules): unknown {
   if (DURATIONS.has(name) && typeof value === "number") {
     throw invalid(name, `is called ${name}Ms, and takes milliseconds`);
   }
-  if (name === "runAt" && !(isDate(value) && Number.isFinite(value.getTime()))) {
+  if (TIMES.has(name) && !(isDate(value) && Number.isFinite(value.getTime()))) {
     throw invalid(name, "must be a valid Date");
   }
   if (name !== "body") return value;
@@ -187,9 +203,72 @@ export class Recorder {
     return runExact(tx, `select to_json(s) from (${row}) s`, { ...scope, id });
   }
 
+  /** Returns the id of the newest unfinished job with a key, or else of the newest finished one. */
+  async findJob(
+    tx: Transaction,
+    kind: string,
+    key: string,
+    options: { tenant?: string | undefined } = {},
+  ): Promise<number | null> {
+    const { tenant, ...rest } = options;
+    rejectUnknown(rest);
+
+    return run(tx, `${this.#schema}.find_job(${KIND_AND_KEY}, ${TENANT})`, { kind, key, tenant });
+  }
+
   /** Cancels a job when the transaction commits. Call it last, because it locks the job. */
   async cancelJob(tx: Transaction, id: number, scope?: JobScope): Promise<Cancellation> {
     return run(tx, `${this.#schema}.cancel_job(${JOB})`, { ...scope, id });
+  }
+
+  /** Creates or changes the schedule with this tenant, kind and key. Its jobs get all three. */
+  async setSchedule(
+    tx: Transaction,
+    kind: string,
+    key: string,
+    cron: string,
+    args?: unknown,
+    options: ScheduleOptions = {},
+  ): Promise<ScheduleChange> {
+    const { timeZone = "UTC", tenant, catchUp = "once", ...rest } = options;
+    rejectUnknown(rest);
+
+    const stored = written(args, "arguments", this.#rules) ?? {};
+    const call = `${this.#schema}.set_schedule(${KIND_AND_KEY}, input ->> 'cron',
+      input -> 'arguments', input ->> 'timeZone', ${TENANT}, input ->> 'catchUp')`;
+    return run(tx, call, { kind, key, cron, arguments: stored, timeZone, tenant, catchUp });
+  }
+
+  /** Deletes a schedule, and returns whether there was one. */
+  async deleteSchedule(
+    tx: Transaction,
+    kind: string,
+    key: string,
+    options: { tenant?: string | undefined } = {},
+  ): Promise<boolean> {
+    const { tenant, ...rest } = options;
+    rejectUnknown(rest);
+
+    const call = `${this.#schema}.delete_schedule(${KIND_AND_KEY}, ${TENANT})`;
+    return run(tx, call, { kind, key, tenant });
+  }
+
+  /** Returns all schedules of a tenant, or those of a kind or key, the oldest first. */
+  async listSchedules(tx: Transaction, filter: ScheduleFilter = {}): Promise<Schedule[]> {
+    const { tenant, kind, key, ...rest } = filter;
+    rejectUnknown(rest);
+
+    const call = `${this.#schema}.list_schedules(
+      ${TENANT}, ${KIND_AND_KEY}, (input ->> 'after')::bigint)`;
+    const query = `select coalesce(json_agg(s order by s.id), '[]') from ${call} s`;
+
+    for (const all: Schedule[] = []; ; ) {
+      const after = all.at(-1)?.id ?? 0;
+      const page = await runExact<ScheduleRow[]>(tx, query, { tenant, kind, key, after });
+
+      all.push(...page.map(toSchedule));
+      if (page.length < SCHEDULES_PER_PAGE) return all;
+    }
   }
 
   /** Closes a group. Once its jobs have ended, one event of this type gives their counts. */

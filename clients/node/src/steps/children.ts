@@ -28,12 +28,21 @@ export function partsOf(
   options: ChildOptions,
   rules: Rules,
 ): AsyncIterable<Part> {
-  const { detached, output, key, priority, maxAttempts, delayMs, headers, ...rest } = options;
+  const { detached, output, key, priority, maxAttempts, delayMs, headers, ...more } = options;
+  const { expiresAt, expiresAfterMs, ...rest } = more;
   rejectUnknown(rest);
   checkSchema("output", output);
 
   const { name, schema } = typeof kind === "string" ? { name: kind } : { ...kind };
-  const given = Object.entries({ key, priority, maxAttempts, delayMs, headers });
+  const given = Object.entries({
+    key,
+    priority,
+    maxAttempts,
+    delayMs,
+    expiresAt,
+    expiresAfterMs,
+    headers,
+  });
   const [common] = elements(
     [{ ...Object.fromEntries(given), kind: checkedText("kind", name, NAME_BYTES_MAX) }],
     rules,

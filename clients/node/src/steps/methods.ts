@@ -35,7 +35,10 @@ export interface WaitOptions extends ConditionOptions {
 }
 
 export interface ChildOptions<Output = unknown>
-  extends Pick<JobOptions, "key" | "priority" | "maxAttempts" | "delayMs" | "headers"> {
+  extends Pick<
+    JobOptions,
+    "key" | "priority" | "maxAttempts" | "delayMs" | "expiresAt" | "expiresAfterMs" | "headers"
+  > {
   /** Lets the children go on when their parent is cancelled. */
   detached?: boolean | undefined;
   /** Parses each child's output, and so gives it a type. */

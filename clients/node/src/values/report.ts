@@ -10,6 +10,7 @@ import { isError } from "./losses.js";
 /** The engine stores 4,096 bytes, and may put a sentence in front. */
 const BYTES_MAX = 3_900;
 const OUTPUT_BYTES_MAX = 256 * 1024;
+const ENTRY_BYTES_MAX = 1024 * 1024;
 const LINE_MAX = 500;
 const MEMBERS_MAX = 10;
 const DEPTH_MAX = 5;
@@ -49,6 +50,14 @@ export function completedOutput(output: unknown, rules: Rules): Written | undefi
 export function storableProgress(progress: unknown, rules: Rules): Written {
   const text = stringifyResult(progress, "progress", rules);
   return new Written(fitsJsonb(text) ? text : JSON.stringify({ progress_not_stored: NOT_JSONB }));
+}
+
+/** Returns an entry for a job's log, or throws why it must be dropped. */
+export function entryJson(value: unknown, rules: Rules): string {
+  const text = stringifyResult(value, "value", rules);
+  if (!fitsJsonb(text)) throw new RangeError(NOT_JSONB);
+  if (Buffer.byteLength(text) <= ENTRY_BYTES_MAX) return text;
+  throw new RangeError(`it is longer than ${ENTRY_BYTES_MAX} bytes`);
 }
 
 function fitsJsonb(json: string): boolean {
