@@ -18,7 +18,9 @@ import { db, postrider, recorder, server, until } from "./server.js";
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 // Programs build these for their own tests, so they must get no required field.
-type Released<M> = Omit<M, "headers" | "idempotencyKey" | "stepIdempotencyKey">;
+type Added =
+  "enqueuedAt" | "expiresAt" | "headers" | "idempotencyKey" | "log" | "stepIdempotencyKey";
+type Released<M> = Omit<M, Added>;
 ({}) as Released<RunningJob> satisfies RunningJob;
 ({}) as Released<Steps> satisfies Steps;
 ({}) as Released<EnqueuedJob> satisfies EnqueuedJob;
@@ -93,5 +95,7 @@ test("what a worker pulls has headers and keys", async (t) => {
 
   await until(() => jobs.length + deliveries.length, 2);
   assert.deepEqual(jobs[0]?.headers, { via: "http" });
+  assert.ok(jobs[0]?.enqueuedAt instanceof Date);
+  for (const { log } of [...jobs, ...deliveries]) (log ?? assert.fail("no log"))("ignored");
   assertKeys([...jobs, ...deliveries], 2);
 });

@@ -156,7 +156,7 @@ describe("the packed package", () => {
     });
 
     const report = JSON.parse(files.readFileSync(join(shop, "report.json"), "utf8"));
-    assert.equal(report.output, 3);
+    assert.deepEqual([report.output, report.result], [3, 3]);
     assert.equal(report.isInvalidError, true);
     assert.equal(report.databaseUrl !== sharedUrl, toolchain.hasOwnDatabase ?? false);
 

@@ -47,6 +47,11 @@ export async function eitherOf(job: WorkflowSteps, pool: pg.Pool, isTotal: boole
   const stored = (await either.status(pool, 1))?.output;
   same<typeof stored, number | string | null | undefined>(true);
 
+  const awaited = await either.result(1);
+  same<typeof awaited, number | string>(true);
+
+  // @ts-expect-error The output is no string.
+  const _result: string = await total.result(1);
   // @ts-expect-error The output is no string.
   const _status: JobStatus<string> | null = await total.status(pool, 1);
 }
@@ -63,6 +68,8 @@ export async function sumOf(job: WorkflowSteps, pool: pg.Pool) {
   same<typeof outputs, number[]>(true);
   const stored = (await sum.status(pool, 1))?.output;
   same<typeof stored, number | null | undefined>(true);
+  const awaited = await sum.result(1);
+  same<typeof awaited, number>(true);
 }
 
 app.job("order", async (job) => {

@@ -31,6 +31,7 @@ export async function work(): Promise<void> {
 
   const report = {
     output: (await charge.status(pool, good.id))?.output,
+    result: await charge.result(good.id, { timeoutMs: 120_000 }),
     error: (await charge.status(pool, bad.id))?.error,
     isInvalidError: runs.some((run) => run.error instanceof InvalidError),
     databaseUrl: process.env.DATABASE_URL,
