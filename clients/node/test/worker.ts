@@ -290,7 +290,7 @@ test("a job is retried only once its handler is stuck", async (t) => {
   serve(t, newWorker({ stuckAfterMs: 100 }).job("stuck", wait));
   await becomesPending(stuck, { attempt: 1, dueInHours: 1 });
   await ends(last, "discarded", 1, "timed out after 50 ms, and did not stop");
-  const renewed = `select expires_at > claimed_at + '31 s' from job j
+  const renewed = `select s.expires_at > claimed_at + '31 s' from job j
     join lease l on token = lease_token join session s on s.id = session_id where j.id = ${late}`;
   await until(() => rows(renewed), [[true]]);
   gate.abort();
