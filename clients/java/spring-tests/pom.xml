@@ -10,7 +10,7 @@
 	<packaging>pom</packaging>
 
 	<name>Tests of the Spring Boot starters</name>
-	<description>Each module runs the same tests on the same jars, with its version of Spring Boot</description>
+	<description>Each module tests the same jars from the same sources, with its version of Spring Boot</description>
 
 	<modules>
 		<module>boot3</module>

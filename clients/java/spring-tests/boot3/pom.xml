@@ -21,4 +21,22 @@
 			</testResource>
 		</testResources>
 	</build>
+
+	<profiles>
+		<!-- Outside the long tier, only what differs between the versions of Spring Boot runs here. -->
+		<profile>
+			<id>differences</id>
+			<activation>
+				<property>
+					<name>!env.POSTRIDER_TEST_LONG</name>
+				</property>
+			</activation>
+			<properties>
+				<test>
+					ConfigurationTests, InboxTests, OrdersTests, StandInTests*, WholeApplicationTests,
+					LifecycleTests#theWorkerDrainsWithTheContextAndStartsWithItAgain
+				</test>
+			</properties>
+		</profile>
+	</profiles>
 </project>
