@@ -119,10 +119,12 @@ final class Call {
 		hasBegun = true;
 
 		lease.flow.beginHandler();
+		JobLog former = JobLog.makeCurrent(lease.log);
 		try {
 			output = given.prepare() ? handler.handle(given) : null;
 		}
 		finally {
+			JobLog.makeCurrent(former);
 			lease.flow.endHandler();
 		}
 	}

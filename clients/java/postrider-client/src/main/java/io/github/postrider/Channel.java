@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
@@ -19,9 +18,15 @@ final class Channel {
 	/** Shared by all jobs, so that a late reply matches no request of a later attempt. */
 	private static final AtomicLong CALLS = new AtomicLong();
 
+	/** While more than this is unsent, a log's entry goes without its value. */
+	private static final long UNSENT_FOR_VALUES_MAX = 8_000_000;
+
+	/** Beyond this, it is not even counted as dropped. */
+	private static final long UNSENT_FOR_ENTRIES_MAX = 12_000_000;
+
 	private final long jobId;
 
-	private final Consumer<String> engine;
+	private final LineWriter engine;
 
 	private final Map<Long, CompletableFuture<JsonFields>> open = new HashMap<>();
 
@@ -31,7 +36,7 @@ final class Channel {
 
 	private volatile boolean isUsed;
 
-	Channel(long jobId, Consumer<String> engine) {
+	Channel(long jobId, LineWriter engine) {
 		this.jobId = jobId;
 		this.engine = engine;
 	}
@@ -69,8 +74,24 @@ final class Channel {
 	/** Sends a request that gets no reply. */
 	synchronized void tell(JsonObject notice) {
 		if (closedBecause == null) {
-			engine.accept(notice.with("id", jobId).toString());
+			engine.send(notice.with("id", jobId).toString());
 		}
+	}
+
+	/**
+	 * Sends an entry of the log. The engine counts one without a value as dropped.
+	 * Returns false if the value was left out because the engine is behind.
+	 */
+	synchronized boolean log(JsonObject entry, @Nullable String json) {
+		// The request `complete` makes the engine store the log first.
+		isUsed = true;
+
+		long unsent = engine.unsentCharacters();
+		boolean hasRoom = unsent < UNSENT_FOR_VALUES_MAX;
+		if (unsent < UNSENT_FOR_ENTRIES_MAX) {
+			tell((json != null && hasRoom) ? entry.withJson("output", json) : entry);
+		}
+		return hasRoom;
 	}
 
 	private static RuntimeException refusal(JsonFields reply) {
@@ -86,7 +107,7 @@ final class Channel {
 		long call = CALLS.incrementAndGet();
 		open.put(call, waiter);
 		isUsed = true;
-		engine.accept(request.with("id", jobId).with("call", call).toString());
+		engine.send(request.with("id", jobId).with("call", call).toString());
 	}
 
 	synchronized void take(JsonFields reply) {

@@ -27,13 +27,13 @@ final class Dispatcher {
 
 	private final Setup setup;
 
-	private final Consumer<String> engine;
+	private final LineWriter engine;
 
 	private final ExecutorService threads;
 
 	private final Map<Long, Call> running = new ConcurrentHashMap<>();
 
-	Dispatcher(Setup setup, Consumer<String> engine) {
+	Dispatcher(Setup setup, LineWriter engine) {
 		this.setup = setup;
 		this.engine = engine;
 		this.threads = Executors.newCachedThreadPool(setup.threadFactory());
@@ -89,7 +89,7 @@ final class Dispatcher {
 		// The engine may send the job again as soon as it has the answer.
 		if (running.remove(call.lease.id, call)) {
 			setup.onEnd().accept(call);
-			engine.accept(answer);
+			engine.send(answer);
 		}
 	}
 

@@ -73,7 +73,7 @@ final class Failures {
 		return error instanceof RetryException || isPermanent(error);
 	}
 
-	private static String describe(Throwable error) {
+	static String describe(Throwable error) {
 		try {
 			// The innermost frames of every cause say more than all frames of the first.
 			for (int frames : List.of(30, 10, 4)) {

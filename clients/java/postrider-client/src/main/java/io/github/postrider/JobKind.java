@@ -40,4 +40,12 @@ public final class JobKind<A> {
 		return NewJob.of(name, value, arguments);
 	}
 
+	/**
+	 * Describes a schedule for {@link Postrider#setSchedule}. {@code cron} has five
+	 * fields, or is a name such as {@code @daily}.
+	 */
+	public NewSchedule schedule(String key, String cron, A value) {
+		return NewSchedule.of(name, key, cron, value, arguments);
+	}
+
 }

@@ -102,6 +102,10 @@ final class JsonFields {
 		return OffsetDateTime.parse(text(name)).toInstant();
 	}
 
+	@Nullable Instant timeOrNull(String name) {
+		return has(name) ? time(name) : null;
+	}
+
 	<E extends Enum<E>> E constant(String name, Class<E> type) {
 		return Enum.valueOf(type, text(name).toUpperCase(Locale.ROOT));
 	}

@@ -5,7 +5,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -20,6 +19,9 @@ final class Lease {
 	final Channel channel;
 
 	final Flow flow;
+
+	/** A batch has none. */
+	final @Nullable JobLog log;
 
 	final Values values;
 
@@ -45,13 +47,14 @@ final class Lease {
 	 */
 	volatile @Nullable Throwable retriedStep;
 
-	Lease(JsonFields line, Postrider postrider, @Nullable Transactions transactions, Consumer<String> engine) {
+	Lease(JsonFields line, Postrider postrider, @Nullable Transactions transactions, LineWriter engine) {
 		this.id = line.number("id");
 		this.token = line.text("token");
 		this.canRenew = line.flag("can_renew");
 		this.hasSteps = line.flag("has_steps");
 		this.channel = new Channel(id, engine);
 		this.flow = new Flow(channel);
+		this.log = line.has("deliveries") ? null : new JobLog(id, postrider, channel);
 
 		this.values = postrider.values;
 		this.headers = postrider.headers;

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Writes to the engine on a thread of its own, so that nobody blocks on the pipe. The
@@ -17,12 +18,19 @@ final class LineWriter {
 
 	private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
 
+	private final AtomicLong unsentCharacters = new AtomicLong();
+
 	LineWriter(Process process) {
 		Threads.daemon("writer", () -> write(process)).start();
 	}
 
 	void send(String line) {
+		unsentCharacters.addAndGet(line.length());
 		lines.add(line);
+	}
+
+	long unsentCharacters() {
+		return unsentCharacters.get();
 	}
 
 	/** Closes the engine's input, upon which it gives back its jobs and exits. */
@@ -35,6 +43,7 @@ final class LineWriter {
 			for (String line = lines.take(); !line.equals(END); line = lines.take()) {
 				pipe.write(line);
 				pipe.write('\n');
+				unsentCharacters.addAndGet(-line.length());
 				if (lines.isEmpty()) {
 					pipe.flush();
 				}

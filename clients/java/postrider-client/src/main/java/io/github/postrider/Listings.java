@@ -5,7 +5,7 @@ import java.util.List;
 
 import io.github.postrider.Testing.EnqueuedJob;
 
-/** Reads the events and jobs that a test asks for, from the database or a stand-in. */
+/** Reads lists of events, jobs and schedules, from the database or a stand-in. */
 final class Listings {
 
 	private Listings() {
@@ -33,10 +33,20 @@ final class Listings {
 			.toList();
 	}
 
+	static <A> Schedule<A> schedule(JsonFields row, Values values, TypeRef<A> type) {
+		A arguments = values.readPayload("arguments of the schedule `" + row.text("key") + "`", row.json("arguments"),
+				type);
+
+		return new Schedule<>(row.text("kind"), row.text("key"), row.text("cron"), row.text("time_zone"), arguments,
+				row.constant("catch_up", Periodic.CatchUp.class), row.timeOrNull("next_tick_at"),
+				row.timeOrNull("last_tick_at"), row.has("last_job_id") ? row.number("last_job_id") : null,
+				row.textOrNull("problem"));
+	}
+
 	private static <A> EnqueuedJob<A> job(JsonFields row, Values values, TypeRef<A> type) {
 		A arguments = values.readPayload("arguments", row.json("arguments"), type);
 		Object output = values.read("output", row.json("output"), Values.ANY);
-		Instant dueAt = row.has("due_at") ? row.time("due_at") : null;
+		Instant dueAt = row.timeOrNull("due_at");
 
 		return new EnqueuedJob<>(row.number("id"), row.text("kind"), arguments, row.text("tenant"),
 				row.textOrNull("key"), row.headers(), row.constant("state", JobState.class), dueAt, output);

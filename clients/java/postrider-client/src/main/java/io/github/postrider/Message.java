@@ -134,4 +134,13 @@ public interface Message extends Attempt {
 	/** Stores up to 1 KiB of JSON, for {@link Postrider#jobStatus} and operators. */
 	void reportProgress(Object progress);
 
+	/**
+	 * Appends a value to the job's log, which outlasts retries, for
+	 * {@link JobHandle#follow} and operators. It never blocks or throws: what exceeds a
+	 * limit or is no JSON is counted as dropped. A delivery in a batch has no log.
+	 */
+	default void log(@Nullable Object value) {
+		// A test's own implementation has no log.
+	}
+
 }

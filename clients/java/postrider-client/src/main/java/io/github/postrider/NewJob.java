@@ -39,6 +39,16 @@ public final class NewJob {
 		return withSpan("delay", delay);
 	}
 
+	/** Discards the job if it has not started by then. */
+	public NewJob expiresAt(Instant time) {
+		return with("expires_at", Limits.time("expiresAt", time));
+	}
+
+	/** Discards the job if it has not started this long after it became due. */
+	public NewJob expiresAfter(Duration span) {
+		return withSpan("expires_after", span);
+	}
+
 	public NewJob priority(Priority priority) {
 		return with("priority", priority);
 	}

@@ -28,6 +28,7 @@ final class OpenCall {
 			throws E {
 		OpenCall call = new OpenCall(lease, name);
 		call.place = lease.flow.beginCall(call);
+		JobLog former = JobLog.makeCurrent(lease.log);
 
 		try {
 			return exchange.run(call);
@@ -40,6 +41,7 @@ final class OpenCall {
 			throw error;
 		}
 		finally {
+			JobLog.makeCurrent(former);
 			lease.flow.endCall(call);
 		}
 	}

@@ -29,6 +29,11 @@ final class Passwords {
 		this.engine = engine;
 	}
 
+	/** Tells the engine in its first line whether it can ask. */
+	JsonObject offerIn(JsonObject start) {
+		return (callback != null) ? start.with("password_callback", true) : start;
+	}
+
 	/** Answers from another thread, so that a slow callback delays no job. */
 	void take(JsonFields request) {
 		JsonObject answer = JsonObject.line("password").with("call", request.number("call"));

@@ -35,7 +35,11 @@ public final class Periodic {
 
 	/** Sets a zone with an IANA name, by default UTC. */
 	public Periodic timeZone(ZoneId zone) {
-		return with("time_zone", zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId());
+		return with("time_zone", nameOf(zone));
+	}
+
+	static String nameOf(ZoneId zone) {
+		return zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
 	}
 
 	public Periodic priority(Priority priority) {

@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records events and enqueues jobs in the caller's transaction, and builds workers. It
- * holds no connection, never commits or closes one, and any thread may use it.
+ * Records events and enqueues jobs in the caller's transaction, builds workers, and waits
+ * for jobs. It holds no connection, never commits or closes one, and any thread may use
+ * it. Share one in your application.
  */
 public final class Postrider {
 
@@ -32,6 +33,8 @@ public final class Postrider {
 
 	final Supplier<Map<String, String>> headers;
 
+	final Follower follower;
+
 	private Postrider(Builder builder) {
 		this.schema = builder.schema;
 		this.json = (builder.json != null) ? builder.json : findCodec();
@@ -39,6 +42,7 @@ public final class Postrider {
 		this.values = new Values(json, builder.isStrict);
 		this.program = builder.program.environment("POSTRIDER_SCHEMA", schema);
 		this.headers = builder.headers;
+		this.follower = new Follower(program);
 	}
 
 	private Postrider(Postrider original, Sql sql, Values values) {
@@ -48,6 +52,7 @@ public final class Postrider {
 		this.values = values;
 		this.program = original.program;
 		this.headers = original.headers;
+		this.follower = original.follower;
 	}
 
 	/** Uses the Jackson on the class path, and {@code DATABASE_URL} for the engine. */
@@ -158,6 +163,58 @@ public final class Postrider {
 		return new JobStatus(row.constant("state", JobState.class), (int) row.number("attempt"),
 				values.read("progress", row.json("progress"), Values.ANY), row.textOrNull("waits_in"),
 				values.read("output", row.json("output"), Values.ANY), row.textOrNull("error"));
+	}
+
+	/**
+	 * Returns the id of the newest unfinished job with this key, or else of the newest
+	 * finished one, or null.
+	 */
+	public @Nullable Long findJob(Connection connection, JobKind<?> kind, String key, String tenant)
+			throws SQLException {
+		String id = sql.query(connection, "select {schema}.find_job(?, ?, ?)", kind.name(), key, tenant);
+		return (id != null) ? Long.valueOf(id) : null;
+	}
+
+	/**
+	 * Names a committed job, to wait for its result or follow its log. The first wait
+	 * starts an engine that serves all waits of this instance.
+	 */
+	public JobHandle job(JobKind<?> kind, long id) {
+		return JobHandle.of(this, kind.name(), id);
+	}
+
+	/** Names a job of any kind, or a delivery. Its id must not come from a stranger. */
+	public JobHandle job(long id) {
+		return JobHandle.of(this, null, id);
+	}
+
+	/**
+	 * Ends all waits for jobs, and their engine, as the end of the JVM does. Workers go
+	 * on, and the instance can still be used.
+	 */
+	public void close() {
+		follower.close();
+	}
+
+	/** Creates or changes a schedule when the transaction commits. */
+	public Schedule.Change setSchedule(Connection connection, NewSchedule schedule) throws SQLException {
+		return new Schedules(sql, values).set(connection, schedule);
+	}
+
+	/** Deletes a schedule, and returns whether it existed. */
+	public boolean deleteSchedule(Connection connection, JobKind<?> kind, String key, String tenant)
+			throws SQLException {
+		return new Schedules(sql, values).delete(connection, kind.name(), key, tenant);
+	}
+
+	/** Returns a tenant's schedules of one kind, oldest first. */
+	public <A> List<Schedule<A>> schedules(Connection connection, JobKind<A> kind, String tenant) throws SQLException {
+		return new Schedules(sql, values).list(connection, kind.name(), kind.arguments, tenant);
+	}
+
+	/** Returns a tenant's schedules of all kinds. */
+	public List<Schedule<Object>> schedules(Connection connection, String tenant) throws SQLException {
+		return new Schedules(sql, values).list(connection, null, Values.ANY, tenant);
 	}
 
 	/** Cancels a job when the transaction commits. Call it last: it locks the job. */

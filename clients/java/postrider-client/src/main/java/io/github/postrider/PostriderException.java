@@ -57,7 +57,15 @@ public class PostriderException extends RuntimeException {
 		/** A step or wait was refused. */
 		STEP,
 		/** The program could not start, or has failed. */
-		ENGINE
+		ENGINE,
+		/** No committed job has this id, kind and tenant. */
+		NOT_FOUND,
+		/** Too many wait for jobs at once. Try again later. */
+		BUSY,
+		/** The kind of a {@link WaitTimeoutException}. */
+		TIMED_OUT,
+		/** The kind of a {@link JobFailedException}. */
+		JOB_FAILED
 
 	}
 

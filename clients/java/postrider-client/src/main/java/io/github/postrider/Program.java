@@ -90,7 +90,7 @@ public final class Program {
 		return new Program(path, environment, passwordCallback, origin, dataSource);
 	}
 
-	/** Gives workers and migrations their passwords, if the database's login has none. */
+	/** Gives each engine its passwords, if the database's login has none. */
 	public Program password(PasswordCallback callback) {
 		return new Program(path, environment, callback, origin, application);
 	}
@@ -249,6 +249,12 @@ public final class Program {
 				throw new UncheckedIOException(error);
 			}
 		}, (reading) -> Threads.daemon("output", reading).start());
+	}
+
+	/** Returns the error that a line of the engine reports. */
+	PostriderException failure(Kind kind, JsonFields line, @Nullable Throwable cause) {
+		String hint = line.has("hint") ? "\nhint: " + line.text("hint") : "";
+		return new PostriderException(kind, withOrigin(line.text("message") + hint), cause);
 	}
 
 	/** The program blames its variable, which the user has then not set. */

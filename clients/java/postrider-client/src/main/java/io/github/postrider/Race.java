@@ -63,6 +63,8 @@ final class Race<T extends @Nullable Object> {
 		CompletableFuture<Callable<T>> end = new CompletableFuture<>();
 
 		Thread thread = Threads.daemon("branch", () -> {
+			JobLog.makeCurrent(lease.log);
+
 			boolean hasFailed = false;
 			try {
 				T value = work.call();

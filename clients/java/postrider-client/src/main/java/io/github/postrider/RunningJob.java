@@ -32,7 +32,12 @@ final class RunningJob<A> extends RunningMessage implements Job<A> {
 
 	@Override
 	public @Nullable Instant tickAt() {
-		return line.has("tick_at") ? line.time("tick_at") : null;
+		return line.timeOrNull("tick_at");
+	}
+
+	@Override
+	public @Nullable Instant enqueuedAt() {
+		return line.timeOrNull("enqueued_at");
 	}
 
 }

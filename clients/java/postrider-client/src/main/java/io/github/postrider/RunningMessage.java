@@ -163,6 +163,13 @@ abstract class RunningMessage extends RunningAttempt implements Message {
 			.ask(JsonObject.line("progress").withJson("output", lease.values.writeOrNote("progress", progress)));
 	}
 
+	@Override
+	public void log(@Nullable Object value) {
+		if (lease.log != null) {
+			lease.log.append(value);
+		}
+	}
+
 	private Lease ownLease() {
 		if (isInBatch) {
 			throw new PostriderException(Kind.STEP, "a delivery in a batch has no steps, progress or completion; "

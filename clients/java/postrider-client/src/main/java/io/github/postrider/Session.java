@@ -55,11 +55,10 @@ final class Session {
 		this.process = program.start(Stream.concat(Stream.of("pipe"), flags.stream()).toList());
 		this.log = EngineLog.follow(process, true);
 		this.writer = new LineWriter(process);
-		this.dispatcher = new Dispatcher(setup, writer::send);
+		this.dispatcher = new Dispatcher(setup, writer);
 
-		PasswordCallback callback = program.passwordCallback;
-		this.passwords = new Passwords(callback, writer::send);
-		writer.send(((callback != null) ? start.with("password_callback", true) : start).toString());
+		this.passwords = new Passwords(program.passwordCallback, writer::send);
+		writer.send(passwords.offerIn(start).toString());
 	}
 
 	/** Serves an engine that ends by itself, and throws its failure. */
@@ -128,11 +127,7 @@ final class Session {
 			case "password" -> passwords.take(line);
 			case "report" -> report = RunReport.of(line);
 			case "rehearsal" -> rehearsal = Rehearsal.of(line);
-			case "error" -> {
-				String hint = line.has("hint") ? "\nhint: " + line.text("hint") : "";
-				failure = new PostriderException(Kind.ENGINE, program.withOrigin(line.text("message") + hint),
-						passwords.lastError);
-			}
+			case "error" -> failure = program.failure(Kind.ENGINE, line, passwords.lastError);
 			default -> dispatcher.take(line);
 		}
 	}

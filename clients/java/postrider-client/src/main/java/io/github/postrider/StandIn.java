@@ -2,14 +2,18 @@ package io.github.postrider;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps events and jobs in memory, for tests without PostgreSQL. It writes and checks
- * payloads as {@link Postrider} does. No handler runs, and no rule of the database
+ * Keeps events, jobs and schedules in memory, for tests without PostgreSQL. It writes and
+ * checks payloads as {@link Postrider} does. No handler runs, and no rule of the database
  * applies, such as declarations, sizes or uniqueness.
  */
 public final class StandIn {
@@ -22,6 +26,9 @@ public final class StandIn {
 	private final List<JsonFields> events = new ArrayList<>();
 
 	private final List<JsonFields> jobs = new ArrayList<>();
+
+	/** Each write stays, so that any can be taken back. A deletion has no cron. */
+	private final List<JsonFields> scheduleWrites = new ArrayList<>();
 
 	private long lastNumber;
 
@@ -51,6 +58,44 @@ public final class StandIn {
 		return new Enqueued(keep(jobs, defaults.withAll(given)).number("id"), Enqueued.Result.INSERTED);
 	}
 
+	/** Returns the id of the newest job with this key, or null. */
+	public synchronized @Nullable Long findJob(JobKind<?> kind, String key, String tenant) {
+		return jobs.stream()
+			.filter((row) -> isOf(row, kind.name(), tenant) && key.equals(row.textOrNull("key")))
+			.reduce((older, newer) -> newer)
+			.map((row) -> row.number("id"))
+			.orElse(null);
+	}
+
+	/**
+	 * Keeps a schedule, which never ticks. {@code undo} gets what takes the call back, as
+	 * a rollback would.
+	 */
+	public synchronized Schedule.Change setSchedule(NewSchedule schedule, Consumer<Runnable> undo) {
+		JsonFields row = schedule.write(values);
+		JsonFields former = writeSchedule(row, undo);
+		if (former == null) {
+			return Schedule.Change.CREATED;
+		}
+
+		boolean isSame = row.names().stream().allMatch((name) -> row.json(name).equals(former.json(name)));
+		return isSame ? Schedule.Change.UNCHANGED : Schedule.Change.CHANGED;
+	}
+
+	/** Deletes a schedule, and returns whether it existed. */
+	public synchronized boolean deleteSchedule(JobKind<?> kind, String key, String tenant, Consumer<Runnable> undo) {
+		JsonObject name = JsonObject.EMPTY.with("kind", kind.name()).with("key", key).with("tenant", tenant);
+		return writeSchedule(new JsonFields(name.toString()), undo) != null;
+	}
+
+	/** Returns a tenant's schedules of one kind, oldest first. */
+	public synchronized <A> List<Schedule<A>> schedules(JobKind<A> kind, String tenant) {
+		return schedulesByKey(kind.name(), tenant).values()
+			.stream()
+			.map((row) -> Listings.schedule(row, values, kind.arguments))
+			.toList();
+	}
+
 	/** Takes an event back, as a rollback would. */
 	public synchronized void forget(UUID event) {
 		events.removeIf((row) -> row.text("id").equals(event.toString()));
@@ -61,10 +106,11 @@ public final class StandIn {
 		jobs.removeIf((row) -> row.number("id") == job.id());
 	}
 
-	/** Forgets all events and jobs. */
+	/** Forgets all events, jobs and schedules. */
 	public synchronized void reset() {
 		events.clear();
 		jobs.clear();
+		scheduleWrites.clear();
 	}
 
 	/** Returns the events, oldest first. */
@@ -87,14 +133,43 @@ public final class StandIn {
 		return Listings.jobs(jobs, values, kind);
 	}
 
+	/** Returns the schedule that the write replaces. */
+	private @Nullable JsonFields writeSchedule(JsonFields row, Consumer<Runnable> undo) {
+		JsonFields former = schedulesByKey(row.text("kind"), row.text("tenant")).get(row.text("key"));
+		keep(scheduleWrites, row);
+		undo.accept(() -> forgetWrite(row));
+		return former;
+	}
+
+	private synchronized void forgetWrite(JsonFields row) {
+		scheduleWrites.remove(row);
+	}
+
+	private Map<String, JsonFields> schedulesByKey(String kind, String tenant) {
+		Map<String, JsonFields> current = new LinkedHashMap<>();
+		for (JsonFields row : scheduleWrites) {
+			if (isOf(row, kind, tenant)) {
+				current.compute(row.text("key"), (key, former) -> row.has("cron") ? row : null);
+			}
+		}
+		return current;
+	}
+
+	private static boolean isOf(JsonFields row, String kind, String tenant) {
+		return row.text("kind").equals(kind) && row.text("tenant").equals(tenant);
+	}
+
 	private static JsonFields keep(List<JsonFields> rows, JsonObject row) {
+		return keep(rows, new JsonFields(row.toString()));
+	}
+
+	private static JsonFields keep(List<JsonFields> rows, JsonFields row) {
 		if (rows.size() == KEPT_MAX) {
 			rows.subList(0, KEPT_MAX / 10).clear();
 		}
 
-		JsonFields fields = new JsonFields(row.toString());
-		rows.add(fields);
-		return fields;
+		rows.add(row);
+		return row;
 	}
 
 	private static Instant dueAt(JsonFields job) {

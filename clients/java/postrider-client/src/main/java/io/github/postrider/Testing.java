@@ -34,7 +34,9 @@ public final class Testing {
 		worker.declare();
 	}
 
-	/** Lets time pass for delays, sleeps, waits, backoffs, rates and periodic jobs. */
+	/**
+	 * Lets time pass for delays, sleeps, waits, backoffs, rates, expiry and schedules.
+	 */
 	public void advance(Duration span) {
 		postrider.program.run("testing", "advance", Limits.millis("span", span, 0, ADVANCE_MAX) + "ms");
 	}
@@ -87,6 +89,21 @@ public final class Testing {
 	/** Returns the jobs of one kind. */
 	public <A> List<EnqueuedJob<A>> enqueued(Connection connection, JobKind<A> kind) throws SQLException {
 		return Listings.jobs(list(connection, "enqueued"), postrider.values, kind);
+	}
+
+	/** Returns what a job or delivery has logged so far, without waiting for more. */
+	public List<LogEntry> log(Connection connection, long jobId, String tenant) throws SQLException {
+		String statement = "select coalesce(json_agg(e order by number), '[]') from {schema}.job_log(?::bigint, ?::integer, ?) e";
+		List<LogEntry> all = new ArrayList<>();
+
+		while (true) {
+			int after = all.isEmpty() ? 0 : all.get(all.size() - 1).number();
+			String page = postrider.sql.value(connection, statement, Long.toString(jobId), Integer.toString(after),
+					tenant);
+			if (!all.addAll(LogEntry.all(page, postrider.values))) {
+				return List.copyOf(all);
+			}
+		}
 	}
 
 	private List<JsonFields> list(Connection connection, String function) throws SQLException {
