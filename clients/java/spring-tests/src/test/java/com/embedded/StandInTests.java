@@ -10,6 +10,9 @@ import com.values.Events.Placed;
 import com.values.Events.Refunded;
 import io.github.postrider.Event;
 import io.github.postrider.NewJob;
+import io.github.postrider.NewSchedule;
+import io.github.postrider.Schedule;
+import io.github.postrider.Schedule.Change;
 import io.github.postrider.StandIn;
 import io.github.postrider.spring.PostriderListener;
 import io.github.postrider.spring.PostriderTemplate;
@@ -96,6 +99,29 @@ class StandInTests {
 
 			assertThat(this.postrider.recorded(Placed.class)).containsExactly(new Placed(2));
 			assertThat(this.postrider.enqueued()).isEmpty();
+		}
+
+		@Test
+		void schedulesAndKeysAreKeptUnlessRolledBack() {
+			Customer ada = new Customer(1, "Ada");
+			long id = this.transaction.execute((status) -> {
+				NewSchedule daily = NewSchedule.of("greet", "ada", "@daily", ada);
+				assertThat(this.template.setSchedule(daily)).isEqualTo(Change.CREATED);
+				assertThat(this.template.setSchedule(daily)).isEqualTo(Change.UNCHANGED);
+				return this.template.enqueue(NewJob.of("greet", ada).key("ada")).id();
+			});
+			this.transaction.executeWithoutResult((status) -> {
+				NewSchedule hourly = NewSchedule.of("greet", "ada", "@hourly", ada);
+				assertThat(this.template.setSchedule(hourly)).isEqualTo(Change.CHANGED);
+				assertThat(this.template.deleteSchedule("greet", "ada", "")).isTrue();
+				assertThat(this.template.schedules("greet", Customer.class, "")).isEmpty();
+				status.setRollbackOnly();
+			});
+
+			assertThat(this.template.schedules("greet", Customer.class, "")).extracting(Schedule::cron)
+				.containsExactly("@daily");
+			assertThat(this.template.findJob("greet", "ada", "")).isEqualTo(id);
+			assertThat(this.template.findJob("greet", "ada", "acme")).isNull();
 		}
 
 	}

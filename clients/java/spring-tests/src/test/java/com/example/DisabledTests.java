@@ -34,6 +34,8 @@ class DisabledTests {
 			assertThat(context).doesNotHaveBean(StandIn.class);
 			assertThatThrownBy(() -> context.getBean(Requiring.class).template().enqueue("mail", 1))
 				.hasMessageContainingAll("mail", "postrider.enabled");
+			assertThatThrownBy(() -> context.getBean(Requiring.class).template().job("mail", 1))
+				.hasMessageContainingAll("awaited", "postrider.enabled");
 
 			context.publishEvent(new Numbered(1L));
 			context.publishEvent(new Numbered(2L));

@@ -2,6 +2,7 @@ package com.example.shop;
 
 import java.time.Duration;
 
+import io.github.postrider.Job;
 import io.github.postrider.NewJob;
 import io.github.postrider.spring.PostriderJob;
 import io.github.postrider.spring.PostriderTemplate;
@@ -36,8 +37,9 @@ class Orders {
 	}
 
 	@PostriderJob("order.expire")
-	void expire(Expiry expiry) {
-		this.jdbc.update("delete from orders where id = ?", expiry.id());
+	void expire(Job<Expiry> job) {
+		this.jdbc.update("delete from orders where id = ?", job.arguments().id());
+		job.log("expired");
 	}
 
 	record Expiry(long id) {

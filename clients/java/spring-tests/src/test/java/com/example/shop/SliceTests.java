@@ -3,6 +3,7 @@ package com.example.shop;
 import java.time.Duration;
 
 import io.github.postrider.Event;
+import io.github.postrider.LogEntry;
 import io.github.postrider.spring.PostriderWorker;
 import io.github.postrider.spring.test.PostriderTest;
 import io.github.postrider.spring.test.PostriderTester;
@@ -40,6 +41,8 @@ class SliceTests {
 
 		this.postrider.advance(Duration.ofDays(1));
 		assertThat(this.postrider.runDue()).hasSize(1);
+		assertThat(this.postrider.log(this.postrider.enqueued().get(0).id())).extracting(LogEntry::value)
+			.containsExactly("expired");
 	}
 
 	@Test

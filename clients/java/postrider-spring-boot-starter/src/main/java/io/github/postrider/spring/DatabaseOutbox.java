@@ -2,13 +2,18 @@ package io.github.postrider.spring;
 
 import java.sql.Connection;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 import io.github.postrider.Enqueued;
+import io.github.postrider.JobHandle;
+import io.github.postrider.JobKind;
 import io.github.postrider.JsonCodec;
 import io.github.postrider.NewEvent;
 import io.github.postrider.NewJob;
+import io.github.postrider.NewSchedule;
 import io.github.postrider.Postrider;
+import io.github.postrider.Schedule;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -58,6 +63,32 @@ final class DatabaseOutbox implements Outbox {
 	@Override
 	public List<Enqueued> enqueueAll(List<NewJob> jobs) {
 		return send("jobs", (client, connection) -> client.enqueueAll(connection, jobs));
+	}
+
+	@Override
+	public JobHandle job(JobKind<?> kind, long id) {
+		return this.postrider.job(kind, id);
+	}
+
+	@Override
+	public @Nullable Long findJob(JobKind<?> kind, String key, String tenant) {
+		return query((client, connection) -> Optional.ofNullable(client.findJob(connection, kind, key, tenant)))
+			.orElse(null);
+	}
+
+	@Override
+	public Schedule.Change setSchedule(NewSchedule schedule) {
+		return execute((client, connection) -> client.setSchedule(connection, schedule));
+	}
+
+	@Override
+	public boolean deleteSchedule(JobKind<?> kind, String key, String tenant) {
+		return execute((client, connection) -> client.deleteSchedule(connection, kind, key, tenant));
+	}
+
+	@Override
+	public <A> List<Schedule<A>> schedules(JobKind<A> kind, String tenant) {
+		return query((client, connection) -> client.schedules(connection, kind, tenant));
 	}
 
 	@Override

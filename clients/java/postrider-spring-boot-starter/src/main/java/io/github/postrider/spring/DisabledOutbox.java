@@ -7,9 +7,13 @@ import java.util.Set;
 import java.util.UUID;
 
 import io.github.postrider.Enqueued;
+import io.github.postrider.JobHandle;
+import io.github.postrider.JobKind;
 import io.github.postrider.JsonCodec;
 import io.github.postrider.NewEvent;
 import io.github.postrider.NewJob;
+import io.github.postrider.NewSchedule;
+import io.github.postrider.Schedule;
 import io.github.postrider.StandIn;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +45,7 @@ final class DisabledOutbox implements Outbox {
 	public UUID record(NewEvent event) {
 		StandIn kept = inTransaction(event.type());
 		UUID id = kept.record(event);
-		TransactionSynchronizationManager.registerSynchronization(new Undo(() -> kept.forget(id)));
+		onRollback(() -> kept.forget(id));
 		return id;
 	}
 
@@ -54,7 +58,7 @@ final class DisabledOutbox implements Outbox {
 	public Enqueued enqueue(NewJob job) {
 		StandIn kept = inTransaction(job.kind());
 		Enqueued enqueued = kept.enqueue(job);
-		TransactionSynchronizationManager.registerSynchronization(new Undo(() -> kept.forget(enqueued)));
+		onRollback(() -> kept.forget(enqueued));
 		return enqueued;
 	}
 
@@ -64,14 +68,55 @@ final class DisabledOutbox implements Outbox {
 	}
 
 	@Override
+	public JobHandle job(JobKind<?> kind, long id) {
+		throw withoutDatabase("no job runs that could be awaited or followed");
+	}
+
+	@Override
+	public @Nullable Long findJob(JobKind<?> kind, String key, String tenant) {
+		return forReading().findJob(kind, key, tenant);
+	}
+
+	@Override
+	public Schedule.Change setSchedule(NewSchedule schedule) {
+		return inTransaction("a schedule").setSchedule(schedule, DisabledOutbox::onRollback);
+	}
+
+	@Override
+	public boolean deleteSchedule(JobKind<?> kind, String key, String tenant) {
+		return inTransaction("the deletion of a schedule").deleteSchedule(kind, key, tenant,
+				DisabledOutbox::onRollback);
+	}
+
+	@Override
+	public <A> List<Schedule<A>> schedules(JobKind<A> kind, String tenant) {
+		return forReading().schedules(kind, tenant);
+	}
+
+	@Override
 	public <T extends @Nullable Object> T execute(PostriderTemplate.Callback<T> callback) {
 		return query(callback);
 	}
 
 	@Override
 	public <T extends @Nullable Object> T query(PostriderTemplate.Callback<T> callback) {
-		throw new SetupException("Postrider is disabled, so execute() and query() have no database.",
+		throw withoutDatabase("execute() and query() have no database");
+	}
+
+	private static SetupException withoutDatabase(String consequence) {
+		return new SetupException("Postrider is disabled, so " + consequence + ".",
 				"Use PostgreSQL and remove postrider.enabled=false. A test can also mock PostriderTemplate.");
+	}
+
+	private static void onRollback(Runnable forget) {
+		TransactionSynchronizationManager.registerSynchronization(new Undo(forget));
+	}
+
+	private StandIn forReading() {
+		if (this.standIn == null) {
+			throw withoutDatabase("it has no jobs or schedules to read");
+		}
+		return this.standIn;
 	}
 
 	private StandIn inTransaction(String name) {
@@ -91,7 +136,7 @@ final class DisabledOutbox implements Outbox {
 		return this.standIn;
 	}
 
-	/** Takes an event or job back with its transaction, or with an earlier savepoint. */
+	/** Takes a write back with its transaction, or with an earlier savepoint. */
 	private static final class Undo implements TransactionSynchronization {
 
 		private final Runnable forget;

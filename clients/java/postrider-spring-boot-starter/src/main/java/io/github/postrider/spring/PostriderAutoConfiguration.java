@@ -15,6 +15,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -38,6 +39,7 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -166,6 +168,19 @@ public final class PostriderAutoConfiguration {
 			BeanFactory beans) {
 		return new PostriderTemplate(new DatabaseOutbox(postrider, transactions, observations,
 				() -> beans.getBean("postriderWorker", PostriderWorker.class).requireDeclarations()));
+	}
+
+	@Bean
+	@ConditionalOnProperty("postrider.job-log-level")
+	WorkerCustomizer postriderLogbackBridge(Postrider postrider, PostriderProperties properties) {
+		boolean usesLogback = ClassUtils.isPresent("org.slf4j.LoggerFactory", getClass().getClassLoader())
+				&& LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.");
+		if (!usesLogback) {
+			throw new SetupException(
+					"postrider.job-log-level needs Logback, but the application logs with something else.",
+					"Remove the property. An appender of your own can pass its lines to JobLog.current().");
+		}
+		return new LogbackBridge(postrider, properties.jobLogLevel());
 	}
 
 	private static <T> T choose(ObjectProvider<T> marked, ObjectProvider<T> all, String type) {

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.logging.LogLevel;
 
 /**
  * The settings under {@code postrider}.
@@ -28,6 +29,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * the data source.
  * @param eventPackages Packages with recorded events, besides those of the application.
  * @param environment Further variables for the engine, such as POSTRIDER_POOL_SIZE.
+ * @param jobLogLevel Lowest level of Logback's lines that also go to the log of the job
+ * whose handler wrote them.
  * @param worker Settings of the worker.
  */
 @ConfigurationProperties("postrider")
@@ -35,7 +38,7 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 		@DefaultValue("postrider") String schema, @DefaultValue("auto") Migrations migrations, @Nullable String program,
 		@Nullable String url, @Nullable String username, @Nullable String password,
 		@DefaultValue List<String> eventPackages, @DefaultValue Map<String, String> environment,
-		@DefaultValue WorkerSettings worker) {
+		@DefaultValue("off") LogLevel jobLogLevel, @DefaultValue WorkerSettings worker) {
 
 	// A record's own text would show the password.
 	@Override

@@ -6,9 +6,13 @@ import java.util.List;
 import java.util.UUID;
 
 import io.github.postrider.Enqueued;
+import io.github.postrider.JobHandle;
+import io.github.postrider.JobKind;
 import io.github.postrider.NewEvent;
 import io.github.postrider.NewJob;
+import io.github.postrider.NewSchedule;
 import io.github.postrider.Postrider;
+import io.github.postrider.Schedule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +64,38 @@ public class PostriderTemplate {
 	}
 
 	/**
+	 * Names a job, to wait for its result or follow its log. That needs no running
+	 * worker. Wait after the transaction that enqueued the job has committed.
+	 */
+	public JobHandle job(String kind, long id) {
+		return this.outbox.job(untyped(kind), id);
+	}
+
+	/**
+	 * Returns the id of the newest unfinished job with this key, or else of the newest
+	 * finished one, or null. It needs no transaction. A job without a tenant has the
+	 * empty one.
+	 */
+	public @Nullable Long findJob(String kind, String key, String tenant) {
+		return this.outbox.findJob(untyped(kind), key, tenant);
+	}
+
+	/** Creates or changes a schedule. */
+	public Schedule.Change setSchedule(NewSchedule schedule) {
+		return this.outbox.setSchedule(schedule);
+	}
+
+	/** Deletes a schedule, and returns whether it existed. */
+	public boolean deleteSchedule(String kind, String key, String tenant) {
+		return this.outbox.deleteSchedule(untyped(kind), key, tenant);
+	}
+
+	/** Returns a tenant's schedules of one kind. It needs no transaction. */
+	public <A> List<Schedule<A>> schedules(String kind, Class<A> arguments, String tenant) {
+		return this.outbox.schedules(JobKind.of(kind, arguments), tenant);
+	}
+
+	/**
 	 * Makes any other call of the library in the transaction, such as {@code cancelJob}.
 	 */
 	public <T extends @Nullable Object> T execute(Callback<T> callback) {
@@ -72,6 +108,10 @@ public class PostriderTemplate {
 	 */
 	public <T extends @Nullable Object> T query(Callback<T> callback) {
 		return this.outbox.query(callback);
+	}
+
+	private static JobKind<Object> untyped(String kind) {
+		return JobKind.of(kind, Object.class);
 	}
 
 	/** A call of the library on a connection that Spring manages. */

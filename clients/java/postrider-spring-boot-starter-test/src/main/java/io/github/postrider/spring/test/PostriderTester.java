@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import io.github.postrider.Event;
 import io.github.postrider.EventType;
 import io.github.postrider.JobKind;
+import io.github.postrider.LogEntry;
 import io.github.postrider.StandIn;
 import io.github.postrider.Testing;
 import io.github.postrider.spring.PostriderTemplate;
@@ -73,6 +74,16 @@ public final class PostriderTester {
 		return jobs.stream().map(Testing.EnqueuedJob::arguments).toList();
 	}
 
+	/** Returns what a job or delivery without a tenant has logged so far. */
+	public List<LogEntry> log(long jobId) {
+		return log(jobId, "");
+	}
+
+	/** Returns what a tenant's job or delivery has logged so far. */
+	public List<LogEntry> log(long jobId, String tenant) {
+		return list((kept) -> List.of(), (postrider, connection) -> this.testing.get().log(connection, jobId, tenant));
+	}
+
 	/** Runs handlers until nothing is due. A handler's failure fails the test. */
 	public List<Testing.Run> runDue() {
 		return outsideTransaction().runDue();
@@ -86,8 +97,8 @@ public final class PostriderTester {
 	}
 
 	/**
-	 * Lets time pass for delays, backoffs, sleeps and schedules. The application's clock
-	 * stays.
+	 * Lets time pass for delays, backoffs, sleeps, expiry and schedules. The
+	 * application's clock stays.
 	 */
 	public void advance(Duration span) {
 		outsideTransaction().advance(span);
