@@ -159,7 +159,9 @@ public final class JobHandle {
 					+ " ms\nhint: The job goes on. Wait again, and check that a worker handles its kind.");
 		}
 		if (result.equals("failed")) {
-			throw postrider.program.failure(KINDS.getOrDefault(reply.text("code"), Kind.ENGINE), reply, null);
+			Program program = fields.has("database") ? postrider.program.origin("JobHandle.database()")
+					: postrider.program;
+			throw program.failure(KINDS.getOrDefault(reply.text("code"), Kind.ENGINE), reply, null);
 		}
 	}
 

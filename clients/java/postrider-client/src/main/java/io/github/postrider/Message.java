@@ -135,9 +135,10 @@ public interface Message extends Attempt {
 	void reportProgress(Object progress);
 
 	/**
-	 * Appends a value to the job's log, which outlasts retries, for
-	 * {@link JobHandle#follow} and operators. It never blocks or throws: what exceeds a
-	 * limit or is no JSON is counted as dropped. A delivery in a batch has no log.
+	 * Appends a value to the job's log, which outlasts retries. It never blocks or
+	 * throws: what exceeds a limit or is no JSON is counted as dropped.
+	 * {@link JobHandle#follow} reads the log of an enqueued job. That of a delivery is
+	 * for operators, and one in a batch has none.
 	 */
 	default void log(@Nullable Object value) {
 		// A test's own implementation has no log.

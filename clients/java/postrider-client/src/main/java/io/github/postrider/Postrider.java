@@ -183,7 +183,7 @@ public final class Postrider {
 		return JobHandle.of(this, kind.name(), id);
 	}
 
-	/** Names a job of any kind, or a delivery. Its id must not come from a stranger. */
+	/** Names a job of any kind. Its id must not come from a stranger. */
 	public JobHandle job(long id) {
 		return JobHandle.of(this, null, id);
 	}

@@ -91,7 +91,7 @@ public final class Testing {
 		return Listings.jobs(list(connection, "enqueued"), postrider.values, kind);
 	}
 
-	/** Returns what a job or delivery has logged so far, without waiting for more. */
+	/** Returns what an enqueued job has logged so far, without waiting for more. */
 	public List<LogEntry> log(Connection connection, long jobId, String tenant) throws SQLException {
 		String statement = "select coalesce(json_agg(e order by number), '[]') from {schema}.job_log(?::bigint, ?::integer, ?) e";
 		List<LogEntry> all = new ArrayList<>();

@@ -79,6 +79,7 @@ class FollowingTest extends DatabaseTest {
 		assertRefused(Kind.NOT_FOUND, Long.toString(done.id()), () -> done.result(Report.class));
 		assertRefused(Kind.NOT_FOUND, "",
 				() -> web.job(JobKind.of("other", Void.class), empty.id()).result(Void.class));
+		assertRefused(Kind.ENGINE, "JobHandle.database()", () -> done.database("nonsense").result(Report.class));
 		assertRefused(Kind.INVALID, "timeout", () -> done.timeout(Duration.ofSeconds(-1)));
 
 		assertThat(web.findJob(db, REPORT, "monthly", "acme")).isEqualTo(done.id());

@@ -90,7 +90,8 @@ class JobLogTest extends DatabaseTest {
 		List<Testing.Run> runs = testing.runDue();
 		assertThat(runs).hasSize(2);
 		long single = runs.stream().filter((run) -> run.name().equals("chat-single")).findAny().get().message().id();
-		assertThat(testing.log(db, single, "")).extracting(LogEntry::value).containsExactly("hello");
+		assertThat(column("select job_id || ' ' || data from postrider.log_entry"))
+			.containsExactly(single + " \"hello\"");
 	}
 
 	@Test

@@ -74,12 +74,12 @@ public final class PostriderTester {
 		return jobs.stream().map(Testing.EnqueuedJob::arguments).toList();
 	}
 
-	/** Returns what a job or delivery without a tenant has logged so far. */
+	/** Returns what an enqueued job without a tenant has logged so far. */
 	public List<LogEntry> log(long jobId) {
 		return log(jobId, "");
 	}
 
-	/** Returns what a tenant's job or delivery has logged so far. */
+	/** Returns what a tenant's job has logged so far. */
 	public List<LogEntry> log(long jobId, String tenant) {
 		return list((kept) -> List.of(), (postrider, connection) -> this.testing.get().log(connection, jobId, tenant));
 	}
