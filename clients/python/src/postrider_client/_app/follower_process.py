@@ -28,7 +28,8 @@ from .program import Program, failure
 START = '{"type":"start","protocol":1}'
 REPLY_CALL = re.compile(rb'\{"type":"reply","call":(\d+)')
 # The seconds after a request's timeout at which an engine that has not replied counts as hung.
-BACKSTOP = 5
+# Its last check of a database that hangs can take ten.
+BACKSTOP = 15
 NO_REPLY = b'{"result":"timed_out","hint":"The engine did not reply. Check the database."}'
 
 CALLS = itertools.count(1)

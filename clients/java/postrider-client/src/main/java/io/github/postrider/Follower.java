@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Follower {
 
-	/** How long after a request's timeout the engine counts as hung. */
-	private static final Duration BACKSTOP = Duration.ofSeconds(10);
+	/**
+	 * How long after a request's timeout the engine counts as hung. Its last check of a
+	 * database that hangs can take ten seconds.
+	 */
+	private static final Duration BACKSTOP = Duration.ofSeconds(15);
 
 	/** A request that kills each engine must not start them for ever. */
 	private static final int SENDS_MAX = 3;

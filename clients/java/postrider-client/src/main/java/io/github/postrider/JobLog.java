@@ -13,6 +13,9 @@ public final class JobLog {
 
 	private static final int VALUE_BYTES_MAX = 1024 * 1024;
 
+	/** A logger's line is cut so that it fits even if JSON escapes every character. */
+	private static final int LINE_BYTES_MAX = 128 * 1024;
+
 	private static final ThreadLocal<@Nullable JobLog> CURRENT = new ThreadLocal<>();
 
 	private final long jobId;
@@ -58,7 +61,7 @@ public final class JobLog {
 	public void append(LogLevel level, Supplier<String> message, @Nullable Throwable thrown) {
 		send(JsonObject.line("log").with("level", level), () -> {
 			String text = message.get() + ((thrown != null) ? "\n" + Failures.describe(thrown) : "");
-			return JsonText.quote(Failures.cut(text, VALUE_BYTES_MAX));
+			return JsonText.quote(Failures.cut(text, LINE_BYTES_MAX));
 		});
 	}
 
