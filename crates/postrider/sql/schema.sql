@@ -329,7 +329,7 @@ CREATE TABLE job (
   debounced_by text[],
   debounced_at timestamptz,
   behind_job_id bigint,
-  expires_at timestamptz,
+  start_by timestamptz,
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
@@ -339,7 +339,7 @@ CREATE INDEX job_of_endpoint ON job (lane_id, event_seq, id) WHERE lane_id IS NO
 CREATE INDEX job_to_stop ON job (id) WHERE cancel_requested_at IS NOT NULL;
 CREATE INDEX job_next ON job (subscription_id, priority, due_at, id) WHERE subscription_id IS NOT NULL;
 CREATE INDEX job_batches ON job (id) WHERE batch_size IS NOT NULL;
-CREATE INDEX job_to_expire ON job (expires_at) WHERE expires_at IS NOT NULL;
+CREATE INDEX job_to_expire ON job (start_by) WHERE start_by IS NOT NULL;
 CREATE INDEX job_of_key ON job (key, tenant) WHERE key IS NOT NULL AND event_seq IS NULL;
 
 CREATE TABLE job_history (

@@ -366,7 +366,7 @@ const FUNCTIONS_REVISION: i32 = 62;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xd7e1_3789_9ea3_3b5e;
+const FUNCTIONS_HASH: u64 = 0x9986_c862_8270_d7cd;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

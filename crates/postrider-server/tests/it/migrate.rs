@@ -32,7 +32,10 @@ async fn catalog(client: &Client, schema: &str) -> BTreeSet<String> {
       select 'schema ' || nspacl::text from pg_namespace where nspname = $1";
     let rows = client.query(sql, &[&schema]).await.unwrap();
     // The program names the index of each partition. Printed SQL leaves that to the server.
-    let named = |line: &str| line.replace("_job_history_batches", "_id_idx");
+    let named = |line: &str| {
+        line.replace("_job_history_batches", "_id_idx")
+            .replace("_job_history_of_key", "_key_tenant_idx")
+    };
     let mut found: BTreeSet<String> = rows.iter().map(|row| named(row.get(0))).collect();
     assert!(found.len() > 100, "the catalog is not read: {found:?}");
     let steps = format!("select 'step ' || version || ' ' || name from \"{schema}\".migration");

@@ -371,8 +371,8 @@ async fn every_page_refuses_an_unknown_filter() {
     let more = ["/endpoints", "/endpoints/1", "/endpoints/1/again", "/events/1/endpoints"];
     for path in PAGES.into_iter().chain(more).filter(|path| *path != "/sign-in") {
         let separator = if path.contains('?') { '&' } else { '?' };
-        let response = served.get(&format!("{path}{separator}kind=k"), "").await;
+        let response = served.get(&format!("{path}{separator}colour=k"), "").await;
         assert_eq!(response.status(), 400, "{path}");
-        assert!(response.text().await.unwrap().contains("no filter `kind`"), "{path}");
+        assert!(response.text().await.unwrap().contains("no filter `colour`"), "{path}");
     }
 }

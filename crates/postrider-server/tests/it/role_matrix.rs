@@ -31,7 +31,7 @@ const VALUES: [(&str, &str); 12] = [
     ("FILE", "/dev/null"),
 ];
 /// What commands need beyond their usage line, by their beginning.
-const MORE: [(&str, &str); 16] = [
+const MORE: [(&str, &str); 17] = [
     ("deliveries redeliver", "--endpoint 1 --since 1d"),
     ("endpoints create", "--type x"),
     ("endpoints portal", "x"),
@@ -45,6 +45,7 @@ const MORE: [(&str, &str); 16] = [
     ("queues limit", "--running-max 2"),
     ("replay --", "--since 1d"),
     ("subscriptions create", "--type x"),
+    ("timeline", "x"),
     ("tokens create", "--role viewer"),
     ("types declare", "x"),
     ("watch x", "x"),

@@ -18,6 +18,8 @@ async fn fill(served: &Served, token: &str) -> i64 {
     program.ok(&["types", "declare", "a.b", "--external"]).await;
     program.ok(&["jobs", "declare", "work"]).await;
     create("jobs", json!({ "kind": "work", "group": "g" })).await;
+    let schedule = "select postrider.set_schedule('work', 'k', '@daily', tenant => 'acme')";
+    program.client.batch_execute(schedule).await.unwrap();
     create("endpoints", json!({ "url": format!("{}/absent", served.url), "types": ["**"] })).await;
     create("subscriptions", json!({ "name": "own", "globs": ["**"], "sink": "pull" })).await;
     create("sources", json!({ "name": "own", "preset": "github", "secret": "s3cr3t" })).await;

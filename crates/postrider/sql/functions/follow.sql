@@ -26,10 +26,14 @@ begin
 end
 $$;
 
--- Answers those of a follower's requests that have news, up to about 4 MB. A request has `job_id`,
--- `tenant`, `kind`, and `after` if it is for the log. An answer has the `place` of its request, from
--- 0, and the job's `state`, which is null if there is no such job. With `announces`, engines are
--- asked to notify of news.
+-- Public API: checks many jobs in one call, as the libraries do for their waiters. Returns the
+-- `answers` to the requests that have news, and `is_cut` if it has stopped at about 4 MB. An answer
+-- has the `place` of its request, from 0, and the job's `state`, `output`, `error` and log
+-- `entries`. Its `state` is null if there is no such job.
+--
+-- - `requests`: An array of objects with `job_id`, `tenant` and `kind`, and with `after` to read
+--   the log.
+-- - `announces`: Whether to ask the engines for notifications of news.
 create or replace function {schema}.follow_jobs(requests jsonb, announces boolean)
   returns json language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

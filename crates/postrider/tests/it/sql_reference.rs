@@ -13,7 +13,7 @@ const PUBLIC: &str = "Public API: ";
 const SECTIONS: [(&str, &str, &str); 9] = [
     ("Recording events", "recording", "record record_many record_copies lock_key"),
     ("Jobs", "jobs", "enqueue enqueue_many job_status cancel_job"),
-    ("Following jobs", "following", "find_job job_log"),
+    ("Following jobs", "following", "find_job job_log follow_jobs"),
     ("Schedules", "schedules", "set_schedule delete_schedule list_schedules"),
     ("Steps and groups", "steps", "save_step save_step_text close_group cancel_group group_status"),
     ("Handling exactly once", "handlers", "complete complete_many first_time"),

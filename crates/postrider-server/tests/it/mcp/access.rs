@@ -34,7 +34,7 @@ async fn a_viewer_is_offered_no_change_can_make_none_and_sees_redacted_payloads(
         let is_read = tool.annotations.unwrap().read_only_hint.unwrap();
         if is_read { &mut reads } else { &mut changes }.push(tool.name.into_owned());
     }
-    assert_eq!((reads.len(), changes.len()), (26, 15));
+    assert_eq!((reads.len(), changes.len()), (29, 15));
     for ai in [
         Assistant::http(&served.url, &viewer, Start::Discovery, User::default()).await,
         Assistant::stdio(&served.program, &redact, Start::Handshake, User::default()).await,

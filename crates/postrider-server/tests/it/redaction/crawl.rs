@@ -345,9 +345,9 @@ async fn a_viewer_finds_no_marked_value_on_any_route_page_or_tool_and_an_admin_f
     leaks.append(&mut viewer.tools().await.0);
     assert!(leaks.is_empty(), "a viewer sees {leaks:#?}");
 
-    // In the short tier, the deliveries are the only details that no list quotes.
+    // In the short tier, timelines and deliveries are the only details that no list quotes.
     let mut silent = BTreeSet::from_iter(QUOTING.split_whitespace());
-    let mut crawls = vec![("API", admin.api(&DETAILS[..1]).await)];
+    let mut crawls = vec![("API", admin.api(&DETAILS[..2]).await)];
     if by_tier(false, true) {
         crawls.push(("panel", admin.pages("/", &FIRST_PAGES).await));
         crawls.push(("MCP", admin.tools().await));
