@@ -91,8 +91,7 @@ fn list(frame: &Frame, params: &Params, found: &Page<ScheduleInfo>) -> Markup {
             html! { (schedule.tenant) },
             html! { span { code { (schedule.cron) } span .sub { (schedule.time_zone) } } },
             next(frame, schedule),
-            html! { @if let Some((id, at)) = schedule.last_job_id.zip(schedule.last_tick_at) { span {
-            a href=(format!("/jobs/{id}")) { "Job " (id) } span .sub { (time(at, frame.now)) } } } },
+            last_job(frame, schedule),
             html! { @if frame.may_act { details {
                 summary { "Delete…" span .unseen { " " (schedule.key) } }
                 (button(&frame.csrf, &delete, "Delete", ButtonStyle::Danger, &schedule.key))
@@ -118,4 +117,15 @@ fn next(frame: &Frame, schedule: &ScheduleInfo) -> Markup {
 pub(super) async fn delete(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
     caller.redacted().delete_schedule(id).await?;
     Ok(flash::redirect("/schedules", "schedule-deleted"))
+}
+
+fn last_job(frame: &Frame, schedule: &ScheduleInfo) -> Markup {
+    html! {
+        @if let Some((id, at)) = schedule.last_job_id.zip(schedule.last_tick_at) {
+            span {
+                a href=(format!("/jobs/{id}")) { "Job " (id) }
+                span .sub { (time(at, frame.now)) }
+            }
+        }
+    }
 }

@@ -2,8 +2,9 @@
 //!
 //! One task has one connection for all waiters, and asks for all of them in one statement. It
 //! announces itself with the notification `following`. For a minute after that, engines notify
-//! `news` when they have ended jobs or stored log entries, so they pay nothing while nobody follows.
-//! The task also polls, which finds what others have ended and makes up for lost notifications.
+//! `news` when they have ended jobs or stored log entries, so they pay nothing while nobody
+//! follows. The task also polls, which finds what others have ended and makes up for lost
+//! notifications.
 
 mod checker;
 

@@ -122,8 +122,8 @@ impl Testing {
         self.list(transaction, calls::Enqueued.into()).await
     }
 
-    /// Lets time pass for delays, backoffs, rates, unique keys, deadlines and ticks. Call it while no
-    /// engine runs.
+    /// Lets time pass for delays, backoffs, rates, unique keys, deadlines and ticks. Call it while
+    /// no engine runs.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] for over ten years, or unless the word `test` is in the database's

@@ -42,12 +42,13 @@ const RULES: [Rule; 5] = [
     },
 ];
 
-const KNOW_BATCHES: [&str; 29] = [
+const KNOW_BATCHES: [&str; 30] = [
     // The functions that split, claim and complete batches.
     "batches",
     "batch_claims",
     "batch_leases",
     "batch_triggers",
+    "job_log",
     "key_claims",
     "key_claims_whole",
     "key_hashes",

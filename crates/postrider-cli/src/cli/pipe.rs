@@ -149,7 +149,8 @@ async fn follow(args: &Args, context: &Context, parent: &Parent) -> Result<(), F
         None => context.database()?,
     };
 
-    let (input, output) = (tokio::io::stdin(), tokio::io::stdout());
+    let input = tokio::io::stdin();
+    let output = tokio::io::stdout();
     tokio::select! {
         ended = FollowerPipe::serve(input, output, database, context.schema.clone()) => Ok(ended?),
         () = exit_of(parent) => Ok(()),

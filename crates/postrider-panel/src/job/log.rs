@@ -48,7 +48,9 @@ fn lines(entries: &[LogEntry], shown: usize) -> Markup {
             @if entry.attempt != earlier_attempt { li .attempt { "Attempt " (entry.attempt) } }
             @let is_bad = entry.dropped > 0 || entry.level == Some(LogLevel::Error);
             li {
-                time .soft title=(display::timestamp(entry.at)) { (display::clock_with_seconds(entry.at)) }
+                time .soft title=(display::timestamp(entry.at)) {
+                    (display::clock_with_seconds(entry.at))
+                }
                 code .bad-text[is_bad] {
                     @if let Some(level) = entry.level { b { (level.as_str()) } " " }
                     (display::truncate(&entry.text(), shown))

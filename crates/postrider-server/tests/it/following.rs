@@ -72,7 +72,9 @@ async fn a_follower_answers_each_request_that_is_not_withdrawn_and_ends_with_its
         let line = tokio::time::timeout(PATIENCE, output.next_line()).await.unwrap().unwrap();
         serde_json::from_str::<Value>(&line.unwrap()).unwrap()
     };
-    let wait = |call: u8, job_id: u8, timeout_ms: u32| json!({ "type": "await", "call": call, "job_id": job_id, "timeout_ms": timeout_ms });
+    let wait = |call: u8, job_id: u8, timeout_ms: u32| -> Value {
+        json!({ "type": "await", "call": call, "job_id": job_id, "timeout_ms": timeout_ms })
+    };
 
     assert_eq!(ask(&[json!({ "type": "start", "protocol": 1 })]).await["type"], "ready");
     assert_eq!(ask(&[wait(1, 2, 0)]).await["code"], "not_found");

@@ -49,7 +49,8 @@ pub(crate) const FILL: &str = r#"
       due_at, type, subject)
       values (1, 'report', '', now(), now(), 'infinity', to_jsonb('mail'::text), null, null, null),
         (1, 'mail', '', now(), null, 'infinity', null, now(), 'order.placed', 'order:');
-    insert into postrider.log_entry (job_id, at, number, attempt, bytes_so_far, dropped, level, data)
+    insert into postrider.log_entry
+        (job_id, at, number, attempt, bytes_so_far, dropped, level, data)
       values (1, now(), 1, 1, 9, 0, 'error', '"<b>full</b>"'), (1, now(), 2, 2, 9, 3, null, null);
     select postrider.set_schedule('report', 'user:7', '@yearly');
     insert into postrider.source values ('shop', '', '{"preset": "shopify"}', '', '');

@@ -1,6 +1,7 @@
 -- Decides whether a tenant's move may take a row of `job` or `job_history`. The job of a tick
 -- without a tenant belongs to its database. A batch mixes tenants, whatever its column `tenant`
--- says, so the move splits the moving tenant's jobs off first and leaves the remaining batches alone.
+-- says, so the move splits the moving tenant's jobs off first and leaves the remaining batches
+-- alone.
 --
 -- Takes:
 --   {row}  the alias of the row

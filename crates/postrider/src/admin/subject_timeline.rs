@@ -137,7 +137,8 @@ impl Admin {
             entries.extend(waits.take(STEPS_MAX).chain(latest).map(|step| job.entry.of_step(step)));
             let shown = entries.len() - shown_before;
             if shown < steps.len() {
-                let (id, all) = (job.id, steps.len());
+                let id = job.id;
+                let all = steps.len();
                 notes.push(format!("only {shown} of the {all} steps of job {id} are shown"));
             }
         }

@@ -328,9 +328,9 @@ impl Handle {
         alerts::Checks::new().run(&self.store, true).await
     }
 
-    /// Enqueues the jobs of periodic jobs and schedules that are due now, and discards expired jobs,
-    /// with the engine's clock. Every process that runs a relay does so once a second; tests call it
-    /// after [`Handle::advance_clock`].
+    /// Enqueues the jobs of periodic jobs and schedules that are due now, and discards expired
+    /// jobs, with the engine's clock. Every process that runs a relay does so once a second; tests
+    /// call it after [`Handle::advance_clock`].
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

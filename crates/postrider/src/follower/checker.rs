@@ -240,7 +240,8 @@ impl Checker {
             announces: Some(&announces),
         });
 
-        let (text, parameters) = (self.texts.of(&call), call.typed());
+        let text = self.texts.of(&call);
+        let parameters = call.typed();
         let query = async { Ok(client.query_typed(text, &parameters).await?) };
         let rows = self.database.in_time(query).await?;
         self.client = Some(client);

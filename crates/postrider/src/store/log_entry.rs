@@ -9,8 +9,8 @@ use crate::model::job_log::{LogEntry, LogLevel, NewEntry};
 use crate::{Error, JobLease, sql};
 
 impl Store {
-    /// Appends entries, unless the run's `chunk` is stored already. Returns whether the log has room
-    /// for more.
+    /// Appends entries, unless the run's `chunk` is stored already. Returns whether the log has
+    /// room for more.
     pub(crate) async fn append_log(
         &self,
         lease: JobLease,

@@ -12,7 +12,8 @@ use crate::enqueue::kind;
 use crate::fixture::Fixture;
 
 const HOUR: Duration = Duration::from_secs(3600);
-const ENDS: &str = "select concat_ws(' ', key, state, attempt, last_error) from postrider.job_history order by key";
+const ENDS: &str = "select concat_ws(' ', key, state, attempt, last_error)
+    from postrider.job_history order by key";
 
 fn enqueue(jobs: &str) -> String {
     format!("select postrider.enqueue_many('[{jobs}]')")

@@ -177,7 +177,8 @@ async fn a_chunk_is_stored_once_and_only_under_its_lease() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["k"]).await;
     let running = "select postrider.enqueue('k');
-        update postrider.job set state = 'running', attempt = 1, started_at = now(), lease_token = 7";
+        update postrider.job
+        set state = 'running', attempt = 1, started_at = now(), lease_token = 7";
     fixture.sql(running).await;
 
     for (token, chunk, json) in [

@@ -87,8 +87,8 @@ async fn engines_enqueue_each_missed_tick_once_and_pass_a_schedule_that_is_being
     fixture.wait_count(due, 0).await;
 
     let by_key = "select concat_ws(' ', split_part(key, ':', 1), arguments, count(*),
-        count(distinct (key, tick_at))) from postrider.job group by split_part(key, ':', 1), arguments
-        order by count(*), split_part(key, ':', 1)";
+        count(distinct (key, tick_at))) from postrider.job
+        group by split_part(key, ':', 1), arguments order by count(*), split_part(key, ':', 1)";
     let expected = [r#"all "new" 1 1"#, "once {} 1 1", "all {} 1497 1497"];
     assert_eq!(fixture.texts(by_key).await, expected);
     tokio::join!(one.unwrap().shutdown(), other.unwrap().shutdown());
@@ -114,7 +114,8 @@ async fn a_schedule_follows_a_rename_and_the_doctor_names_one_whose_kind_is_dele
     fixture.wait_count("select count(problem) from postrider.schedule", 1).await;
     engine.shutdown().await;
 
-    let (database, schema) = (fixture.database(), Schema::default());
+    let database = fixture.database();
+    let schema = Schema::default();
     let report = postrider::admin::examine(&database, &schema, Limits::default()).await.unwrap();
     assert!(format!("{report:?}").contains("schedule 1 enqueues no jobs"), "{report:?}");
 

@@ -69,7 +69,8 @@ fn print(entry: &LogEntry, output: Output) -> std::io::Result<()> {
 
     output.print(entry, |entry| {
         let level = entry.level.map_or("", postrider::LogLevel::as_str);
-        let (number, attempt) = (entry.number, entry.attempt);
+        let number = entry.number;
+        let attempt = entry.attempt;
         format!("{number:>4}  {}  try {attempt}  {level:7}  {}", time(entry.at), entry.text())
     })
 }

@@ -90,7 +90,8 @@ async fn schedules_logs_and_deadlines_move_and_a_tick_during_the_move_gets_one_j
     let pair = Pair::new().await;
     let set = |key: &str, arguments: u8| {
         format!(
-            "select postrider.set_schedule('later', '{key}', '@daily', '{arguments}', 'UTC', 'acme')"
+            "select postrider.set_schedule('later', '{key}', '@daily', '{arguments}',
+               tenant => 'acme')"
         )
     };
     let fire = "select postrider.fire_schedules(jsonb_agg(jsonb_build_object('id', id,

@@ -1,7 +1,7 @@
 -- Reads every JSON document that the errors and results of jobs could quote: their payloads, the
 -- events that they have waited for, their results and logs. Also lists their neighbours, the other
--- jobs of the calls in which they failed, and their descendants. `is_complete` is false if something
--- that they could quote is unknown.
+-- jobs of the calls in which they failed, and their descendants. `is_complete` is false if
+-- something that they could quote is unknown.
 --
 -- Parameters:
 --   :ids             bigint[]  the jobs

@@ -92,8 +92,8 @@ impl RunLog {
         }
     }
 
-    /// Notes that the handler has come to a step. What it has logged on its way to a stored one is a
-    /// repetition.
+    /// Notes that the handler has come to a step. What it has logged on its way to a stored one is
+    /// a repetition.
     pub(super) fn note_step(&self, has_caught_up: bool) {
         let mut state = self.state();
         if state.is_repeating {
@@ -155,8 +155,8 @@ impl Checkpoints {
         }
     }
 
-    /// Stores what is left, and takes no further entries. Those that are held back are new too, since
-    /// no step has followed them.
+    /// Stores what is left, and takes no further entries. Those that are held back are new too,
+    /// since no step has followed them.
     pub(in super::super) async fn close_log(self: &Arc<Self>) {
         {
             let mut state = self.log.state();
