@@ -180,6 +180,10 @@ def refused_calls(connection: Any) -> dict[str, Callable[[], object]]:
         "cancel_job": partial(lost.cancel_job, connection, 1),
         "cancel_group": partial(lost.cancel_group, connection, "group"),
         "group_status": partial(lost.group_status, connection, "group"),
+        "find_job": partial(lost.find_job, connection, "mail", "key"),
+        "set_schedule": partial(recorder.set_schedule, connection, "mail", "key", "never"),
+        "delete_schedule": partial(lost.delete_schedule, connection, "mail", "key"),
+        "list_schedules": partial(lost.list_schedules, connection),
     }
     assert calls.keys() == {name for name in vars(kinds[0]) if not name.startswith("_")}
     return {**calls, "first_time": partial(inbox.first_time, connection, "no UUID")}
@@ -241,7 +245,8 @@ async def test_a_write_survives_or_its_commit_raises(
 
 
 @pytest.mark.usefixtures("table")
-async def test_the_same_holds_for_the_calls_of_a_handler(server: Server) -> None:
+@pytest.mark.parametrize("tried", ["complete", "step", "batch"])
+async def test_the_same_holds_for_the_calls_of_a_handler(server: Server, tried: str) -> None:
     """The lease's token is wrong, as after the lease was lost."""
     app, failures = App(schema=SCHEMA), list[BaseException | None]()
 
@@ -268,8 +273,7 @@ async def test_the_same_holds_for_the_calls_of_a_handler(server: Server) -> None
 
     @app.job("refusals.stale", max_attempts=1)
     async def handle(job: Job) -> None:
-        await try_all(job, "complete", list)
-        await try_all(job, "step", lambda: [uuid4().hex, int])
+        await try_all(job, tried, lambda: [uuid4().hex, int] if tried == "step" else [])
 
     event = app.event("refusals.happened")
 
@@ -278,9 +282,11 @@ async def test_the_same_holds_for_the_calls_of_a_handler(server: Server) -> None
         await try_all(batch, "complete", list)
 
     async with app.running(migrate=False, relay=False):
-        await server.ended(handle.enqueue(server.db).id)
-        event.record(server.db, "1")
-        await until(lambda: len(failures) == 3)
+        if tried == "batch":
+            event.record(server.db, "1")
+        else:
+            await server.ended(handle.enqueue(server.db).id)
+        await until(lambda: failures)
 
     for failure in filter(None, failures):
         raise failure
