@@ -1,6 +1,7 @@
 package com.example;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -63,8 +64,11 @@ class OperationsTests {
 
 	@Test
 	void theEnginesLinesReachTheLoggerAtItsLevel() {
+		String[] user = Objects.toString(URI.create(DATABASE.url()).getUserInfo()).split(":", 2);
+		String password = (user.length == 2) ? user[1] : "unused";
+
 		// With a callback, a worker's engine migrates, and logs that.
-		ApplicationContextRunner application = application().withBean(PasswordCallback.class, () -> (login) -> "unused")
+		ApplicationContextRunner application = application().withBean(PasswordCallback.class, () -> (login) -> password)
 			.withPropertyValues("postrider.migrations=auto", "postrider.schema=logged",
 					"postrider.url=" + DATABASE.jdbcUrl() + "&timezone=UTC&tcpKeepAlive=true");
 
