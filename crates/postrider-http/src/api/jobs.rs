@@ -167,8 +167,6 @@ struct ListParams {
     tenant: Option<String>,
     /// Filter by the exact subject of the job's event or wait, or the key of an enqueued job.
     subject: Option<String>,
-    /// Leave out the jobs that a step has started as its children.
-    no_children: Option<bool>,
     /// Filter by a JSON object or, ignoring case, any other text that the arguments contain.
     arguments: Option<String>,
     /// Filter by a substring of the last error, ignoring case.
@@ -184,6 +182,8 @@ struct ListParams {
     /// Only jobs that ended before this time. An unfinished job counts by its creation.
     #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
     until: Option<OffsetDateTime>,
+    /// Leave out the jobs that a step has started as its children.
+    no_children: Option<bool>,
 }
 
 impl ListParams {
