@@ -58,6 +58,7 @@ mod tail;
 mod tenants;
 mod testing;
 mod timeline;
+mod timers;
 mod tokens;
 #[cfg(all(feature = "torture", unix))]
 mod torture_worker;
@@ -165,6 +166,9 @@ enum Command {
     /// List and delete the schedules that applications have set.
     #[command(subcommand)]
     Schedules(schedules::Command),
+    /// Set, list and delete timers: jobs that follow a column of a table.
+    #[command(subcommand)]
+    Timers(timers::Command),
     /// Set how long events are kept, by type, and estimate their storage.
     #[command(subcommand)]
     Retention(retention::Command),
@@ -425,6 +429,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Backpressure(command) => backpressure::run(command, context).await,
         Command::Periodic(command) => periodic::run(command, context).await,
         Command::Schedules(command) => schedules::run(command, context).await,
+        Command::Timers(command) => timers::run(command, context).await,
         Command::Retention(command) => retention::run(command, context).await,
         Command::Alerts(command) => alerts::run(command, context).await,
         Command::Roles(args) => roles::run(args, context).await,

@@ -98,7 +98,7 @@ pub(super) fn title(kind: ConcernKind) -> &'static str {
         ConcernKind::UnfinishedErasure => "Erasures are unfinished",
         ConcernKind::HeldSnapshot => "Vacuum is blocked",
         ConcernKind::PinnedEvents => "Old events are kept",
-        ConcernKind::BrokenWatch => "Watches miss changes",
+        ConcernKind::BrokenWatch => "Watches or timers miss changes",
         ConcernKind::StalledWaits => "Waits are stalled",
         ConcernKind::FailingSource => "Sources refuse webhooks",
         ConcernKind::UnfinishedSnapshot => "Snapshots stand still",
@@ -141,6 +141,11 @@ pub(super) fn details(frame: &Frame, concern: &Concern) -> (&'static str, String
         ConcernKind::UnhandledJobs => ("View jobs", jobs("pending")),
         ConcernKind::RefusedEvents | ConcernKind::UnmeasuredBacklog => {
             ("View subscriptions", "/subscriptions".to_owned())
+        }
+        ConcernKind::BrokenWatch | ConcernKind::UnfinishedSnapshot
+            if concern.detail("watch").starts_with("timer:") =>
+        {
+            ("View timers", "/timers".to_owned())
         }
         ConcernKind::BrokenWatch | ConcernKind::UnfinishedSnapshot => {
             ("View events", address("/events", &[("type", concern.detail("watch"))]))

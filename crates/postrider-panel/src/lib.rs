@@ -46,6 +46,7 @@ mod sinks;
 mod sources;
 mod subscriptions;
 mod timeline;
+mod timers;
 mod workers;
 
 use axum::Router;
@@ -103,6 +104,7 @@ fn router() -> Router<Web> {
         .route("/periodic/{name}/run", post(periodic::run))
         .route("/schedules", get(schedules::page))
         .route("/schedules/{id}/delete", post(schedules::delete))
+        .route("/timers", get(timers::page))
         .route("/queues", get(queues::page))
         .route("/queues/{name}/limit", post(queues::limit))
         .route("/queues/{name}/pause", post(queues::pause))

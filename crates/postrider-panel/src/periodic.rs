@@ -28,17 +28,17 @@ pub(super) async fn page(
                 a .button href="/declare/periodic" { "New periodic job" }
             } }
         }
-        (tabs(false))
+        (tabs("/periodic"))
         div #periodic data-live { (list(&frame, &all)) }
     };
     Ok(frame.page(Section::Periodic, "Periodic jobs", &body))
 }
 
-/// Renders the links to the periodic jobs and to the schedules of applications.
-pub(super) fn tabs(is_at_schedules: bool) -> Markup {
+/// Renders the links to the periodic jobs, the schedules and the timers.
+pub(super) fn tabs(current: &str) -> Markup {
+    let tabs = [("/periodic", "declared"), ("/schedules", "schedules"), ("/timers", "timers")];
     html! { ul .tabs {
-        (state_tab("/periodic", "declared", !is_at_schedules, None))
-        (state_tab("/schedules", "schedules", is_at_schedules, None))
+        @for (path, name) in tabs { (state_tab(path, name, path == current, None)) }
     } }
 }
 

@@ -54,7 +54,7 @@ pub(super) async fn page(
 
     let body = html! {
         div .top { h1 { "Schedules" } }
-        (periodic::tabs(true))
+        (periodic::tabs("/schedules"))
         form .sift method="get" action="/schedules" {
             (field("tenant", "Tenant", &params.tenant, ""))
             (field("kind", "Kind", &params.kind, "mail.digest"))

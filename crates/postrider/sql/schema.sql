@@ -457,11 +457,14 @@ CREATE TABLE watch (
   bound text[],
   named_only boolean NOT NULL DEFAULT false,
   all_columns boolean,
+  timer jsonb,
   CONSTRAINT watch_pkey PRIMARY KEY (id),
   CONSTRAINT a_table_is_watched_once_for_a_type UNIQUE (schema_name, table_name, type) DEFERRABLE,
+  CONSTRAINT a_timer_has_a_kind CHECK ((timer IS NOT NULL) = starts_with(type, 'timer:'::text)),
   CONSTRAINT columns_are_some CHECK (cardinality(columns) >= 1 AND cardinality(columns) <= 1600),
   CONSTRAINT include_is_known CHECK (include = ANY (ARRAY['none'::text, 'new'::text, 'old'::text, 'both'::text]))
 );
+CREATE UNIQUE INDEX a_kind_has_one_timer ON watch (type) WHERE timer IS NOT NULL;
 
 CREATE TABLE alert (
   id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
@@ -1052,6 +1055,7 @@ CREATE TABLE watch_snapshot (
   estimated_rows bigint,
   advanced_at timestamptz NOT NULL DEFAULT clock_timestamp(),
   finished_at timestamptz,
+  since timestamptz,
   CONSTRAINT watch_snapshot_pkey PRIMARY KEY (watch_id),
   CONSTRAINT watch_snapshot_watch_id_fkey FOREIGN KEY (watch_id) REFERENCES watch(id) ON DELETE CASCADE,
   CONSTRAINT a_finished_snapshot_keeps_no_key CHECK (finished_at IS NULL OR num_nonnulls(after_key, last_value) = 0)

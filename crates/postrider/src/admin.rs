@@ -67,6 +67,7 @@ mod subject_timeline;
 pub(crate) mod subscriptions;
 #[cfg(feature = "webhook")]
 mod tenant_move;
+mod timers;
 mod trail;
 mod types;
 mod versions;
@@ -174,6 +175,7 @@ pub use crate::model::source::{SourceOutcome, WebhookSource};
 pub use crate::model::step::{JobStep, JobSteps, StepAttempt, StepChildren, StepKind, StepState};
 pub use crate::model::subject_timeline::{Timeline, TimelineEntry, TimelineFilter, TimelineKind};
 pub use crate::model::subscription::{Lag, SubscriptionInfo};
+pub use crate::model::timer::{Timer, TimerReport};
 pub use crate::model::trail::{
     EndedWait, EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,
 };

@@ -247,6 +247,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ],
         ..migration!(79, "job_lookups", "0079_job_lookups")
     },
+    migration!(80, "timers", "0080_timers"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -324,11 +325,14 @@ const FUNCTIONS: &[&str] = &[
     function!("erase"),
     function!("erase_mentions"),
     function!("capture"),
+    function!("timer_jobs"),
     function!("watch_expressions"),
     function!("watch_body"),
     function!("watch"),
     function!("watch_state"),
     function!("watch_snapshot"),
+    function!("timer_triggers"),
+    function!("timers"),
     function!("adopt_mapping"),
     function!("adopt_decode"),
     function!("adopt_forward"),
@@ -362,11 +366,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 62;
+const FUNCTIONS_REVISION: i32 = 63;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x9986_c862_8270_d7cd;
+const FUNCTIONS_HASH: u64 = 0xcf2a_9e23_64af_f32a;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -51,6 +51,7 @@ pub(crate) mod step_failure;
 pub(crate) mod subject_timeline;
 pub(crate) mod subscription;
 pub(crate) mod timeline;
+pub(crate) mod timer;
 pub(crate) mod trail;
 pub(crate) mod unwatched;
 pub(crate) mod wait;

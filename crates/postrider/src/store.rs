@@ -97,6 +97,7 @@ mod subscription_secret;
 mod tally;
 #[cfg(feature = "webhook")]
 pub(crate) mod tenant_move;
+mod timer;
 pub(crate) mod trail;
 mod unreached;
 mod watch;

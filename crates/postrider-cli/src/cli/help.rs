@@ -17,7 +17,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
         "Event commands",
         &["types", "subscriptions", "record", "tail", "events", "timeline", "replay", "replays"],
     ),
-    ("Job commands", &["jobs", "groups", "keys", "queues", "periodic", "schedules"]),
+    ("Job commands", &["jobs", "groups", "keys", "queues", "periodic", "schedules", "timers"]),
     ("Webhook commands", &["endpoints", "deliveries", "sources", "listen", "verify"]),
     ("Change capture commands", &["watch", "unwatch", "rewatch", "adopt"]),
     (

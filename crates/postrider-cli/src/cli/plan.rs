@@ -18,6 +18,7 @@ mod sections;
 mod sources;
 mod step;
 mod subscriptions;
+mod timers;
 mod types;
 mod watches;
 
@@ -65,6 +66,12 @@ The file is TOML:
   table = \"orders\"
   type = \"order.changed\"
   subject = \"order:{id}\"
+
+  [[timers]]
+  kind = \"order.expire\"
+  table = \"orders\"
+  column = \"placed_at\"
+  after = \"1d\"
 
 Omitted fields take their defaults. Resources that exist only in the database
 are left alone, unless an earlier `apply` of the same file created them. Those
@@ -188,7 +195,19 @@ async fn check_allowed(
     if changes.iter().any(|step| step.change == Change::Create && has_secret(step)) {
         args.webhooks.webhooks()?.check_keys()?;
     }
-    watches::check_allowed(changes, args.delete, instance).await
+
+    let needs_owner = |step: &&Step| {
+        [watches::SECTION, timers::SECTION].contains(&step.section)
+            && (args.delete || step.change != Change::Delete)
+    };
+    match changes.iter().find(needs_owner) {
+        Some(Step { section, name, .. }) if !instance.admin.may_watch().await? => {
+            let sort = if *section == timers::SECTION { "timer" } else { "watch" };
+            let message = format!("{section}.{name}: only the owner can change a {sort}");
+            Err(Failure::usage(message).hint("connect as the owner of the schema and the table"))
+        }
+        _ => Ok(()),
+    }
 }
 
 async fn finish_joining(
@@ -197,7 +216,9 @@ async fn finish_joining(
     instance: &Instance,
     context: &Context,
 ) -> Result<(), Failure> {
-    watches::adopt(file, joining.main(context).await?, instance).await?;
+    let main = joining.main(context).await?;
+    watches::adopt(file, main, instance).await?;
+    timers::adopt(file, main, instance).await?;
     if let Some(warning) = joining.join(context).await? {
         fleet::note(&warning);
     }

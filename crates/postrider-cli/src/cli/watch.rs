@@ -3,7 +3,7 @@
 //! `--dry-run` changes nothing. An invalid watch exits with code 2 and a hint, a table that is not
 //! watched with code 1.
 
-mod snapshot;
+pub(super) mod snapshot;
 
 use std::process::ExitCode;
 
@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use super::context::Context;
 use super::failure::Failure;
-use super::output::{Table, time};
+use super::output::{Output, Table, time};
 
 const WATCH_HELP: &str = "\
 Every insert, delete, and update of a watched column records an event, whichever
@@ -42,7 +42,8 @@ const REWATCH_HELP: &str = "\
 Recreates the table's triggers with the current column names. If the table has
 replaced a watched one, the watches move to it. Use --change for a statement
 that the triggers would block: it runs after they are dropped and before they
-are recreated, all in one transaction.
+are recreated, all in one transaction. The table's timers then look at every
+row again.
 
 Examples:
   postrider rewatch orders
@@ -154,12 +155,7 @@ pub(super) async fn watch(args: WatchArgs, context: &Context) -> Result<ExitCode
 
     let admin = context.admin().await?;
     if args.dry_run {
-        let statements = admin.watch_preview(&watch).await?;
-        if context.output.json {
-            context.output.print(&statements, |_| String::new())?;
-        } else {
-            context.output.print_sql(&format!("{};", statements.join(";\n")))?;
-        }
+        print_statements(&admin.watch_preview(&watch).await?, context.output)?;
         return Ok(ExitCode::SUCCESS);
     }
 
@@ -170,6 +166,16 @@ pub(super) async fn watch(args: WatchArgs, context: &Context) -> Result<ExitCode
         }
         None => done(context, &watch.table, "watched"),
     }
+}
+
+/// Prints the statements of a dry run.
+pub(super) fn print_statements(statements: &[String], output: Output) -> Result<(), Failure> {
+    if output.json {
+        output.print(&statements, |_| String::new())?;
+    } else {
+        output.print_sql(&format!("{};", statements.join(";\n")))?;
+    }
+    Ok(())
 }
 
 pub(super) async fn unwatch(args: UnwatchArgs, context: &Context) -> Result<ExitCode, Failure> {

@@ -19,8 +19,8 @@ use postrider::admin::{
     QueueStatus, Rate, Receipt, ReceiptStatus, Refusal, Release, Replay, ReplayAction,
     ReplayChanged, ReplayFilter, ReplayPreview, RequestKey, Requeued, Retention, RetentionSet,
     Retried, RetryPreview, ScheduleFilter, Since, Skipped, Sources, StateCount, SubscriptionInfo,
-    SubscriptionRate, Throughput, Timeline, TimelineFilter, TokenInfo, TypeInfo, Via, Waiting,
-    WorkerInfo,
+    SubscriptionRate, Throughput, Timeline, TimelineFilter, TimerReport, TokenInfo, TypeInfo, Via,
+    Waiting, WorkerInfo,
 };
 use postrider::fields::Values;
 use postrider::webhook::Webhooks;
@@ -244,6 +244,7 @@ impl RedactedAdmin {
         fn delete_periodic(name: &str) -> ();
         fn schedules(filter: &ScheduleFilter) -> Page<ScheduleInfo>;
         fn delete_schedule(id: i64) -> ();
+        fn timers() -> Vec<TimerReport>;
 
         fn queues() -> Vec<QueueInfo>;
         fn queue_statuses() -> Vec<QueueStatus>;

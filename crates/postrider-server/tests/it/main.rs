@@ -87,6 +87,7 @@ mod telemetry;
 mod tenant_moves;
 mod tenant_parameter;
 mod timeline;
+mod timers;
 #[cfg(feature = "torture")]
 mod torture;
 #[cfg(feature = "torture")]

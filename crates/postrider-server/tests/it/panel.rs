@@ -64,7 +64,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-pub(crate) const PAGES: [&str; 29] = [
+pub(crate) const PAGES: [&str; 30] = [
     "/",
     "/?span=week",
     "/events",
@@ -93,6 +93,7 @@ pub(crate) const PAGES: [&str; 29] = [
     "/sign-in",
     "/jobs/1/log",
     "/schedules",
+    "/timers",
     "/timeline?subject=order:1",
 ];
 

@@ -34,7 +34,7 @@ pub(crate) fn needs_owner(arguments: &[&str]) -> bool {
     match arguments {
         ["watch", "list", ..] | ["adopt", "list" | "rows", ..] => false,
         ["migrate" | "roles" | "watch" | "unwatch" | "rewatch" | "adopt", ..] => true,
-        ["timeline", "--index", ..] => true,
+        ["timeline", "--index", ..] | ["timers", "set" | "delete", ..] => true,
         _ => arguments.contains(&"--migrate"),
     }
 }

@@ -77,6 +77,7 @@ const LOOKS: &[(&str, &str)] = &[
     ("/retention", "/v1/retention"),
     ("/schedules", "/v1/schedules"),
     ("/search?q=1", "/v1/events"),
+    ("/timers", "/v1/periodic"),
     ("/timeline?subject=s", "/v1/timeline?subject=s"),
     ("/sources", "/v1/sources"),
     ("/sources/x", "/v1/sources/x"),

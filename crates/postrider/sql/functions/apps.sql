@@ -1,7 +1,7 @@
 -- Remembers what each app declares, and notices what it drops.
 --
--- `app_declaration` has a row for each subscription, job kind, periodic job and watch, with the app
--- that declared it last. An app is known by its name. Without one, programs that share a
+-- `app_declaration` has a row for each subscription, job kind, periodic job, watch and timer, with
+-- the app that declared it last. An app is known by its name. Without one, programs that share a
 -- subscription or kind are versions of one app. `app_session` has what each process declares.
 --
 -- A declaration is *dropped* if the latest start of its app lacked it, or a running version does.
@@ -24,8 +24,12 @@ create or replace function {schema}.declarable_objects()
     p.name collate "default", p.id
   from {schema}.periodic p
   union all
-  select 'watch ' || w.id, 'watch ' || w.id, 'watch',
-    format('%I.%I %s', w.schema_name, w.table_name, w.type collate "default"), w.id
+  select 'watch ' || w.id, 'watch ' || w.id,
+    case when w.timer is null then 'watch' else 'timer' end,
+    case when w.timer is null
+      then format('%I.%I %s', w.schema_name, w.table_name, w.type collate "default")
+      else {schema}.timer_kind_name(w) end,
+    w.id
   from {schema}.watch w
 $$;
 

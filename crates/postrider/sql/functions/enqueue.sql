@@ -363,7 +363,7 @@ begin
   if unique_by is not null then
     standing := {schema}.claim_unique_job(found_kind.id, coalesce(found_kind.former_names[1], kind),
       {schema}.unique_identity(tenant, arguments, unique_by, batch_position),
-      enqueue.job_id, unique_states, unique_for, at, debounce is not null);
+      enqueue.job_id, unique_states, unique_for, at, debounce is not null, tenant);
   end if;
 
   if standing is not null then

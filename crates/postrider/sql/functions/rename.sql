@@ -47,6 +47,12 @@ begin
       'Delete one of the two, or choose another name.');
   end if;
 
+  if exists (select from {schema}.watch w where w.type = 'timer:' || new_name) then
+    perform {schema}.refuse('PR002', 'name',
+      format('name: a deleted kind has left a timer under the name %s', new_name),
+      format('Run: postrider timers delete %s', new_name));
+  end if;
+
   update {schema}.subscription s
     set name = new_name, settings = rename_subscription.settings,
       former_names = case when former = any(s.former_names) then s.former_names
@@ -56,6 +62,11 @@ begin
   update {schema}.periodic p
     set kind = new_name, name = case when p.id = namesake_id then new_name else p.name end
     where p.kind = former;
+
+  update {schema}.watch w set type = 'timer:' || new_name where w.type = 'timer:' || former;
+  perform {schema}.watch_mend(w, t.id, {schema}.watch_names(w, t.id))
+    from {schema}.watch w, {schema}.watch_table(w.id) t(id)
+    where w.type = 'timer:' || new_name and t.id is not null;
 
   -- A deleted subscription of the new name may have left its row.
   delete from {schema}.applied a

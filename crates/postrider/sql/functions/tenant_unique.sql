@@ -33,7 +33,8 @@ $$;
 -- arrives, the key may still be on its way, so the claim is noted for
 -- `tenant_pass_drop_duplicates`.
 create or replace function {schema}.claim_unique_job(kind_id integer, kind text, identity jsonb,
-  new_job bigint, states text[], unique_for interval, at timestamptz, will_change boolean)
+  new_job bigint, states text[], unique_for interval, at timestamptz, will_change boolean,
+  tenant text)
   returns bigint language plpgsql as $$
 declare
   hash bytea := {schema}.unique_hash(to_jsonb(kind_id), identity);
@@ -45,10 +46,10 @@ begin
     perform {schema}.adopt_unique_key(hash, portable);
   end if;
   standing := {schema}.claim_unique_key(hash, new_job, states, unique_for, at, will_change,
-    portable, hashtextextended(identity ->> 0, 0));
+    portable, hashtextextended(tenant, 0));
 
   if has_arrivals and ({schema}.tenant_moving()).is_target
-      and {schema}.tenant_is_moving(identity ->> 0) then
+      and {schema}.tenant_is_moving(tenant) then
     insert into {schema}.tenant_move_claim
       select new_job, portable, states, unique_for, will_change where standing is null;
     update {schema}.tenant_move_claim c set replaces = true
@@ -57,6 +58,10 @@ begin
   return standing;
 end
 $$;
+
+-- An obsolete signature, dropped in the transaction that replaces its callers.
+drop function if exists {schema}.claim_unique_job(
+  integer, text, jsonb, bigint, text[], interval, timestamptz, boolean);
 
 -- In the source: returns the moving tenant's keys among the next ones.
 create or replace function {schema}.tenant_unique_window(
@@ -188,6 +193,14 @@ begin
     last := '';
     delete from {schema}.tenant_move_claim c where c.job_id = claim.job_id;
     continue when not exists (select from {schema}.unique_key u where u.hash = claim.portable_hash);
+
+    -- A claim without states has no job: a timer's row has lost its time.
+    if claim.states = '{}' then
+      perform {schema}.cancel_waiting_jobs(u.job_id || u.earlier_job_ids, 'its row has changed')
+        from {schema}.unique_key u where u.hash = claim.portable_hash;
+      continue;
+    end if;
+
     select * into early from {schema}.job j where j.id = claim.job_id for no key update;
     continue when not found;
 

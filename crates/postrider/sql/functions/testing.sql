@@ -92,11 +92,15 @@ begin
       'replay_job', 'replay',
     'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane', 'unique_key', 'record_key',
     'request_key', 'inbox', 'periodic', 'alert', 'event', 'job_step', 'wait_feed', 'wait_call',
-    'listed_event', 'job_group', 'group_member', 'group_call', 'source_outcome', 'watch_snapshot',
+    'listed_event', 'job_group', 'group_member', 'group_call', 'source_outcome',
     'subscription_sample', 'schedule']
   loop
     execute format('delete from %s.%I', {schema_literal}, name);
   end loop;
   perform {schema}.keep_batches_whole(false);
+
+  -- A timer's snapshot stays finished. A new one would undo `advance_time` at the next start.
+  delete from {schema}.watch_snapshot s using {schema}.watch w
+    where w.id = s.watch_id and w.timer is null;
 end
 $$;

@@ -71,7 +71,7 @@ begin
   loop
     continue when exists (
       select from {schema}.watch x
-      where {schema}.hears_type(w, x.type) and w.subject like regexp_replace(
+      where x.timer is null and {schema}.hears_type(w, x.type) and w.subject like regexp_replace(
         regexp_replace(x.subject, '[\\%_]', '\\\&', 'g'), '\{[^{}]+\}', '%', 'g'));
 
     recorded := coalesce(recorded, array(
@@ -92,7 +92,8 @@ begin
 
     return query select w.job_id, w.name::text collate "default",
       (select string_agg(t.type, ', ' order by t.type) from {schema}.named_types(w) t),
-      (select min(x.subject) from {schema}.watch x where {schema}.hears_type(w, x.type));
+      (select min(x.subject) from {schema}.watch x
+       where x.timer is null and {schema}.hears_type(w, x.type));
   end loop;
 end
 $$;

@@ -66,7 +66,7 @@ begin
       'Only application tables can be watched.');
   elsif {schema}.watch_key(relation) = '{}' then
     perform {schema}.refuse('PR002', 'table', format('table: %s has no primary key', relation),
-      format('Events identify rows by primary key; run: alter table %s add primary key (...)',
+      format('Rows are identified by primary key; run: alter table %s add primary key (...)',
         relation));
   end if;
 end
@@ -119,7 +119,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
     select {schema}.watch_function(w.id) || '()' as function, r.rolname as owner,
       -- Two Postrider schemas may watch one table. Trigger names are limited to 63 bytes, so a long
       -- schema name is shortened to a prefix and a hash.
-      format('%s_watch_%s', case when octet_length(s.nspname::text) <= 30 then s.nspname::text
+      -- Triggers fire by name, and a timer's must see a change before another changes the row again.
+      case when w.timer is null then '' else '0_' end || format('%s_watch_%s', case when octet_length(s.nspname::text) <= 30 then s.nspname::text
         else left(s.nspname::text, 5) || '_'
           || left(encode(sha256(convert_to(s.nspname::text, 'UTF8')), 'hex'), 8) end,
             w.id) as trigger,
@@ -190,20 +191,14 @@ create or replace function {schema}.watch_find(relation regclass, name text, typ
   order by t.id is null limit 1
 $$;
 
--- Validates the arguments of `watch` and builds its row.
-create or replace function {schema}.watch_row(
+-- Builds the row of a watch or a timer, and validates its columns and templates.
+create or replace function {schema}.watch_of_table(
   relation regclass, type text, subject text, columns text[], include text, key text, tenant text,
   named_only boolean)
   returns {schema}.watch language plpgsql as $$
 declare
   w {schema}.watch;
 begin
-  perform {schema}.check_watched(relation);
-  if left(watch_row.type, 10) = 'postrider.'
-      or not exists (select from {schema}.event_type t where t.type = watch_row.type) then
-    perform {schema}.check_undeclared(type, null);
-  end if;
-
   perform {schema}.check_text('subject', subject, 1024, null);
   if include is null or include not in ('none', 'new', 'old', 'both') then
     perform {schema}.refuse('PR002', 'include',
@@ -231,8 +226,8 @@ begin
   perform {schema}.check_watch_template(relation, key, 'key');
   perform {schema}.check_watch_template(relation, tenant, 'tenant');
 
-  select coalesce({schema}.watch_find(relation, null, watch_row.type),
-        {schema}.capture_id('watch', relation, format('record(%L,', watch_row.type), (
+  select coalesce({schema}.watch_find(relation, null, watch_of_table.type),
+        {schema}.capture_id('watch', relation, format('record(%L,', watch_of_table.type), (
           select max(k.id) from {schema}.watch k))),
       n.nspname, c.relname into w.id, w.schema_name, w.table_name
     from pg_class c join pg_namespace n on n.oid = c.relnamespace where c.oid = relation;
@@ -248,6 +243,22 @@ begin
   w.watched_at := clock_timestamp();
   w.bound := {schema}.watch_bound(w, relation);
   return w;
+end
+$$;
+
+-- Validates the arguments of `watch` and builds its row.
+create or replace function {schema}.watch_row(
+  relation regclass, type text, subject text, columns text[], include text, key text, tenant text,
+  named_only boolean)
+  returns {schema}.watch language plpgsql as $$
+begin
+  perform {schema}.check_watched(relation);
+  if left(watch_row.type, 10) = 'postrider.'
+      or not exists (select from {schema}.event_type t where t.type = watch_row.type) then
+    perform {schema}.check_undeclared(type, null);
+  end if;
+
+  return {schema}.watch_of_table(relation, type, subject, columns, include, key, tenant, named_only);
 end
 $$;
 
@@ -280,7 +291,7 @@ begin
     set schema_name = w.schema_name, table_name = w.table_name, type = w.type, subject = w.subject,
       key = w.key, tenant = w.tenant, columns = w.columns, include = w.include,
       named_only = w.named_only, all_columns = w.all_columns, watched_at = w.watched_at,
-      bound = w.bound;
+      bound = w.bound, timer = w.timer;
 end
 $$;
 
@@ -435,15 +446,26 @@ declare
   renewed {schema}.watch;
   one jsonb;
   renamed record;
+  time_column text;
 begin
   for one in select * from jsonb_array_elements(taken) loop
     select * into w from {schema}.watch k where k.id = (one -> 'id')::integer;
+    -- A timer cannot do without its column, but `change` may have made that anew.
+    if w.timer is not null then
+      time_column := coalesce((
+        select a.attname from pg_attribute a where a.attrelid = relation and not a.attisdropped
+          and a.attnum = (one -> 'numbers' -> w.columns[1])::smallint), w.columns[1]);
+      perform {schema}.check_timer_column(relation, time_column);
+    end if;
+
     -- All at once, since two columns may have swapped their names.
     w.columns := array(select a.attname from unnest(w.columns) with ordinality c(label, place)
       join pg_attribute a on a.attrelid = relation
         and a.attnum = (one -> 'numbers' -> c.label)::smallint
         and not a.attisdropped order by c.place);
-    if w.columns = '{}' then
+    if w.timer is not null then
+      w.columns := time_column || w.columns;
+    elsif w.columns = '{}' then
       w.columns := {schema}.watch_key(relation);
     end if;
 
@@ -460,7 +482,8 @@ begin
         format(E'{\u0001%s}', renamed.name));
     end loop;
 
-    renewed := {schema}.watch_row(relation, w.type, replace(w.subject, E'\u0001', ''),
+    perform {schema}.check_watched(relation);
+    renewed := {schema}.watch_of_table(relation, w.type, replace(w.subject, E'\u0001', ''),
       case when w.all_columns is not true then w.columns end,
       w.include, replace(w.key, E'\u0001', ''), replace(w.tenant, E'\u0001', ''),
       -- A trigger added since then may change columns that an update does not name.
@@ -469,7 +492,13 @@ begin
     -- Without its triggers, the watch of a renamed table is not found again.
     renewed.id := w.id;
     renewed.all_columns := w.all_columns;
+    renewed.timer := w.timer;
     perform {schema}.watch_put(renewed, relation);
+
+    -- The rows may have changed while the triggers were off.
+    if w.timer is not null then
+      perform {schema}.timer_restart(w.id, now());
+    end if;
   end loop;
 
   return jsonb_array_length(taken);
@@ -503,6 +532,12 @@ $$;
 create or replace function {schema}.watch_renew() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
+  -- A timer has missed the changes since Postrider's schema was renamed.
+  perform {schema}.timer_restart(w.id, now())
+  from {schema}.watch w
+  join pg_proc p on p.oid = to_regprocedure({schema}.watch_function(w.id) || '()')
+  where w.timer is not null and strpos(p.prosrc, format(' %s.timer_follow(', {schema_literal})) = 0;
+
   perform {schema}.watch_mend(w, t.id, {schema}.watch_names(w, t.id))
   from {schema}.watch w cross join lateral {schema}.watch_table(w.id) t(id) where t.id is not null;
 end

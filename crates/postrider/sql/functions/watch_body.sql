@@ -69,6 +69,20 @@ create or replace function {schema}.watch_columns(w {schema}.watch, relation reg
     where w.all_columns and names ? c and c <> all (w.columns))
 $$;
 
+-- Returns the names under which the primary key columns are reported: those that they had when the
+-- watch was created. `names` gains the columns that have joined the key since.
+create or replace function {schema}.watch_key_labels(
+  relation regclass, inout names jsonb, out labels text[]) language plpgsql stable as $$
+begin
+  labels := array(
+    select coalesce((select n.key from jsonb_each_text(names) n where n.value = k.name limit 1),
+      k.name)
+    from unnest({schema}.watch_key(relation)) with ordinality k(name, place) order by k.place);
+  names := names || coalesce(
+    (select jsonb_object_agg(k, k) from unnest(labels) k where not names ? k), '{}');
+end
+$$;
+
 -- Returns the expressions that build the event for operation `op` from `old` and `new`. Unless
 -- `whole` is set, they omit the column values.
 create or replace function {schema}.watch_event(
@@ -76,13 +90,9 @@ create or replace function {schema}.watch_event(
   out subject text, out key text, out tenant text, out data text)
   language plpgsql stable as $$
 declare
-  -- Primary key columns are reported under the names they had when the watch was created.
-  key_labels text[] := array(
-    select coalesce((select n.key from jsonb_each_text(names) n where n.value = k.name limit 1),
-      k.name)
-    from unnest({schema}.watch_key(relation)) with ordinality k(name, place) order by k.place);
-  known jsonb := names || coalesce(
-    (select jsonb_object_agg(k, k) from unnest(key_labels) k where not names ? k), '{}');
+  primary_key record := {schema}.watch_key_labels(relation, names);
+  key_labels text[] := primary_key.labels;
+  known jsonb := primary_key.names;
   key_columns text[] := array(select known ->> k from unnest(key_labels) k);
   row_name text := case op when 'DELETE' then 'old' else 'new' end;
   wants_old boolean := op = 'DELETE' or op = 'UPDATE' and w.include in ('old', 'both');
@@ -200,6 +210,10 @@ create or replace function {schema}.watch_body(w {schema}.watch, relation regcla
 declare
   fits text := '';
 begin
+  if w.timer is not null then
+    return {schema}.timer_body(w, relation, names);
+  end if;
+
   -- Whole rows were compared, which in a child table include its own columns.
   if w.all_columns then
     fits := $own$  if data -> 'changed' = '[]' then

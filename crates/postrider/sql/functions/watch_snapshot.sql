@@ -8,6 +8,8 @@
 --
 -- A piece waits only for the lock on its first row, when it has locked no other. It ends before the
 -- next row that another transaction has locked.
+--
+-- The snapshot of a timer sets the rows' jobs instead of recording events.
 
 -- Returns the columns of a table's primary key. `compares` is a format string that compares the
 -- column, and takes an operator's name and a value. It names the index's own operator, since an
@@ -106,6 +108,10 @@ declare
   sizes text := (select string_agg(format(', pg_column_size(new.%I)', n.value), '')
     from jsonb_each_text(names) n where w.include in ('new', 'both'));
 begin
+  if w.timer is not null then
+    e.data := {schema}.timer_expression(w, relation, names, 'new', whole);
+  end if;
+
   open rows no scroll for execute format(
     'select k.position, r.* from jsonb_array_elements($1) with ordinality k(position, place) left join lateral (
       select %s as subject, %s as key, %s as tenant, case when k.place = 1 or greatest(0%s) < 64000 then %s end as data
@@ -152,7 +158,11 @@ begin
   close rows;
 
   if last is not null then
-    perform {schema}.snapshot_record(w, subjects, keys, tenants, payloads);
+    if w.timer is null then
+      perform {schema}.snapshot_record(w, subjects, keys, tenants, payloads);
+    else
+      perform {schema}.timer_cover_piece(w, payloads);
+    end if;
     select array(select jsonb_array_elements_text(last)), s.rows + cardinality(subjects),
       clock_timestamp()
       into s.after_key, s.rows, s.advanced_at;
@@ -233,6 +243,8 @@ declare
   names jsonb := {schema}.watch_names(w, relation);
   within_limits integer := (select min(l.backlog_max) / 4 from {schema}.backlog_limit l
     where case l.scope when 'type' then l.name = w.type else w.tenant <> '' end);
+  -- A job takes longer to write than an event, and the rows are locked meanwhile.
+  within_time integer := case when w.timer is not null then 100 end;
   rows_max integer;
 begin
   s := {schema}.snapshot_position(w, relation, names, s);
@@ -248,7 +260,7 @@ begin
     begin
       perform {schema}.check_snapshot_room(w.type, '{}');
       s := {schema}.snapshot_rows(w, relation, names, s,
-        greatest(least(rows_max, within_limits), 1), rows_max > 0);
+        greatest(least(rows_max, within_limits, within_time), 1), rows_max > 0);
       exit;
     exception
       -- A row that moves to another partition causes a serialization failure.

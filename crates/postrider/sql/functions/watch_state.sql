@@ -22,6 +22,10 @@ begin
   from {schema}.trigger_fault(relation, {schema}.watch_function(w.id) || '()', 60);
   if fault is null then
     select f.fault, f.detail into fault, detail from (values
+      -- A kind that has been declared again has lost its jobs.
+      (0, 'kind_deleted', case when w.timer is not null
+          and (({schema}.timer_kind({schema}.timer_kind_name(w))).created_at <= w.watched_at) is not true
+        then {schema}.timer_kind_name(w) end),
       (1, 'changed_first', case when w.named_only and w.all_columns is not true
         then {schema}.watch_changers(relation) end),
       -- A new column has the name under which events still report a renamed one.

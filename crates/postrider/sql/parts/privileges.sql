@@ -253,6 +253,7 @@ listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'record', 'execute'),
   ('operator', 'function', 'record_copies', 'execute'),
   ('operator', 'function', 'record_many', 'execute'),
+  ('operator', 'function', 'timer_preview', 'execute'),
   ('operator', 'function', 'watch_preview', 'execute')
   union all
   -- The functions of frequent statements, which run with the caller's privileges.

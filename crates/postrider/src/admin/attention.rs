@@ -142,7 +142,7 @@ async fn of_features(store: &Store, survey: &AlertSurvey) -> Result<Vec<Concern>
         concerns.extend(super::fleet::concerns(&store.fleet_overview().await?));
     }
     if survey.watches {
-        let watches = store.watches().await?;
+        let watches = store.watches_and_timers().await?;
         concerns.extend(of_watches(&watches));
         concerns.extend(watches.iter().filter_map(of_snapshot).take(CONCERNS_MAX as usize));
     }

@@ -16,6 +16,7 @@ mod server;
 #[cfg(feature = "webhook")]
 mod sources;
 mod storage;
+mod timers;
 mod upkeep;
 mod waits;
 mod watches;
@@ -312,6 +313,7 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     findings.push(upkeep::default_partitions(&tables));
     findings.push(storage::retention(&admin.retention().await?));
     findings.extend(watches::watches(&admin.watch_reports().await?));
+    findings.extend(timers::timers(&admin.timers().await?));
     findings.extend(adoptions::adoptions(admin.adoptions().await, &concerns)?);
     Ok(findings)
 }

@@ -56,12 +56,22 @@ impl Admin {
 
     /// Re-creates a table's triggers, in one transaction with an optional schema `change` that they
     /// would otherwise block. Watches that stayed on a table that this one replaced move here.
-    /// Returns the number of watches on the table.
+    /// Returns the number of watches and timers on the table, once the timers have looked at every
+    /// row again.
     ///
     /// # Errors
     /// The database's error when the change fails, in which case everything is rolled back.
     pub async fn rewatch(&self, table: &str, change: Option<&str>) -> Result<i32, Error> {
-        self.store.acting("watch.renew", format!("table/{table}")).rewatch(table, change).await
+        let store = self.store.acting("watch.renew", format!("table/{table}"));
+        let watches = store.rewatch(table, change).await?;
+
+        let full_name = self.store.full_table_name(table).await?;
+        for timer in self.timers().await? {
+            if Some(&timer.full_name) == full_name.as_ref() && !timer.loses_changes {
+                self.cover_existing_rows(&timer, |_| ()).await?;
+            }
+        }
+        Ok(watches)
     }
 
     /// Records an event for each row that a watched table has, and returns when all are recorded.
@@ -77,16 +87,33 @@ impl Admin {
         event_type: &str,
         mut progress: impl FnMut(&WatchSnapshot) + Send,
     ) -> Result<WatchSnapshot, Error> {
-        let mut snapshot = self.store.snapshot_piece(table, event_type).await?;
+        let snapshot = self.store.snapshot_piece(table, event_type).await?;
         self.note("watch.snapshot", &format!("table/{table}")).await?;
-        while snapshot.finished_at.is_none() {
+        if snapshot.finished_at.is_some() {
+            return Ok(snapshot);
+        }
+
+        progress(&snapshot);
+        self.finish_snapshot(table, event_type, progress).await
+    }
+
+    pub(super) async fn finish_snapshot(
+        &self,
+        table: &str,
+        event_type: &str,
+        mut progress: impl FnMut(&WatchSnapshot) + Send,
+    ) -> Result<WatchSnapshot, Error> {
+        loop {
+            let snapshot = self.store.snapshot_piece(table, event_type).await?;
+            if snapshot.finished_at.is_some() {
+                return Ok(snapshot);
+            }
+
             progress(&snapshot);
             if snapshot.waits_for.is_some() {
                 tokio::time::sleep(PAUSE).await;
             }
-            snapshot = self.store.snapshot_piece(table, event_type).await?;
         }
-        Ok(snapshot)
     }
 
     /// Forgets a watch's snapshot, so that the next one starts at the first row. Its events stay.

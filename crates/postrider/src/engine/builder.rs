@@ -9,6 +9,7 @@ mod pool;
 mod rehearse;
 mod run_due;
 mod start;
+mod timers;
 mod watches;
 
 use std::collections::HashMap;

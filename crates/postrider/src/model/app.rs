@@ -10,6 +10,7 @@ pub(crate) enum Label<'a> {
     /// Also a job kind.
     Subscription(&'a str),
     Periodic(&'a str),
+    /// Also a timer.
     Watch(i32),
 }
 
@@ -60,6 +61,7 @@ impl Dropped {
             _ if self.is_running => "a running process still does",
             DeclarationSort::PeriodicJob => "it still enqueues jobs",
             DeclarationSort::Watch => "it still records events",
+            DeclarationSort::Timer => "it still sets jobs",
             DeclarationSort::JobKind => "its jobs can still be enqueued",
             _ => "it still gets events",
         };
@@ -76,6 +78,9 @@ impl Dropped {
             DeclarationSort::Watch => {
                 let (table, event_type) = name.rsplit_once(' ').unwrap_or_default();
                 format!("declare it again, or run: postrider unwatch '{table}' {event_type}")
+            }
+            DeclarationSort::Timer => {
+                format!("declare it again, or run: postrider timers delete {name}")
             }
             _ => format!(
                 "declare it again, or once its jobs are done run: postrider subscriptions delete \

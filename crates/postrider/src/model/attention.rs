@@ -14,6 +14,7 @@ use super::alert::{Alert, AlertCause};
 use super::count::Count;
 use super::duration::duration;
 use super::subscription::SubscriptionInfo;
+use super::timer::timer_kind;
 
 /// What is wrong. Released variants keep their order, so it is not quite the order of urgency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -225,8 +226,14 @@ impl ConcernKind {
                 "interrupted" => format!("outbox {about}: rows wait until the takeover is resumed"),
                 _ => format!("outbox {about}: {} set aside", count("events", "row is", "rows are")),
             },
-            Self::BrokenWatch => format!("watch on {about} for {watch} misses changes: {reason}"),
-            Self::UnfinishedSnapshot => format!("snapshot of {about} for {watch} stands still"),
+            Self::BrokenWatch => match timer_kind(watch) {
+                Some(kind) => format!("timer of {kind} on {about} misses changes: {reason}"),
+                None => format!("watch on {about} for {watch} misses changes: {reason}"),
+            },
+            Self::UnfinishedSnapshot => match timer_kind(watch) {
+                Some(kind) => format!("timer of {kind} has not covered the rows of {about}"),
+                None => format!("snapshot of {about} for {watch} stands still"),
+            },
             Self::UnservedDatabase if text("database").is_empty() => reason.to_owned(),
             Self::UnservedDatabase => format!("{about} has not been served for {age}: {reason}"),
             Self::DatabaseAlerts => format!("{about} has {}", count("alerts", "alert", "alerts")),

@@ -27,6 +27,8 @@ pub(crate) enum Fault {
     Renamed,
     /// The table has gained columns since an older program watched all that it had.
     NotFollowed,
+    /// The job kind of a timer was deleted, and with it its jobs.
+    KindDeleted,
     /// A newer program's functions found something that this one has no words for.
     Unknown,
 }
@@ -43,6 +45,7 @@ postrider_core::names!(Fault {
     Nullable = "nullable",
     Renamed = "renamed",
     NotFollowed = "not_followed",
+    KindDeleted = "kind_deleted",
     Unknown = "unknown",
 });
 
@@ -80,6 +83,7 @@ impl Fault {
             Self::Nullable => format!("a template uses a column that is now nullable: {detail}"),
             Self::Renamed => format!("events still use old column names: {detail}"),
             Self::NotFollowed => format!("columns that were added later are not watched: {detail}"),
+            Self::KindDeleted => format!("the job kind {detail} was deleted"),
             Self::Unknown => "a newer program's `postrider doctor` gives the reason".to_owned(),
         }
     }

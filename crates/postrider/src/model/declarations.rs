@@ -26,6 +26,8 @@ pub enum DeclarationSort {
     Setting,
     /// A watch, named by its table and its type.
     Watch,
+    /// A timer, named by its job kind.
+    Timer,
 }
 
 postrider_core::names!(pub DeclarationSort parsed as "sort" {
@@ -37,6 +39,7 @@ postrider_core::names!(pub DeclarationSort parsed as "sort" {
     RetentionRule = "retention rule",
     Setting = "setting",
     Watch = "watch",
+    Timer = "timer",
 });
 
 /// Identifies a declaration in every database.

@@ -5,6 +5,7 @@ use tokio_postgres::types::Json;
 
 use super::Store;
 use crate::model::capture::Fault;
+use crate::model::timer::timer_kind;
 use crate::model::watch::{Watch, WatchInfo, WatchReport, WatchSnapshot, WatchState};
 use crate::sql::{self, Query};
 use crate::{Error, ErrorKind};
@@ -86,8 +87,15 @@ impl Store {
         rows.map(drop).map_err(|error| no_table(error, table))
     }
 
-    /// Every watch, by table and type.
+    /// Every watch but the timers, by table and type.
     pub(crate) async fn watches(&self) -> Result<Vec<WatchReport>, Error> {
+        let mut reports = self.watches_and_timers().await?;
+        reports.retain(|report| timer_kind(&report.info.declared.event_type).is_none());
+        Ok(reports)
+    }
+
+    /// Every watch, including those that timers are stored as.
+    pub(crate) async fn watches_and_timers(&self) -> Result<Vec<WatchReport>, Error> {
         self.query(sql::WatchList).await?.iter().map(report).collect()
     }
 }
@@ -118,7 +126,7 @@ pub(super) fn fault(row: &Row) -> Result<(Option<Fault>, &str), Error> {
     Ok((name.map(Fault::of), detail.unwrap_or_default()))
 }
 
-fn report(row: &Row) -> Result<WatchReport, Error> {
+pub(super) fn report(row: &Row) -> Result<WatchReport, Error> {
     let (fault, detail) = fault(row)?;
     let full_name: String = row.try_get("full_name")?;
     let shown: Option<String> = row.try_get("shown")?;

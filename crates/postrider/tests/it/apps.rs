@@ -23,7 +23,7 @@ impl Fixture {
     }
 
     /// Returns what one check of the doctor has found.
-    async fn found_by(&self, check: &str) -> Vec<String> {
+    pub(crate) async fn found_by(&self, check: &str) -> Vec<String> {
         let report = admin::examine(&self.database(), &Schema::default(), Limits::default()).await;
         let findings = report.unwrap().findings.into_iter();
         findings.filter(|finding| finding.check == check).map(|finding| finding.found).collect()

@@ -171,6 +171,7 @@ mod support;
 mod suspects;
 mod testing;
 #[cfg(feature = "opentelemetry")]
+mod timers;
 mod traces;
 mod type_schemas;
 mod undeliverable;

@@ -111,7 +111,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 24] = [
+const OF_SERVER: [&str; 25] = [
     "access_",
     "adoption_",
     "applied_",
@@ -130,6 +130,7 @@ const OF_SERVER: [&str; 24] = [
     "source_put_",
     "step_pass_over",
     "steps_reset",
+    "timer_",
     "token_",
     "watch_again",
     "watch_end",
@@ -212,7 +213,7 @@ async fn an_operator_may_run_every_statement_but_those_of_watched_and_adopted_ta
     for row in Statement::named("role_statements").query(&fixture.client, &arguments).await {
         fixture.sql(row.get(0)).await;
     }
-    let explains = explains(&fixture.client, &["adoption_", "watch_"]).await;
+    let explains = explains(&fixture.client, &["adoption_", "timer_", "watch_"]).await;
     fixture.sql(&format!("set role {role}")).await;
     fixture.client.batch_execute(&explains).await.unwrap();
     forget(&fixture, &role).await;

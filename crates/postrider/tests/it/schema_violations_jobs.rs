@@ -124,6 +124,14 @@ pub(crate) const OF_JOBS: &[(&str, &str, &str)] = &[
          include) select schema_name, table_name, type, subject, tenant, columns, include
          from postrider.watch",
     ),
+    ("watch", "a_timer_has_a_kind", "update postrider.watch set timer = '{}'"),
+    (
+        "watch",
+        "a_kind_has_one_timer",
+        "insert into postrider.watch (schema_name, table_name, type, subject, tenant, columns,
+         include, timer) select schema_name, t, 'timer:k', subject, tenant, columns, include, '{}'
+         from postrider.watch, unnest('{one,two}'::text[]) t",
+    ),
     ("watch", "include_is_known", "update postrider.watch set include = 'some'"),
     ("watch", "columns_are_some", "update postrider.watch set columns = '{}'"),
     (

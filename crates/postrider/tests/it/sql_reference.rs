@@ -10,11 +10,12 @@ use postrider_generated::{Page, capitalized, sources};
 const PUBLIC: &str = "Public API: ";
 
 /// The title, the guide and the functions of each section.
-const SECTIONS: [(&str, &str, &str); 9] = [
+const SECTIONS: [(&str, &str, &str); 10] = [
     ("Recording events", "recording", "record record_many record_copies lock_key"),
     ("Jobs", "jobs", "enqueue enqueue_many job_status cancel_job"),
     ("Following jobs", "following", "find_job job_log follow_jobs"),
     ("Schedules", "schedules", "set_schedule delete_schedule list_schedules"),
+    ("Timers", "timers", "set_timer delete_timer"),
     ("Steps and groups", "steps", "save_step save_step_text close_group cancel_group group_status"),
     ("Handling exactly once", "handlers", "complete complete_many first_time"),
     ("An inbox without an engine", "handlers", "make_partitions forget_inbox"),

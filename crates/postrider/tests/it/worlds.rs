@@ -83,6 +83,12 @@ async fn a_unique_job_is_enqueued_once() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes seconds"]
+async fn a_change_beside_the_start_of_a_timers_job_loses_no_run() {
+    check("timer").await;
+}
+
+#[tokio::test]
 #[ignore = "long tier: takes long"]
 async fn retention_keeps_needed_events() {
     check("retention").await;

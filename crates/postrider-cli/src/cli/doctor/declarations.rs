@@ -12,14 +12,17 @@ pub(super) async fn read(context: &Context) -> Result<Declarations, Failure> {
 }
 
 /// Returns what every database should have: the declarations of the main one. The main database may
-/// lack the application's tables, so each watch that it lacks comes from the first of `others` that
-/// has it.
+/// lack the application's tables, so each watch or timer that it lacks comes from the first of
+/// `others` that has it.
 pub(super) fn expected<'a>(
     main: &Declarations,
     others: impl Iterator<Item = &'a Declarations>,
 ) -> Declarations {
     let mut expected = main.clone();
-    others.for_each(|other| expected.add_missing(DeclarationSort::Watch, other));
+    for other in others {
+        expected.add_missing(DeclarationSort::Watch, other);
+        expected.add_missing(DeclarationSort::Timer, other);
+    }
     expected
 }
 

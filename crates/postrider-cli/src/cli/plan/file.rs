@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use postrider::admin::Watch;
+use postrider::admin::{Timer, Watch};
 use serde::Deserialize;
 
 use super::entry::{Entry, Section};
@@ -37,6 +37,8 @@ pub(super) struct File {
     pub(super) sources: Section<Entry>,
     #[serde(default)]
     pub(super) watches: Vec<Watch>,
+    #[serde(default)]
+    pub(super) timers: Vec<Timer>,
 }
 
 fn default_name() -> String {

@@ -7,7 +7,7 @@ use postrider::ErrorKind;
 use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
-use super::{endpoints, periodic, retention, sources, subscriptions, types, watches};
+use super::{endpoints, periodic, retention, sources, subscriptions, timers, types, watches};
 use crate::cli::failure::Failure;
 
 impl File {
@@ -22,6 +22,7 @@ impl File {
         steps.extend(endpoints::plan(self, instance).await?);
         steps.extend(sources::plan(self, instance).await?);
         steps.extend(watches::plan(self, instance).await?);
+        steps.extend(timers::plan(self, instance).await?);
 
         let (mut removed, mut steps): (Vec<_>, Vec<_>) =
             steps.into_iter().partition(|step| step.change == Change::Delete);
@@ -61,6 +62,7 @@ impl File {
         if changes(watches::SECTION) {
             watches::apply(&self.watches, steps, instance).await?;
         }
+        timers::apply(&self.timers, steps, instance).await?;
 
         // What has moved here from an app's code has no step.
         let subscriptions = self.subscriptions.keys().chain(self.kinds.keys());
@@ -79,6 +81,7 @@ pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Fa
             (periodic::SECTION, _) => admin.delete_periodic(&step.name).await,
             (endpoints::SECTION, Some(id)) => instance.endpoints.delete(id).await,
             (sources::SECTION, _) => instance.sources.delete(&step.name).await,
+            (timers::SECTION, _) => admin.delete_timer(&step.name).await.map(drop),
             (watches::SECTION, Some(id)) => {
                 let known = admin.watches().await?;
                 match known.iter().find(|info| i64::from(info.id) == id) {

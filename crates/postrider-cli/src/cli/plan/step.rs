@@ -25,7 +25,7 @@ pub(in crate::cli) struct Step {
     /// The name within the section.
     pub(super) name: String,
     pub(super) change: Change,
-    /// The endpoint or watch to delete.
+    /// The endpoint, watch or timer to delete.
     #[serde(skip)]
     pub(super) id: Option<i64>,
     /// The fields that differ.

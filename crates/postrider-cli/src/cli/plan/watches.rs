@@ -60,7 +60,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
     Ok(steps)
 }
 
-fn is_missing_table(error: &postrider::Error) -> bool {
+pub(super) fn is_missing_table(error: &postrider::Error) -> bool {
     // Errors about an existing table come from the SQL function, and so have a SQLSTATE.
     error.field() == Some("table") && error.sqlstate().is_none()
 }
@@ -82,23 +82,6 @@ pub(super) async fn adopt(file: &File, main: &Admin, instance: &Instance) -> Res
         }
     }
     Ok(())
-}
-
-/// Fails if a watch must change and this role may not do that, before anything else is changed.
-pub(super) async fn check_allowed(
-    steps: &[Step],
-    deletes: bool,
-    instance: &Instance,
-) -> Result<(), Failure> {
-    let is_made =
-        |step: &&Step| step.section == SECTION && (deletes || step.change != Change::Delete);
-    match steps.iter().find(is_made) {
-        Some(step) if !instance.admin.may_watch().await? => {
-            let message = format!("{SECTION}.{}: only the owner can change a watch", step.name);
-            Err(Failure::usage(message).hint("connect as the owner of the schema and the table"))
-        }
-        _ => Ok(()),
-    }
 }
 
 pub(super) async fn apply(

@@ -33,17 +33,9 @@ pub(super) async fn run(
     }
 
     let started_at = admin.now().await?;
-    let mut due = Instant::now();
-    let progress = |snapshot: &WatchSnapshot| {
-        if Instant::now() >= due {
-            eprintln!("snapshot: {}", describe(snapshot));
-            due = Instant::now() + PROGRESS_EVERY;
-        }
-    };
-
     let snapshot = match mode {
         Mode::Forget => None,
-        _ => Some(admin.snapshot(table, event_type, progress).await?),
+        _ => Some(admin.snapshot(table, event_type, progress("snapshot")).await?),
     };
 
     let text = match &snapshot {
@@ -59,7 +51,18 @@ pub(super) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-pub(super) fn describe(snapshot: &WatchSnapshot) -> String {
+/// Returns a callback that prints a snapshot's progress now and then.
+pub(in crate::cli) fn progress(label: &'static str) -> impl FnMut(&WatchSnapshot) + Send {
+    let mut due = Instant::now();
+    move |snapshot| {
+        if Instant::now() >= due {
+            eprintln!("{label}: {}", describe(snapshot));
+            due = Instant::now() + PROGRESS_EVERY;
+        }
+    }
+}
+
+pub(in crate::cli) fn describe(snapshot: &WatchSnapshot) -> String {
     let rows = counted(snapshot.rows, "row");
     if snapshot.finished_at.is_some() {
         return format!("finished with {rows}");

@@ -152,3 +152,31 @@ async fn a_schedule_cannot_be_set_after_the_switch_even_under_an_older_snapshot(
     let refused = writer.batch_execute(&set("acme")).await.unwrap_err();
     assert!(format!("{refused:?}").contains("has moved to the database new"), "{refused:?}");
 }
+
+#[tokio::test]
+#[ignore = "full tier: takes seconds"]
+async fn the_jobs_of_a_timer_follow_changes_in_the_new_database_before_and_after_they_arrive() {
+    let pair = Pair::new().await;
+    let table = "create table public.t (id int primary key, at date, tenant text not null);
+        select postrider.set_timer('later', 'public.t', 'at', tenant => '{tenant}')";
+    let rows = "insert into public.t select generate_series(1, 5), '2090-01-01', 'acme'";
+    sql(&pair.main, &format!("{table}; {rows}")).await;
+    sql(&pair.new, table).await;
+
+    pair.ok(MOVE).await;
+    let copy_and_change = format!(
+        "set session_replication_role = replica; {rows}; reset session_replication_role;
+         update public.t set at = '2090-01-02' where id = 1; delete from public.t where id = 2"
+    );
+    sql(&pair.new, &copy_and_change).await;
+    pair.move_with("--switched").await.code(0);
+    let change =
+        "update public.t set at = '2090-01-03' where id = 3; delete from public.t where id = 4";
+    sql(&pair.new, change).await;
+
+    let jobs = "select string_agg(key || to_char(due_at at time zone 'UTC', ' YYYY-MM-DD'), ', '
+        order by key) from postrider.job";
+    let jobs: String = pair.new.client.query_one(jobs, &[]).await.unwrap().get(0);
+    assert_eq!(jobs, "t:1 2090-01-02, t:3 2090-01-03, t:5 2090-01-01");
+    assert_eq!(pair.main.count(JOBS).await, 0);
+}

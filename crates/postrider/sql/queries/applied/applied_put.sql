@@ -4,7 +4,7 @@
 --   :file     text
 --   :section  text
 --   :name     text    the object's name in the file
---   :id       bigint  the id of an endpoint or a watch; other objects are found by name
+--   :id       bigint  the id of an endpoint, a watch or a timer; other objects are found by name
 --
 -- Index: a_file_has_a_name_once. No row: the file already has an endpoint of this name, or the
 -- object is gone, or it is a retention rule, which stores the name of its file itself.
@@ -32,7 +32,7 @@ from (
       when :section = 'periodic' then (select p.id from {schema}.periodic p where p.name = :name)
     end as periodic_id,
     case when :section = 'endpoints' then :id end as endpoint_id,
-    case when :section = 'watches' then :id::integer end as watch_id
+    case when :section in ('watches', 'timers') then :id::integer end as watch_id
 ) m
 where num_nonnulls(m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id) = 1
 on conflict (file, section, name) do update

@@ -65,8 +65,16 @@ with declared(sort, name, settings) as (
 
   select 'watch',
     format('%I.%I %s', w.schema_name, w.table_name, w.type collate "default"),
-    to_jsonb(w) - '{id, watched_at, bound, all_columns}'::text[]
+    to_jsonb(w) - '{id, watched_at, bound, all_columns, timer}'::text[]
   from {schema}.watch w
+  where w.timer is null
+
+  union all
+
+  select 'timer', substr(w.type, length('timer:') + 1) collate "default",
+    to_jsonb(w) - '{id, watched_at, bound}'::text[]
+  from {schema}.watch w
+  where w.timer is not null
 )
 
 select d.sort, d.name,

@@ -1,9 +1,10 @@
-//! What an app declares beside its handlers: watches, subscriptions with sinks, and renames.
+//! What an app declares beside its handlers: watches, timers, forwards and renames.
 
 use postrider_core::Subscription;
 
 use super::EngineBuilder;
 use crate::model::rename::Rename;
+use crate::model::timer::Timer;
 use crate::model::watch::Watch;
 
 /// The part of an engine's description that has no handlers.
@@ -18,6 +19,7 @@ pub(in crate::engine) struct App {
     pub(in crate::engine) pauses_dropped: Option<bool>,
     pub(super) disabled_periodic: Vec<String>,
     pub(super) watches: Vec<Watch>,
+    pub(super) timers: Vec<Timer>,
     pub(super) forwards: Vec<Forward>,
     pub(super) renames: Vec<Rename>,
 }
@@ -64,6 +66,16 @@ impl EngineBuilder {
     #[must_use]
     pub fn watch(mut self, watch: Watch) -> Self {
         self.app.watches.push(watch);
+        self
+    }
+
+    /// Gives each row of a table a job at the time in one of its columns. The start waits until
+    /// the existing rows have theirs. Creating or changing a timer takes the privileges of
+    /// [`Admin::set_timer`](crate::admin::Admin::set_timer). Raise the version of its kind with a
+    /// change, so that older code cannot undo that.
+    #[must_use]
+    pub fn timer(mut self, timer: Timer) -> Self {
+        self.app.timers.push(timer);
         self
     }
 

@@ -54,7 +54,8 @@ impl EngineBuilder {
                 return refuse(format!("`{former}` is renamed to `{name}`, which is not declared"));
             }
         }
-        self.check_watches()
+        self.check_watches()?;
+        self.check_timers()
     }
 
     /// Stores all declarations. `handled` are the subscriptions and kinds that have consumers.
@@ -86,7 +87,8 @@ impl EngineBuilder {
         for periodic in &self.periodic {
             admin::periodic::declare(store, periodic).await?;
         }
-        let watch_ids = self.store_watches(store, is_in_fleet).await?;
+        let mut watch_ids = self.store_watches(store, is_in_fleet).await?;
+        watch_ids.extend(self.store_timers(store, handled, is_in_fleet).await?);
 
         let app = self.store_app(store, &subscriptions, &watch_ids, is_strict).await?;
         forwards.retain(|forward| forward.sink != SinkKind::Pull);

@@ -9,8 +9,8 @@ use crate::model::watch::{Watch, WatchReport, WatchState};
 use crate::store::{Store, missing_table};
 use crate::{Error, ErrorKind};
 
-const OWNER_HINT: &str = "store the declarations as the owner of the schema and the table, before \
-    the workers start";
+pub(super) const OWNER_HINT: &str =
+    "store the declarations as the owner of the schema and the table, before the workers start";
 
 impl EngineBuilder {
     pub(super) fn check_watches(&self) -> Result<(), Error> {
@@ -109,11 +109,17 @@ impl EngineBuilder {
 }
 
 async fn create(store: &Store, watch: &Watch) -> Result<i32, Error> {
-    if !store.may_watch().await? {
-        let message = "it does not exist, and only the owner can create it";
-        return Err(Error::new(ErrorKind::Configuration, message).with_hint(OWNER_HINT));
-    }
+    require_owner(store).await?;
     store.watch(watch).await
+}
+
+/// Fails unless this role may create the watch or the timer that is missing.
+pub(super) async fn require_owner(store: &Store) -> Result<(), Error> {
+    if store.may_watch().await? {
+        return Ok(());
+    }
+    let message = "it does not exist, and only the owner can create it";
+    Err(Error::new(ErrorKind::Configuration, message).with_hint(OWNER_HINT))
 }
 
 async fn replace(store: &Store, watch: &Watch, stored: &WatchReport) -> Result<i32, Error> {
@@ -124,7 +130,7 @@ async fn replace(store: &Store, watch: &Watch, stored: &WatchReport) -> Result<i
     store.watch(watch).await
 }
 
-fn is_missing_table(error: &Error) -> bool {
+pub(super) fn is_missing_table(error: &Error) -> bool {
     // Errors about an existing table come from the SQL function, and so have a SQLSTATE.
     error.field() == Some("table") && error.sqlstate().is_none()
 }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::value::RawValue;
 
-use crate::admin::{Since, Watch};
+use crate::admin::{Since, Timer, Watch};
 use crate::engine::builder::EngineBuilder;
 use crate::engine::consume::Handler;
 use crate::engine::consume::pipe::{Link, OnDifference, PipedHandler};
@@ -54,6 +54,7 @@ struct StartLine {
     /// The subscriptions with sinks.
     forwards: Vec<Box<RawValue>>,
     watches: Vec<Watch>,
+    timers: Vec<Timer>,
     renames: Vec<Rename>,
     /// Present if the line names all that its app declares.
     app: Option<AppLine>,
@@ -95,6 +96,7 @@ impl Default for StartLine {
             periodic: Vec::new(),
             forwards: Vec::new(),
             watches: Vec::new(),
+            timers: Vec::new(),
             renames: Vec::new(),
             app: None,
         }
@@ -124,6 +126,7 @@ pub(super) struct WorkerDeclarations {
     /// Each subscription with a sink, and where it starts if it is new.
     pub(super) forwards: Vec<(Subscription, Option<Since>)>,
     watches: Vec<Watch>,
+    timers: Vec<Timer>,
     renames: Vec<Rename>,
     app: Option<AppLine>,
 }
@@ -168,6 +171,7 @@ impl WorkerDeclarations {
             periodic: each("periodic job", &line.periodic, periodic)?,
             forwards,
             watches: line.watches,
+            timers: line.timers,
             renames: line.renames,
             app: line.app,
         })
@@ -228,6 +232,7 @@ impl WorkerDeclarations {
             builder = builder.rename(former, name);
         }
         builder = self.watches.iter().cloned().fold(builder, EngineBuilder::watch);
+        builder = self.timers.iter().cloned().fold(builder, EngineBuilder::timer);
 
         let Some(app) = &self.app else { return builder.without_app() };
         builder.app.other_handlers.clone_from(&app.other_handlers);

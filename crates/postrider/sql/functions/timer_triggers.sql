@@ -1,0 +1,192 @@
+-- Generates the trigger function of a timer, which hands the old and the new row to `timer_follow`.
+--
+-- Like that of any watch it calls no foreign code, survives renames, and does not fail a write.
+
+-- Returns the expression that describes a row as `timer_jobs.sql` knows it. Unless `has_time` is
+-- set, it leaves out the time, which is the only part that can fail.
+create or replace function {schema}.timer_expression(
+  w {schema}.watch, relation regclass, names jsonb, row_name text, has_time boolean)
+  returns text language plpgsql stable as $$
+declare
+  time_column text := names ->> w.columns[1];
+  known record := {schema}.watch_key_labels(relation, names);
+  key text := {schema}.watch_template(w.subject, known.names, row_name);
+  tenant text := {schema}.watch_template(w.tenant, known.names, row_name);
+begin
+  if not {schema}.watch_is_plain(w.subject, relation, names) then
+    key := format('%s.watch_fit(%s, 1024)', {schema_literal}, key);
+  end if;
+  if w.tenant <> '' and not {schema}.watch_is_plain(w.tenant, relation, names) then
+    tenant := format('%s.watch_fit(%s, 255)', {schema_literal}, tenant);
+  end if;
+
+  return format(
+    'jsonb_build_object(''ids'', array[%s]::text[], ''arguments'', %s, ''key'', %s,'
+    ' ''tenant'', %s, ''time'', %s)',
+    (select string_agg(format('format(''%%s'', %s.%I)', row_name, known.names ->> k.label), ', '
+       order by k.place)
+     from unnest(known.labels) with ordinality k(label, place)),
+    {schema}.watch_object(relation, known.labels, known.names, row_name), key, tenant,
+    case
+      when time_column is null or not has_time then 'null'
+      when ({schema}.watch_type(relation, time_column)).id = 'timestamptz'::regtype
+        then format('(%s #>> ''{}'')::timestamptz',
+          {schema}.watch_value(relation, time_column, row_name))
+      else format('(%s #>> ''{}'')::timestamp at time zone %L',
+        {schema}.watch_value(relation, time_column, row_name), w.timer ->> 'time_zone') end);
+end
+$$;
+
+-- Returns the body of the trigger function.
+create or replace function {schema}.timer_body(w {schema}.watch, relation regclass, names jsonb)
+  returns text language sql stable as $$
+  select format($body$
+declare
+  former jsonb;
+  followed jsonb;
+begin
+  if to_regnamespace(%1$L) is null then
+    raise log 'the timer of %% misses a change until the renamed schema is migrated', %3$L;
+    return null;
+  elsif tg_op = 'TRUNCATE' then
+    perform %1$s.timer_cancel_all(%3$L, 'its table was truncated', '-infinity', null);
+    -- The rows of inheriting tables may be left.
+    perform %1$s.timer_restart(%2$s, now()) from pg_class c
+      where c.oid = tg_relid and c.relkind = 'r' and c.relhassubclass;
+    return null;
+  end if;
+  begin
+    if tg_op <> 'INSERT' then
+      former := %5$s;
+    end if;
+    if tg_op <> 'DELETE' then
+      followed := %6$s;
+    end if;
+  exception when others then
+    -- A column is called otherwise by now, or its date is out of range.
+    former := case when tg_op <> 'INSERT' then %1$s.timer_describe(%2$s, old) end;
+    followed := case when tg_op <> 'DELETE' then %1$s.timer_describe(%2$s, new) end;
+  end;
+  perform %1$s.timer_follow(%3$L, %2$s, %4$s * interval '1 ms', former, followed);
+  return null;
+end$body$, {schema_literal}, w.id, {schema}.timer_kind_name(w),
+    w.timer -> 'shift_ms', {schema}.timer_expression(w, relation, names, 'old', true),
+    {schema}.timer_expression(w, relation, names, 'new', true))
+$$;
+
+-- Describes a row using the current column names, and regenerates the trigger function.
+create or replace function {schema}.timer_describe(watch_id integer, changed record)
+  returns jsonb language plpgsql as $$
+declare
+  w {schema}.watch := (select k from {schema}.watch k where k.id = watch_id);
+  relation regclass := {schema}.watch_table(watch_id);
+  names jsonb := {schema}.watch_names(w, relation);
+  has_time boolean;
+  followed jsonb;
+begin
+  perform {schema}.watch_mend(w, relation, names);
+  foreach has_time in array '{true,false}'::boolean[] loop
+    begin
+      execute format('select %s from (select ($1).*) new',
+        {schema}.timer_expression(w, relation, names, 'new', has_time)) into followed using changed;
+      exit;
+    exception when others then
+      raise log 'the timer of % cannot read a row of %: %', {schema}.timer_kind_name(w), relation,
+        sqlerrm;
+    end;
+  end loop;
+  return followed;
+end
+$$;
+
+-- Returns whether a trigger may query a table. Even planning a query can run the code of the table's
+-- owner, so that owner must have the rights of Postrider's already.
+create or replace function {schema}.timer_may_read(relation regclass) returns boolean
+  language sql stable as $$
+  with recursive tree(id) as (
+    select relation::oid
+    union
+    select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
+  )
+  select bool_and(pg_has_role(c.relowner, own.relowner, 'member'))
+    and bool_and(has_table_privilege(own.relowner, relation, 'select'))
+  from tree join pg_class c on c.oid = tree.id, pg_class own
+  where own.oid = '{schema_in_literal}.watch'::regclass
+$$;
+
+-- Describes the row that has these `ids` now, or returns null if there is none. Returns `assumed`
+-- if the table, or some of its rows, may not be read.
+create or replace function {schema}.timer_reread(watch_id integer, ids jsonb, assumed jsonb)
+  returns jsonb language plpgsql set row_security = off as $$
+declare
+  w {schema}.watch := (select k from {schema}.watch k where k.id = watch_id);
+  relation regclass := {schema}.watch_table(watch_id);
+  followed jsonb;
+begin
+  if {schema}.timer_may_read(relation) is not true then
+    return assumed;
+  end if;
+
+  execute format('select %s from %s new where %s',
+    {schema}.timer_expression(w, relation, {schema}.watch_names(w, relation), 'new', true), relation,
+    (select string_agg(format(k.compares, '=', quote_literal(ids ->> (k.place::integer - 1))), ' and ')
+     from {schema}.snapshot_key(relation) k)) into followed;
+  return followed;
+exception when others then
+  return assumed;
+end
+$$;
+
+-- Follows a change that a trigger reports.
+--
+-- Although a timer's triggers fire first, they can report changes out of order: when the trigger of
+-- one row has changed another of the same statement, and when rows exchange their deferrable keys.
+-- The table then says what is true.
+create or replace function {schema}.timer_follow(
+  kind_name text, watch_id integer, shift interval, former jsonb, followed jsonb) returns void
+  language plpgsql set enable_seqscan = off set jit = off as $$
+declare
+  deepest integer := coalesce(nullif(current_setting('postrider.timer_depth', true), ''), '1');
+  due timestamptz := {schema}.timer_due_at(followed, shift);
+  kind {schema}.subscription;
+  successor jsonb;
+begin
+  if deepest < pg_trigger_depth() then
+    perform set_config('postrider.timer_depth', pg_trigger_depth()::text, true);
+  end if;
+
+  if deepest <= pg_trigger_depth() and former -> 'ids' = followed -> 'ids' and due is not null then
+    if {schema}.timer_move(kind_name, followed, due) then
+      return;
+    end if;
+  end if;
+
+  kind := {schema}.timer_kind(kind_name);
+  if kind.id is null then
+    -- An older snapshot than the timer may not show its kind either. Otherwise that is deleted.
+    if current_setting('transaction_isolation') <> 'read committed'
+        and not exists (select from {schema}.watch w where w.id = watch_id) then
+      raise serialization_failure
+        using message = format('the timer of %s is newer than this transaction', kind_name),
+        hint = 'Repeat the transaction. If it fails again, run: postrider doctor';
+    end if;
+    return;
+  end if;
+
+  if deepest > pg_trigger_depth() or former -> 'ids' <> followed -> 'ids' then
+    if former is not null and former -> 'ids' is distinct from followed -> 'ids' then
+      successor := {schema}.timer_reread(watch_id, former -> 'ids', null);
+    end if;
+    if successor is not null then
+      perform {schema}.timer_change(kind, shift, former - 'time', successor);
+      former := null;
+    end if;
+
+    if followed is not null then
+      followed := {schema}.timer_reread(watch_id, followed -> 'ids', followed);
+    end if;
+  end if;
+
+  perform {schema}.timer_change(kind, shift, former, followed);
+end
+$$;

@@ -1,0 +1,2 @@
+-- Sets a timer, and leaves its existing rows to `watch_piece`.
+select {schema}.set_timer({timer_arguments}, existing_rows => false) as result
