@@ -86,7 +86,10 @@ fn row(frame: &Frame, entry: &TimelineEntry) -> [Markup; 5] {
     [
         html! {
             a href=(path) { (display::truncate(&entry.name, 100)) }
-            span .sub { (entry.kind) " · " (owner) }
+            span .sub {
+                @if !owner.starts_with(entry.kind.as_str()) { (entry.kind) " · " }
+                (owner)
+            }
         },
         state(&entry.state),
         html! { span {

@@ -33,7 +33,7 @@ async fn every_interface_shows_a_row_change_with_its_batched_delivery_and_the_jo
 
     for path in ["/search?q=order:42", "/timeline?subject=order:42"] {
         let page = served.get(path, "").await.text().await.unwrap();
-        assert!(page.contains("in public.orders") && page.contains("to handler"), "{path}");
+        assert!(page.contains("created in public.orders") && page.contains("to handler"), "{path}");
     }
 
     program.ok(&["timeline", "--index", "on"]).await.says("the index by subject is on");

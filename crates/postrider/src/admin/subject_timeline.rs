@@ -183,7 +183,7 @@ fn reach(next: TimelineCursor, looked_back_to: Option<OffsetDateTime>) -> Vec<St
 
 /// Returns a job's entry. `own` has the jobs that are not listed merely for their waits.
 fn describe(job: TimelineJob, own: &HashSet<i64>) -> TimelineEntry {
-    let TimelineJob { id, mut entry, key, sink, attempt, .. } = job;
+    let TimelineJob { id, mut entry, key, sink, attempt, timer, .. } = job;
     let mut details = Vec::new();
 
     if entry.name == "webhook.delivery" {
@@ -196,6 +196,7 @@ fn describe(job: TimelineJob, own: &HashSet<i64>) -> TimelineEntry {
     }
 
     details.extend(entry.event_seq.map(|seq| format!("of event {seq}")));
+    details.extend(timer);
     details.extend((attempt > 1).then(|| format!("{attempt} attempts")));
     entry.detail = (!details.is_empty()).then(|| details.join(", "));
     entry

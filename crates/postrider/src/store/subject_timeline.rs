@@ -28,6 +28,8 @@ pub(crate) struct TimelineJob {
     pub(crate) sink: String,
     pub(crate) attempt: i32,
     pub(crate) has_steps: bool,
+    /// When the job of a timer is due, or has started.
+    pub(crate) timer: Option<String>,
 }
 
 impl Store {
@@ -139,7 +141,11 @@ fn event(row: &Row) -> Result<Option<TimelineEntry>, Error> {
     let table: Option<String> = row.try_get("watched_table")?;
     let (kind, detail) = match table {
         _ if is_incoming => (TimelineKind::IncomingWebhook, None),
-        Some(table) => (TimelineKind::RowChange, Some(format!("in {table}"))),
+        Some(table) => {
+            let operation: Option<&str> = row.try_get("operation")?;
+            let detail = format!("{} in {table}", operation.unwrap_or("changed"));
+            (TimelineKind::RowChange, Some(detail))
+        }
         None => (TimelineKind::Event, None),
     };
 
@@ -173,5 +179,6 @@ fn job(row: &Row) -> Result<TimelineJob, Error> {
         sink: row.try_get("sink")?,
         attempt: row.try_get("attempt")?,
         has_steps: row.try_get("has_steps")?,
+        timer: row.try_get("timer")?,
     })
 }

@@ -27,7 +27,7 @@ with search as materialized (
 
 found as materialized (
   select e.seq, e.occurred_at, e.tenant::text as tenant, e.type,
-    e.headers::jsonb ? 'postrider-sender-id' as is_incoming
+    e.headers::jsonb ? 'postrider-sender-id' as is_incoming, e.data
   from {schema}.event e
   where e.subject = :subject
     and e.seq < :before
@@ -42,6 +42,11 @@ select s.is_indexed, s.down_to, s.looked_back_to, e.seq, e.occurred_at, e.tenant
    from {schema}.watch w
    where w.type = e.type
    order by w.id limit 1) as watched_table,
+  -- Only a watch's own words, because the caller may not be allowed to read the data.
+  (select o.op
+   from {schema}.watch w, unnest('{created,updated,deleted,snapshot}'::text[]) o(op)
+   where w.type = e.type and o.op = e.data ->> 'op'
+   limit 1) as operation,
   coalesce(
     (select case when f.skipped then 'skipped' else 'fanned_out' end
      from {schema}.fanout f

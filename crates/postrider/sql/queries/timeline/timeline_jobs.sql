@@ -9,7 +9,12 @@ select j.id, j.event_seq, j.tenant, j.key, j.created_at, j.finished_at, j.attemp
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   case when v.shown not in ('scheduled', 'completed') then j.last_error end as error,
   (select true from {schema}.job_step x where x.job_id = j.id and x.name > '' limit 1) is true
-    as has_steps
+    as has_steps,
+  -- A timer's job is listed where it was first set, which may be long before it runs.
+  case when j.headers ? 'postrider-timer' then coalesce(
+    'started ' || to_char(j.started_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"'),
+    'due ' || to_char(j.due_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"'))
+  end as timer
 from (select distinct unnest(:job_ids) as id) w
 cross join lateral {find_job(id => w.id)} j
 cross join lateral (select {shown_state(job => j)} as shown) v
