@@ -28,7 +28,8 @@ pub(super) fn pooler(pooling: Pooling, info: &ServerInfo, port: u16) -> Finding 
         Pooling::Transaction => {
             let found = "connected through a pooler in transaction mode: LISTEN and session locks \
                          are unavailable";
-            let advice = "connect engines directly to the server, or run them with --poll-only";
+            let advice = "give engines a direct --session-url, or run them with --poll-only; if \
+                          they have one, there is nothing to do";
             Finding::warning("pooler", found, advice)
         }
         Pooling::Session => match info.port {
@@ -75,7 +76,7 @@ pub(super) async fn plans(
 pub(super) async fn wake_up(database: &Database, store: &Store, pooling: Pooling) -> Finding {
     if pooling != Pooling::Session {
         let found = "not possible through the pooler: engines on this URL must poll";
-        let advice = "run them with --poll-only, or connect them directly to the server";
+        let advice = "give them a direct --session-url, or run them with --poll-only";
         return Finding::warning("wake-up", found, advice);
     }
 
