@@ -98,7 +98,7 @@ pub(crate) enum Kind {
     Retention,
     /// Signed deliveries against the bare HTTP client.
     Webhook,
-    /// Watched tables against a hand-written trigger and against no trigger.
+    /// Watched tables against a hand-written trigger and no trigger; a timer against `enqueue`.
     Watch,
     /// An insert into an adopted outbox table against `record`.
     Adopt,

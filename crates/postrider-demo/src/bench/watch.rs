@@ -1,10 +1,12 @@
-//! Compares watched tables with a hand-written trigger and with no trigger.
+//! Compares watched tables with a hand-written trigger and with no trigger, and a timer with
+//! `enqueue`.
 //!
 //! Both sides of a ratio run the same writes on identical tables, with no other load.
 
 use std::time::Duration;
 
-use serde_json::json;
+use postrider::{Job, Kind};
+use serde_json::{Value, json};
 
 use super::db::BenchDb;
 use super::report::{Metric, Report, median};
@@ -14,9 +16,12 @@ use super::{BenchError, Settings, load};
 const TABLES: &str = include_str!("../../bench/ours/watch_tables.sql");
 const WRITE: &str = include_str!("../../bench/ours/watch_write.sql");
 const UNWATCHED: &str = include_str!("../../bench/ours/watch_unwatched.sql");
+const TIMER_TABLES: &str = include_str!("../../bench/ours/timer_tables.sql");
+const TIMER_MOVE: &str = include_str!("../../bench/ours/timer_move.sql");
+const TIMER_ENQUEUE: &str = include_str!("../../bench/ours/timer_enqueue.sql");
 
 /// The name, script and table of each side, in running order.
-const SIDES: [(&str, &str, &str); 6] = [
+const SIDES: [(&str, &str, &str); 8] = [
     ("by_hand", WRITE, "by_hand"),
     ("watched", WRITE, "watched"),
     ("no_trigger", UNWATCHED, "bare"),
@@ -24,18 +29,23 @@ const SIDES: [(&str, &str, &str); 6] = [
     ("unwatched_named_only", UNWATCHED, "named"),
     // The cost of a hand-written trigger condition. It has no target.
     ("unwatched_by_hand", UNWATCHED, "by_hand"),
+    ("timer", TIMER_MOVE, "timed"),
+    ("enqueue", TIMER_ENQUEUE, "untimed"),
 ];
 
-/// Measures inserts and updates on a watched table, and updates of an unwatched column.
+/// Measures inserts and updates on a watched table, updates of an unwatched column, and updates
+/// that move a timer's job.
 pub(crate) async fn watch(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let time = Duration::from_secs(settings.seconds);
     let mut rounds = Vec::new();
-    // Starting an engine declares the event types.
-    db.engine()?.start().await?.shutdown().await;
+    // Starting an engine declares the event types and the kind.
+    let builder = db.engine()?.handle(Kind::named("remind")?, async |_: Job<Value>| ());
+    builder.start().await?.shutdown().await;
 
     for round in 0..settings.rounds {
         db.script(EMPTY, &[]).run_once(&db.client).await?;
         db.script(TABLES, &[]).run_once(&db.client).await?;
+        db.script(TIMER_TABLES, &[]).run_once(&db.client).await?;
 
         let mut rates = serde_json::Map::new();
         for side in order(round, SIDES.len()) {
@@ -57,6 +67,7 @@ pub(crate) async fn watch(db: &BenchDb, settings: &Settings) -> Result<Report, B
             ratio("unwatched_named_only", "no_trigger"),
             0.97,
         ),
+        Metric::at_most("timer_time_vs_enqueue", ratio("enqueue", "timer"), 1.5),
     ];
     Ok(Report { name: "watch", metrics, rounds })
 }
