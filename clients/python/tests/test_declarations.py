@@ -1,8 +1,11 @@
 """What an app declares beside its handlers, and what follows when it drops or renames something."""
 
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+
 import pytest
 from conftest import Project
-from postrider_client import App, EngineError, InvalidError, JobKind
+from postrider_client import App, EngineError, InvalidError, Job, JobKind
 from postrider_client.testing import Testing
 
 PAUSED = "select name from periodic where paused_at is not null"
@@ -59,6 +62,64 @@ def test_a_test_keeps_the_events_that_the_app_forwards(project: Project) -> None
     jobs = "select s.sink, j.attempt from job j join subscription s on s.id = j.subscription_id"
     assert project.rows(jobs) == [("nats", 0)]
     project.db.execute("update subscription set deleted_at = now() where name = 'declared.out'")
+
+
+@dataclass
+class Appointment:
+    id: int
+
+
+def test_a_timer_follows_its_rows(project: Project) -> None:
+    table, day = f"public.{project.schema}_appointments", timedelta(days=1)
+    app, now, reminded = App(schema=project.schema, strict=True), datetime.now(UTC), []
+
+    @app.job("declared.remind")
+    def remind(job: Job[Appointment]) -> None:
+        reminded.append((job.arguments, datetime.fromisoformat(job.headers["postrider-timer"])))
+
+    app.timer(remind, table, "starts_at", before=day, key="appointment:{id}", tenant="{clinic}")
+    columns = "id bigint primary key, starts_at timestamptz, clinic text not null default 'north'"
+    project.db.execute(f"create table {table} ({columns})")
+    try:
+        insert = f"insert into {table} values (%s, %s)"
+        project.db.execute(insert, [1, now + 2 * day])
+        app.declare()
+        assert remind.find(project.db, "appointment:1", tenant="north")
+
+        project.db.cursor().executemany(insert, [(row, now + 2 * day) for row in (2, 3, 4)])
+        project.db.execute(f"update {table} set starts_at = %s where id = 3", [now + 9 * day])
+        project.db.execute(f"delete from {table} where id = 4")
+
+        testing = Testing(app)
+        testing.advance(day)
+        testing.run_due()
+        assert reminded == [(Appointment(1), now + 2 * day), (Appointment(2), now + 2 * day)]
+        waiting = [job for job in testing.enqueued(project.db, remind) if job.state == "pending"]
+        assert [job.arguments for job in waiting] == [Appointment(3)]
+
+        wrong = App(schema=project.schema)
+        wrong.timer(wrong.job("declared.wrong")(remind.function), table, "start_at")
+        with pytest.raises(EngineError, match=r"timer .*declared\.wrong.*start_at"):
+            wrong.declare()
+    finally:
+        project.db.execute("select delete_timer('declared.remind')")
+        project.db.execute(f"drop table {table}")
+
+
+def test_a_timer_refuses_mistakes_at_once() -> None:
+    app = App()
+    remind: JobKind[object, None] = app.job("remind")(lambda job: None)
+
+    with pytest.raises(InvalidError, match="kind: must be a handler"):
+        app.timer("remind", "appointments", "starts_at")  # type: ignore[arg-type]
+    with pytest.raises(InvalidError, match="after: cannot be combined"):
+        app.timer(remind, "appointments", "starts_at", before=1, after=1)
+    with pytest.raises(InvalidError, match="before: must be between"):
+        app.timer(remind, "appointments", "starts_at", before=-1)
+
+    app.timer(remind, "appointments", "starts_at")
+    with pytest.raises(InvalidError, match="remind already has a timer"):
+        app.timer(remind, "appointments", "ends_at")
 
 
 def test_mistakes_name_their_declaration(project: Project) -> None:

@@ -1,10 +1,17 @@
 """Record events, enqueue jobs and run workers with Postrider."""
 
 from . import _former_modules
-from ._app.app import App, RunOptions
-from ._app.declarations import PeriodicOptions, Policy, SubscriptionOptions, WatchOptions
+from ._app.app import App
+from ._app.declarations import (
+    PeriodicOptions,
+    Policy,
+    SubscriptionOptions,
+    TimerOptions,
+    WatchOptions,
+)
 from ._app.passwords import DatabaseLogin
 from ._app.rehearsal import Rehearsal, RehearsalFinding
+from ._app.run_options import RunOptions
 from ._app.run_report import RunReport
 from ._base.errors import (
     BackpressureError,
@@ -106,6 +113,7 @@ __all__ = [
     "StepFailed",
     "SubscriptionOptions",
     "Suspended",
+    "TimerOptions",
     "TooLargeError",
     "UndeclaredKindError",
     "UndeclaredTypeError",

@@ -10,7 +10,7 @@ import socket
 import threading
 from collections.abc import AsyncIterator, Callable, Mapping
 from dataclasses import replace
-from typing import Any, Literal, TypedDict, TypeVar, Unpack, overload
+from typing import Any, Literal, TypeVar, Unpack, overload
 
 from .._base.duration import DAY, Duration, seconds
 from .._base.errors import invalid, reject_unknown
@@ -30,7 +30,6 @@ from .._handlers.signals import (
 )
 from .._recording.definitions import EventType
 from .._recording.drivers import quote
-from .._recording.recorder import type_name
 from .._values.json import Codec, Encode, exact_float
 from .._values.models import annotated_parser, parser, unchanged
 from .background import Background
@@ -39,15 +38,19 @@ from .declarations import (
     PeriodicOptions,
     Policy,
     SubscriptionOptions,
+    TimerOptions,
     WatchOptions,
     declaration,
     named,
     subscription_to,
+    timer_of,
+    watch_of,
 )
 from .follower import Follower
 from .passwords import PasswordCallback
 from .program import Program, once_flags
 from .rehearsal import Rehearsal, to_rehearsal
+from .run_options import DEADLINE, GRACE, RunOptions
 from .run_report import RunReport, to_run_report
 from .session import Session, Work
 
@@ -55,28 +58,7 @@ T = TypeVar("T")
 R = TypeVar("R")
 F = TypeVar("F", bound=Callable[[Any], object])
 
-GRACE = 20
-DEADLINE = 300
 HEALTH_EVERY_MS = 1000
-
-
-class RunOptions(TypedDict, total=False):
-    concurrency: int
-    """How many jobs of each queue run at once; 10 by default."""
-    queues: Mapping[str, int | None]
-    """Runs only these queues, each with its own concurrency or else the general one."""
-    relay: bool
-    """Whether to fan out events, enqueue periodic jobs and apply retention; true by default."""
-    sinks: bool
-    """Whether to deliver to brokers and webhook endpoints too; false by default."""
-    migrate: bool
-    """Whether to install or upgrade the schema first; true by default."""
-    grace: Duration
-    """How long handlers may continue after a stop; 20 seconds by default."""
-    stuck_after: Duration
-    """How long an interrupted handler may continue before the worker ends; 10 minutes."""
-    name: str
-    """The worker's name in the panel; host and process id by default."""
 
 
 class App:
@@ -121,6 +103,7 @@ class App:
         self._declared = {"types": {}, "kinds": {}, "subscriptions": {}, "periodic": {}}
         self._forwards: dict[str, dict[str, Any]] = {}
         self._watches: list[dict[str, object]] = []
+        self._timers: dict[str, dict[str, object]] = {}
         self._renames: list[dict[str, str]] = []
         self._backfills: dict[str, str] = {}
         self._handlers: dict[str, Handler] = {}
@@ -318,13 +301,25 @@ class App:
 
         The table must exist when the declarations are stored.
         """
-        reject_unknown(options, WatchOptions)
         self._require_stopped()
-        if isinstance(options.get("columns"), str):
-            raise invalid("columns", 'must be a list, such as ["state"]')
+        self._watches.append(watch_of(table, type, subject, options))
 
-        given = {key: value for key, value in options.items() if value is not None}
-        self._watches.append({"table": table, "type": type_name(type), "subject": subject, **given})
+    def timer(
+        self, kind: JobKind[Any, Any], table: str, column: str, **options: Unpack[TimerOptions]
+    ) -> None:
+        """Keeps a job of a kind for each row of a table, due at the time in the row's `column`.
+
+        An update moves the job, and a delete or a null cancels it. Its arguments are the row's
+        primary key, as in `{"id": 42}`, and its header `postrider-timer` has the column's time.
+
+        Raises `InvalidError` for an invalid option, or if the kind already has a timer. `declare`
+        and a worker's start wait until the existing rows have their jobs. They raise `EngineError`
+        if the table or column is missing or unfit.
+        """
+        self._require_stopped()
+        declared = timer_of(kind, table, column, options)
+        if self._timers.setdefault(kind.name, declared) is not declared:
+            raise invalid("kind", f"{kind.name} already has a timer; use another kind for this one")
 
     def rename(self, former: str, name: str) -> None:
         """Renames a subscription or job kind, which keeps its jobs. Older code goes on working.
@@ -527,6 +522,8 @@ class App:
                 declared[each] for each in declared if each in handlers or not is_handled
             ]
 
+        if self._timers:
+            line["timers"] = list(self._timers.values())
         if batch_handlers := [name for name, handler in handlers.items() if handler.takes_batch]:
             line["batch_handlers"] = batch_handlers
         if completing := [name for name, each in handlers.items() if each.completes_in_transaction]:

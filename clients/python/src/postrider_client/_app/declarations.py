@@ -1,12 +1,15 @@
-"""The options of kinds, subscriptions, periodic jobs and watches, and how the engine gets them."""
+"""The options of what an app declares, and how the engine gets them."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, TypedDict
 
 from .._base.duration import DAY, Duration, seconds
-from .._base.errors import invalid
+from .._base.errors import invalid, reject_unknown
+from .._handlers.kinds import JobKind
 from .._recording.definitions import EventType
 from .._recording.recorder import type_name
+
+TIMER_OFFSET_MAX = 3650 * DAY
 
 
 class Policy(TypedDict, total=False):
@@ -73,6 +76,45 @@ class WatchOptions(TypedDict, total=False):
     """A template for the tenant."""
     named_only: bool
     """Spares updates that name no watched column."""
+
+
+class TimerOptions(TypedDict, total=False):
+    before: Duration
+    """How long before the column's time the job is due, up to ten years; by default, at it."""
+    after: Duration
+    """How long after that time the job is due, up to ten years. Not together with `before`."""
+    key: str
+    """The job's key, a template over NOT NULL columns; by default like `appointments:{id}`."""
+    tenant: str
+    """A template for the job's tenant, such as `{clinic}`; none by default."""
+    time_zone: str
+    """The zone of a `timestamp` or `date` column, such as `Europe/Berlin`; UTC by default."""
+    include_past: bool
+    """Whether existing rows get a job if their time and due time have passed; false by default."""
+
+
+def watch_of(
+    table: str, type: EventType[Any] | str, subject: str, options: WatchOptions
+) -> dict[str, object]:
+    reject_unknown(options, WatchOptions)
+    if isinstance(options.get("columns"), str):
+        raise invalid("columns", 'must be a list, such as ["state"]')
+
+    given = {key: value for key, value in options.items() if value is not None}
+    return {"table": table, "type": type_name(type), "subject": subject, **given}
+
+
+def timer_of(kind: object, table: str, column: str, options: TimerOptions) -> dict[str, object]:
+    reject_unknown(options, TimerOptions)
+    if not isinstance(kind, JobKind):
+        raise invalid("kind", "must be a handler with @app.job, as in app.timer(remind, …)")
+
+    given: dict[str, Any] = {key: value for key, value in options.items() if value is not None}
+    if "before" in given and "after" in given:
+        raise invalid("after", "cannot be combined with `before`")
+    for offset in given.keys() & {"before", "after"}:
+        given[offset] = f"{round(seconds(offset, given[offset], 0, TIMER_OFFSET_MAX) * 1000)}ms"
+    return {"kind": kind.name, "table": table, "column": column, **given}
 
 
 def subscription_to(

@@ -11,7 +11,8 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any, cast
 
-from .._app.app import DEADLINE, GRACE, App, RunOptions
+from .._app.app import App
+from .._app.run_options import DEADLINE, GRACE, RunOptions
 from .._base.errors import invalid
 from .._base.platform import Link
 from .._base.subprocesses import guarding_group

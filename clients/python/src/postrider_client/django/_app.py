@@ -4,8 +4,9 @@ from asgiref.sync import sync_to_async
 from django.db import connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from .._app.app import App, RunOptions
+from .._app.app import App
 from .._app.program import Program
+from .._app.run_options import RunOptions
 from .._app.session import Session
 from .._base.errors import InvalidError
 from .._base.threads import CLEANUPS
