@@ -2,25 +2,21 @@
 
 import { markEndOfPackage } from "./base/location.js";
 
-export {
-  App,
-  type AppOptions,
-  type RunOnceOptions,
-  type RunOptions,
-  type StartOptions,
-} from "./app/app.js";
+export { App, type AppOptions } from "./app/app.js";
 export type {
   ForwardOptions,
   KindOptions,
   PeriodicOptions,
   Policy,
   SubscriptionOptions,
+  TimerOptions,
   TypeOptions,
   WatchOptions,
 } from "./app/declarations.js";
 export type { DatabaseLogin, PasswordCallback } from "./app/passwords.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./app/received.js";
 export type { Rehearsal, RehearsalFinding } from "./app/rehearsal.js";
+export type { RunOnceOptions, RunOptions, StartOptions } from "./app/run-options.js";
 export type { RunReport } from "./app/run-report.js";
 export {
   BackpressureError,

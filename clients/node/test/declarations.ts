@@ -2,7 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { z } from "zod";
+import { DAY } from "../src/base/duration.js";
 import { App } from "../src/index.js";
+import { Testing } from "../src/testing.js";
 import { project } from "./project.js";
 
 test("an app declares a watch and a forward, and its next version renames and drops", async (t) => {
@@ -36,4 +39,59 @@ test("an app declares a watch and a forward, and its next version renames and dr
   assert.deepEqual(await rows("select name, is_paused from dropped_declarations()"), [
     ["cleanup", true],
   ]);
+});
+
+test("a timer follows its rows", async (t) => {
+  const { url, schema, db, app } = await project(t);
+  await db.query("create table public.visits (id bigint primary key, starts_at timestamp)");
+  const testing = new Testing(app);
+
+  const reminded: [number, Date][] = [];
+  const remind = app.job("remind", { arguments: z.object({ id: z.number() }) }, (job) => {
+    reminded.push([job.arguments.id, new Date(job.headers["postrider-timer"] ?? "")]);
+  });
+  const options = { beforeMs: DAY, key: "visit:{id}", timeZone: "Asia/Tokyo", includePast: true };
+  app.timer(remind, "visits", "starts_at", options);
+
+  await db.query("insert into public.visits values (1, '2020-01-01 09:00')");
+  await app.declare();
+  assert.ok(await remind.find(db, "visit:1"));
+
+  const soon = new Date(Date.now() + 2 * DAY);
+  const inTokyo = "$1::timestamptz at time zone 'Asia/Tokyo'";
+  await db.query(`insert into public.visits select generate_series(2, 4), ${inTokyo}`, [soon]);
+  await db.query("update public.visits set starts_at = starts_at + '7 days' where id = 3");
+  await db.query("delete from public.visits where id = 4");
+
+  await testing.advance(DAY);
+  await testing.runDue();
+  assert.deepEqual(reminded, [
+    [1, new Date("2020-01-01T00:00Z")],
+    [2, soon],
+  ]);
+  const waiting = (await testing.enqueued(db, remind)).filter((job) => job.state === "pending");
+  assert.deepEqual(
+    waiting.map((job) => job.key),
+    ["visit:3"],
+  );
+
+  const wrong = new App({ databaseUrl: url, schema });
+  const late = wrong.job("late", () => {});
+  wrong.timer(late, "visits", "start_at", { afterMs: DAY });
+  await assert.rejects(wrong.declare(), { name: "EngineError", message: /timer .*late.*start_at/ });
+});
+
+test("a timer refuses mistakes at once", () => {
+  const app = new App();
+  const remind = app.job("remind", () => {});
+  const declare = (options: object) => () => app.timer(remind, "visits", "starts_at", options);
+
+  // @ts-expect-error: A name is no kind.
+  assert.throws(() => app.timer("remind", "visits", "starts_at"), /kind: must be what app.job/);
+  assert.throws(declare({ beforeMs: 1, afterMs: 1 }), /afterMs: cannot be combined/);
+  assert.throws(declare({ beforeMs: -1 }), /beforeMs: must be a number between/);
+  assert.throws(declare({ before: "1d" }), /before: /);
+
+  app.timer(remind, "visits", "starts_at");
+  assert.throws(declare({}), /remind already has a timer/);
 });

@@ -26,7 +26,9 @@ import {
   type Source,
   type SubscriptionOptions,
   subscribed,
+  type TimerOptions,
   type TypeOptions,
+  timerOf,
   type WatchOptions,
 } from "./declarations.js";
 import { FollowingOf } from "./following.js";
@@ -43,6 +45,7 @@ import { type Rehearsal, toRehearsal } from "./rehearsal.js";
 import { takeOver } from "./reloads.js";
 import { Control, exitSoon, namesOfRunning, type Role } from "./role.js";
 import { type Handler, loadSourceReader } from "./run.js";
+import type { RunOnceOptions, RunOptions, StartOptions } from "./run-options.js";
 import { type RunReport, toRunReport } from "./run-report.js";
 import { Session, type Work } from "./session.js";
 import { StartedWorker } from "./started.js";
@@ -75,42 +78,6 @@ export interface AppOptions<Strict extends boolean = boolean> {
   logger?: Logger;
   /** Gets each failed attempt: `import * as Sentry from "@sentry/node"`. */
   sentry?: SentrySdk | undefined;
-}
-
-export interface RunOptions {
-  /** How many jobs of each queue run at once; 10 by default. */
-  concurrency?: number;
-  /** Runs only these queues, each with its own concurrency. */
-  queues?: Readonly<Record<string, number>>;
-  /** Whether to fan out events, enqueue periodic jobs and apply retention; true by default. */
-  relay?: boolean;
-  /** Whether to deliver to brokers and webhook endpoints too; false by default. */
-  sinks?: boolean;
-  /** Whether to install or upgrade the schema first; true by default. */
-  migrate?: boolean;
-  /** How long handlers may continue after a stop; 20 seconds by default. */
-  graceMs?: number;
-  /** How long an interrupted handler may continue before the worker ends; 10 minutes by default. */
-  stuckAfterMs?: number;
-  /** The worker's name in the panel; host and process id by default. */
-  name?: string;
-  /** Called when the declarations are stored, and the worker takes jobs. */
-  onReady?: () => void;
-  /** Called every second from then on, with what keeps the worker from working, if anything. */
-  onHealth?: (troubles: string[]) => void;
-}
-
-export interface StartOptions extends RunOptions {
-  /**
-   * Whether an engine that ends, or cannot start for now, is started again; by default with
-   * `strict`. Otherwise the process gets a SIGTERM, or `start` throws.
-   */
-  restart?: boolean | undefined;
-}
-
-export interface RunOnceOptions extends Omit<RunOptions, "onReady" | "onHealth"> {
-  /** After this time no job starts, and those that run get the grace; 5 minutes by default. */
-  deadlineMs?: number | undefined;
 }
 
 type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data> | undefined }
@@ -163,6 +130,7 @@ export class App<Strict extends boolean = boolean> {
   readonly #handled = new Map<string, Handled>();
   readonly #forwards = new Map<string, Pick<Handled, "declared" | "backfill">>();
   readonly #watches = new Map<string, object>();
+  readonly #timers = new Map<string, object>();
   readonly #renames = new Map<string, object>();
   readonly #hooks: Hook[] = [];
   /** What stops each worker that runs, and its end. */
@@ -339,6 +307,28 @@ export class App<Strict extends boolean = boolean> {
     const settings = { columns, include, key, tenant, named_only: namedOnly };
     const declared = { table, type: typeName, subject, ...settings };
     this.#add(this.#watches, `the watch on ${table} for ${typeName}`, declared);
+  }
+
+  /**
+   * Keeps a job of a kind for each row of a table, due at the time in the row's `column`. An update
+   * moves the job, and a delete or a null cancels it. Its arguments are the row's primary key, as
+   * in `{ id: 42 }`, and its header `postrider-timer` has the column's time.
+   *
+   * `declare` and a worker's start wait until the existing rows have their jobs. They throw an
+   * `EngineError` if the table or column is missing or unfit.
+   * @throws {InvalidError} for an invalid option, or if the kind already has a timer.
+   */
+  timer(
+    kind: Pick<JobKind, "name">,
+    table: string,
+    column: string,
+    options: TimerOptions = {},
+  ): void {
+    const declared = timerOf(kind, table, column, options);
+    if (this.#timers.has(kind.name)) {
+      throw invalid("kind", `${kind.name} already has a timer; use another kind for this one`);
+    }
+    this.#add(this.#timers, kind.name, declared);
   }
 
   /**
@@ -590,6 +580,7 @@ export class App<Strict extends boolean = boolean> {
       periodic,
       forwards: forwards.map((each) => each.declared),
       watches: [...this.#watches.values()],
+      timers: this.#timers.size > 0 ? [...this.#timers.values()] : undefined,
       renames: [...this.#renames.values()],
       app: { name: this.#name, other_handlers: otherHandlers },
     });

@@ -1,10 +1,12 @@
 // The options of an app's declarations, and how the engine gets them.
 
 import { DAY, milliseconds } from "../base/duration.js";
-import { rejectUnknown } from "../base/errors.js";
+import { invalid, rejectUnknown } from "../base/errors.js";
 import { checkBatch } from "../handlers/batch.js";
 import type { Delivery } from "../handlers/messages.js";
 import { checkSchema, type StandardSchema, validated } from "../values/payloads.js";
+
+const TIMER_OFFSET_MAX_MS = 3650 * DAY;
 
 /** An event type, or a glob such as `order.*`. */
 export type Source = string | { name: string; schema: StandardSchema | undefined };
@@ -92,6 +94,42 @@ export interface WatchOptions {
   tenant?: string;
   /** Spares updates that name no watched column. */
   namedOnly?: boolean;
+}
+
+export interface TimerOptions {
+  /** How long before the column's time the job is due, up to ten years; by default, at it. */
+  beforeMs?: number;
+  /** How long after that time the job is due, up to ten years. Not together with `beforeMs`. */
+  afterMs?: number;
+  /** The job's key, a template over NOT NULL columns; by default like `appointments:{id}`. */
+  key?: string;
+  /** A template for the job's tenant, such as `{clinic}`; none by default. */
+  tenant?: string;
+  /** The zone of a `timestamp` or `date` column, such as `Europe/Berlin`; UTC by default. */
+  timeZone?: string;
+  /** Whether existing rows get a job if their time and due time have passed; false by default. */
+  includePast?: boolean;
+}
+
+/** Arranges a timer as the engine reads it. */
+export function timerOf(
+  kind: { name: string },
+  table: string,
+  column: string,
+  options: TimerOptions,
+) {
+  const { beforeMs, afterMs, key, tenant, timeZone, includePast, ...rest } = options;
+  rejectUnknown(rest);
+  if (typeof kind?.name !== "string") throw invalid("kind", "must be what app.job returns");
+  if (beforeMs !== undefined && afterMs !== undefined) {
+    throw invalid("afterMs", "cannot be combined with `beforeMs`");
+  }
+
+  const offset = (field: string, value: number | undefined) =>
+    value === undefined ? undefined : `${milliseconds(field, value, 0, TIMER_OFFSET_MAX_MS)}ms`;
+  const offsets = { before: offset("beforeMs", beforeMs), after: offset("afterMs", afterMs) };
+  const settings = { key, tenant, time_zone: timeZone, include_past: includePast };
+  return { kind: kind.name, table, column, ...offsets, ...settings };
 }
 
 /** Arranges a policy as the engine reads it. */

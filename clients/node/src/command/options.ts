@@ -1,7 +1,7 @@
 // The options of the worker command.
 
 import { parseArgs } from "node:util";
-import type { RunOptions } from "../app/app.js";
+import type { RunOptions } from "../app/run-options.js";
 
 export const HELP = `\
 Runs an app's handlers until SIGTERM or Ctrl-C.
