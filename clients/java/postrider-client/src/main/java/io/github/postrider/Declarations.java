@@ -26,6 +26,8 @@ final class Declarations {
 
 	private final List<JsonObject> watches = new ArrayList<>();
 
+	private final Map<String, JsonObject> timers = new LinkedHashMap<>();
+
 	private final List<JsonObject> renames = new ArrayList<>();
 
 	private final List<String> disabledPeriodic = new ArrayList<>();
@@ -68,6 +70,13 @@ final class Declarations {
 
 	void addWatch(Watch watch) {
 		watches.add(watch.declaration);
+	}
+
+	void addTimer(RowTimer timer) {
+		String kind = timer.declaration.text("kind");
+		if (timers.putIfAbsent(kind, timer.declaration) != null) {
+			throw PostriderException.invalid(kind, "already has a timer; use another kind for this one");
+		}
 	}
 
 	void addRename(String former, String name) {
@@ -125,7 +134,7 @@ final class Declarations {
 			.with("pauses_dropped", isStrict);
 
 		// No release of this library has allowed the rest of what `strict` refuses.
-		return JsonObject.line("start")
+		JsonObject line = JsonObject.line("start")
 			.with("protocol", 1)
 			.with("probes", true)
 			.with("strict", true)
@@ -141,6 +150,7 @@ final class Declarations {
 			.with("backfills", backfills)
 			.with("batch_handlers", names(chosen, Handled::takesBatch))
 			.with("completes_in_transaction", names(chosen, (each) -> each.policy().completesInTransaction));
+		return timers.isEmpty() ? line : line.with("timers", timers.values());
 	}
 
 	private static List<String> names(List<Handled> handlers, Predicate<Handled> test) {

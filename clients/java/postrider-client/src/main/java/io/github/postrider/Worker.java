@@ -205,6 +205,16 @@ public final class Worker implements AutoCloseable {
 		}
 
 		/**
+		 * Declares a timer. {@link #declare} and a start wait until the existing rows
+		 * have their jobs, and fail if the kind, table or column is missing or unfit.
+		 * @throws PostriderException if the kind already has a timer
+		 */
+		public Builder timer(RowTimer timer) {
+			declarations.addTimer(timer);
+			return this;
+		}
+
+		/**
 		 * Renames a subscription or job kind, which keeps its jobs. Older code goes on
 		 * working. The call can stay, also for new databases.
 		 */

@@ -1,14 +1,22 @@
 package io.github.postrider;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 
+import io.github.postrider.PostriderException.Kind;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class DeclarationsTest extends DatabaseTest {
 
 	private static final String PAUSED = "select name from postrider.periodic where paused_at is not null";
+
+	private static final Duration DAY = Duration.ofDays(1);
 
 	private static final JobKind<String> PURGE = JobKind.of("declared.purge", String.class);
 
@@ -61,6 +69,59 @@ class DeclarationsTest extends DatabaseTest {
 				join postrider.event e on e.seq = j.event_seq
 				where s.name = 'declared.out'""")).containsExactly("nats row:7 paid");
 		db.createStatement().execute("update postrider.subscription set deleted_at = now() where sink = 'nats'");
+	}
+
+	@Test
+	void aTimerFollowsItsRows() throws Exception {
+		JobKind<Visit> remind = JobKind.of("declared.remind", Visit.class);
+		RowTimer timer = RowTimer.of(remind.name(), "visits", "starts_at").before(DAY).key("visit:{id}");
+		worker.jobWithOutput(remind, (job) -> job.arguments().id() + " " + timeOf(job))
+			.timer(timer.tenant("{clinic}").timeZone(ZoneId.of("Asia/Tokyo")).includePast());
+
+		db.createStatement()
+			.execute(
+					"""
+							create table public.visits (id bigint primary key, starts_at timestamp, clinic text not null default 'north');
+							insert into public.visits values (1, '2020-01-01 09:00')""");
+		try {
+			worker.declare();
+			assertThat(postrider.findJob(db, remind, "visit:1", "north")).isNotNull();
+
+			Instant soon = Instant.now().plus(DAY.multipliedBy(2)).truncatedTo(ChronoUnit.SECONDS);
+			db.createStatement().execute("""
+					insert into public.visits select generate_series(2, 4), timestamptz '%s' at time zone 'Asia/Tokyo';
+					update public.visits set starts_at = starts_at + '7 days' where id = 3;
+					delete from public.visits where id = 4""".formatted(soon));
+
+			testing.advance(DAY);
+			assertThat(testing.runDue()).extracting(Testing.Run::output)
+				.containsExactlyInAnyOrder("1 2020-01-01T00:00:00Z", "2 " + soon);
+			assertThat(testing.enqueued(db, remind)).filteredOn((job) -> job.state() == JobState.PENDING)
+				.extracting(Testing.EnqueuedJob::arguments)
+				.containsExactly(new Visit(3));
+
+			Worker.Builder wrong = version(PURGE).timer(RowTimer.of(PURGE.name(), "visits", "start_at").after(DAY));
+			assertThatThrownBy(wrong::declare).hasMessageContainingAll("timer", PURGE.name(), "start_at");
+		}
+		finally {
+			db.createStatement().execute("select postrider.delete_timer('declared.remind'); drop table public.visits");
+		}
+	}
+
+	@Test
+	void aTimerRefusesMistakesAtOnce() {
+		RowTimer timer = RowTimer.of("remind", "visits", "starts_at");
+
+		assertRefused(Kind.INVALID, "after: cannot be combined", () -> timer.before(DAY).after(DAY));
+		assertRefused(Kind.INVALID, "before: must be between", () -> timer.before(DAY.negated()));
+		assertRefused(Kind.INVALID, "remind: already has a timer", () -> worker.timer(timer).timer(timer));
+	}
+
+	private static Instant timeOf(Job<Visit> job) {
+		return Instant.parse(job.headers().getOrDefault("postrider-timer", ""));
+	}
+
+	record Visit(long id) {
 	}
 
 }
