@@ -5,7 +5,7 @@ use crate::setup::{NODE_CLIENT, PYTHON};
 
 /// The Python package's tests, and the programs that use it or compare it with a release. They are
 /// in groups because mypy refuses two modules with the same name.
-const PYTHON_PROGRAMS: [&str; 7] = [
+const PYTHON_PROGRAMS: [&str; 8] = [
     "clients/python/tests examples/python/consumer.py examples/python/worker.py \
      examples/python/order_process.py examples/python/workflow_patterns.py",
     "released/interface.py released/43/client.py released/43/worker.py",
@@ -13,6 +13,7 @@ const PYTHON_PROGRAMS: [&str; 7] = [
     "released/69/app.py released/69/client.py released/69/pipe.py",
     "crates/postrider/tests/it/conformance/worker.py",
     "crates/postrider-torture/workers examples/django-shop",
+    "examples/booking",
     CONFORMANCE,
 ];
 

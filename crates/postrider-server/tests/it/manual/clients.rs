@@ -98,6 +98,20 @@ async fn the_typescript_shop_passes_its_tests_and_runs() {
     run_shop("typescript-shop", "node", test, work).await;
 }
 
+#[tokio::test]
+#[ignore = "long tier: needs Chromium"]
+async fn the_booking_service_passes_its_tests_in_chromium() {
+    let test = format!(
+        r#"cp -R "$ROOT/examples/booking/." .
+         {PYTHON} "$ROOT/packaging/clients.py" python-client .
+         python3 -m venv --without-pip venv
+         {PYTHON} -m pip --python=venv install --quiet --no-compile -r requirements.txt ./*.whl
+         export AXE_CORE="$ROOT/target/ci-tools/node_modules/axe-core/axe.min.js"
+         venv/bin/pytest --exitfirst tests"#
+    );
+    passes(&test).await;
+}
+
 /// Runs pytest with these arguments in the package's tests. All of them together take minutes.
 async fn python_passes(selected: &str) {
     let pytest = format!("{PYTHON} -m pytest --exitfirst {selected}");
