@@ -2,7 +2,7 @@
 
 import json
 import os
-from datetime import UTC, date, datetime, timedelta
+from datetime import date, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
@@ -111,7 +111,7 @@ def test_the_reminder_moves_with_its_booking_and_is_sent_a_day_before(
     def lead() -> timedelta:
         reminder = job(panel_url, job_id(db, "booking.remind", path))
         starts_at: datetime = value(db, "select starts_at from public.bookings")
-        return starts_at.astimezone(UTC) - datetime.fromisoformat(reminder["run_at"])
+        return starts_at - datetime.fromisoformat(reminder["due_at"])
 
     path = book(browser)
     assert "We will remind you" in browser.text("#reminder")
