@@ -370,7 +370,7 @@ const FUNCTIONS_REVISION: i32 = 63;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xcf2a_9e23_64af_f32a;
+const FUNCTIONS_HASH: u64 = 0x3976_b1db_e80f_295e;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

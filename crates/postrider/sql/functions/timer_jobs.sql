@@ -76,11 +76,20 @@ begin
 end
 $$;
 
--- Cancels the waiting ones of some jobs, and returns how many they were.
+-- Cancels the waiting ones of some jobs, and returns how many they were. The reason replaces the
+-- error of an earlier attempt, because `timer_cover` tells by it who has cancelled a job.
 create or replace function {schema}.cancel_waiting_jobs(ids bigint[], reason text) returns integer
-  language sql as $$
-  select count({schema}.cancel_enqueued(w, reason))::integer
-  from unnest({schema}.lock_waiting_jobs(ids)) w
+  language plpgsql as $$
+declare
+  waiting bigint[] := {schema}.lock_waiting_jobs(ids);
+  one bigint;
+begin
+  foreach one in array waiting loop
+    update {schema}.job j set last_error = reason where j.id = one and j.last_error is not null;
+    perform {schema}.cancel_enqueued(one, reason);
+  end loop;
+  return cardinality(waiting);
+end
 $$;
 
 -- Cancels the job of a row, and returns whether one was waiting.
@@ -131,9 +140,9 @@ begin
 end
 $$;
 
--- Inserts a job for a row. Returns false instead if the row has a waiting one.
+-- Inserts a job for a row. If it must be the `only_one`, returns false instead beside a waiting job.
 create or replace function {schema}.timer_insert(
-  kind {schema}.subscription, followed jsonb, due timestamptz) returns boolean
+  kind {schema}.subscription, followed jsonb, due timestamptz, only_one boolean) returns boolean
   language plpgsql as $$
 declare
   at timestamptz := clock_timestamp();
@@ -143,8 +152,8 @@ begin
   lock table only {schema}.job in row exclusive mode;
   new_id := nextval('{schema_in_literal}.job_id_seq');
   if {schema}.claim_unique_job(kind.id, coalesce(kind.former_names[1], kind.name),
-      {schema}.timer_identity(followed), new_id, '{pending}', null, at, true,
-      followed ->> 'tenant') is not null then
+      {schema}.timer_identity(followed), new_id, '{pending}',
+      case when not only_one then interval '0' end, at, true, followed ->> 'tenant') is not null then
     return false;
   end if;
 
@@ -184,7 +193,7 @@ $$;
 -- so it takes few statements.
 --
 -- A job that has used attempts is not moved, nor one with another key or tenant, which may decide
--- its lane. The idempotency key is new, because the job may have used it before a snooze.
+-- its lane. Another time gets a new idempotency key, because a snoozed job may have used the old.
 create or replace function {schema}.timer_move(kind_name text, followed jsonb, due timestamptz)
   returns boolean language plpgsql as $$
 declare
@@ -204,8 +213,10 @@ begin
       and (select true from {schema}.job_step x where x.job_id = j.id and x.name <> '' limit 1) is null;
 
   update {schema}.job j
-    set due_at = due, arguments = followed -> 'arguments', idempotency_key = gen_random_uuid(),
-      headers = jsonb_build_object('postrider-timer', followed -> 'time')
+    set due_at = due, arguments = followed -> 'arguments',
+      headers = jsonb_build_object('postrider-timer', followed -> 'time'),
+      idempotency_key = case when j.headers -> 'postrider-timer' = followed -> 'time'
+        then j.idempotency_key else gen_random_uuid() end
     where j.id = seen.id and j.xmin = seen.xmin
     returning j.subscription_id, j.lane_id, j.due_at into moved;
   if not found then
@@ -222,24 +233,35 @@ end
 $$;
 
 -- Replaces a row's waiting jobs with one that is due at that time. A row without any gets one if it
--- `needs_job`.
+-- `needs_job`. Unless its time `is_new`, the retries of its earlier times go on.
 create or replace function {schema}.timer_replace(
-  kind {schema}.subscription, followed jsonb, due timestamptz, needs_job boolean) returns void
-  language plpgsql as $$
+  kind {schema}.subscription, followed jsonb, due timestamptz, needs_job boolean, is_new boolean)
+  returns void language plpgsql as $$
 declare
   ids bigint[];
+  earlier_ids bigint[] := '{}';
 begin
   -- The next round finds a running job that has failed meanwhile.
   loop
     ids := {schema}.timer_job_ids(kind, followed);
-    if ids is not null and {schema}.cancel_waiting_jobs(ids, 'its row has changed') > 0 then
-      needs_job := true;
+    if ids is not null and not is_new then
+      earlier_ids := array(
+        select j.id from {schema}.job j
+        where j.id = any(ids) and j.headers -> 'postrider-timer' <> followed -> 'time');
+      ids := array(select unnest(ids) except select unnest(earlier_ids));
+    end if;
+
+    -- These jobs leave their work to the new one, so they get no cancel event.
+    if ids is not null then
+      perform set_config('postrider.replacing', 'on', true);
+      needs_job := {schema}.cancel_waiting_jobs(ids, 'its row has changed') > 0 or needs_job;
+      perform set_config('postrider.replacing', 'off', true);
     end if;
 
     if not needs_job then
       return;
     end if;
-    exit when {schema}.timer_insert(kind, followed, due);
+    exit when {schema}.timer_insert(kind, followed, due, earlier_ids = '{}');
   end loop;
 
   if due <= clock_timestamp() then
@@ -254,8 +276,9 @@ create or replace function {schema}.timer_change(
   language plpgsql as $$
 declare
   due timestamptz := {schema}.timer_due_at(followed, shift);
+  is_new boolean := former -> 'time' is distinct from followed -> 'time';
   -- A time that stays the same has had its run, unless that is still ahead.
-  needs_job boolean := former -> 'time' is distinct from followed -> 'time' or due > now();
+  needs_job boolean := is_new or due > clock_timestamp();
   was_waiting boolean;
 begin
   if former is not null and (due is null or former -> 'ids' <> followed -> 'ids') then
@@ -267,7 +290,7 @@ begin
   end if;
 
   if due is not null then
-    perform {schema}.timer_replace(kind, followed, due, needs_job);
+    perform {schema}.timer_replace(kind, followed, due, needs_job, is_new);
   end if;
 end
 $$;
@@ -303,15 +326,16 @@ begin
     return;
   end if;
 
-  -- A job that is right, or has had an attempt, stays as it is.
+  -- A job that is right, or has started, stays as it is. A snooze takes `attempt` back to zero.
   if has_had_job and (unfinished.attempt is distinct from 0
       or (greatest(unfinished.due_at, now()), unfinished.arguments, unfinished.key, unfinished.tenant)
-        = (due, followed -> 'arguments', followed ->> 'key', followed ->> 'tenant')) then
+        = (due, followed -> 'arguments', followed ->> 'key', followed ->> 'tenant')
+      or exists (select from {schema}.job_attempt a where a.job_id = newest_id)) then
     return;
   end if;
 
   if unfinished.id is null or not {schema}.timer_move(kind.name collate "default", followed, due) then
-    perform {schema}.timer_replace(kind, followed, due, not has_had_job);
+    perform {schema}.timer_replace(kind, followed, due, not has_had_job, not has_had_job);
   end if;
 end
 $$;

@@ -139,23 +139,25 @@ $$;
 
 -- Follows a change that a trigger reports.
 --
--- Although a timer's triggers fire first, they can report changes out of order: when the trigger of
--- one row has changed another of the same statement, and when rows exchange their deferrable keys.
--- The table then says what is true.
+-- Although a timer's triggers fire first, they report changes out of order when the trigger of one
+-- row has changed another of the same statement. So after a deeper call, the table says what is true.
 create or replace function {schema}.timer_follow(
   kind_name text, watch_id integer, shift interval, former jsonb, followed jsonb) returns void
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
-  deepest integer := coalesce(nullif(current_setting('postrider.timer_depth', true), ''), '1');
-  due timestamptz := {schema}.timer_due_at(followed, shift);
+  setting text := 'postrider.timer_depth_' || watch_id;
+  deepest integer := coalesce(nullif(current_setting(setting, true), ''), '1');
+  due timestamptz;
   kind {schema}.subscription;
-  successor jsonb;
 begin
   if deepest < pg_trigger_depth() then
-    perform set_config('postrider.timer_depth', pg_trigger_depth()::text, true);
+    perform set_config(setting, pg_trigger_depth()::text, true);
+  elsif deepest > pg_trigger_depth() then
+    followed := {schema}.timer_reread(watch_id, coalesce(followed, former) -> 'ids', followed);
   end if;
 
-  if deepest <= pg_trigger_depth() and former -> 'ids' = followed -> 'ids' and due is not null then
+  due := {schema}.timer_due_at(followed, shift);
+  if former -> 'ids' = followed -> 'ids' and due is not null then
     if {schema}.timer_move(kind_name, followed, due) then
       return;
     end if;
@@ -171,20 +173,6 @@ begin
         hint = 'Repeat the transaction. If it fails again, run: postrider doctor';
     end if;
     return;
-  end if;
-
-  if deepest > pg_trigger_depth() or former -> 'ids' <> followed -> 'ids' then
-    if former is not null and former -> 'ids' is distinct from followed -> 'ids' then
-      successor := {schema}.timer_reread(watch_id, former -> 'ids', null);
-    end if;
-    if successor is not null then
-      perform {schema}.timer_change(kind, shift, former - 'time', successor);
-      former := null;
-    end if;
-
-    if followed is not null then
-      followed := {schema}.timer_reread(watch_id, followed -> 'ids', followed);
-    end if;
   end if;
 
   perform {schema}.timer_change(kind, shift, former, followed);

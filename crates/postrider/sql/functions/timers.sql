@@ -79,11 +79,11 @@ begin
     perform {schema}.refuse('PR002', 'key',
       format('key: %s runs in order, so a row would wait for the later times of others', kind),
       'Put the whole primary key into the key, or limit the kind''s keys without an order.');
-  elsif not {schema}.timer_may_read(relation) and exists (select from pg_constraint c
+  elsif exists (select from pg_constraint c
       where c.conrelid = relation and c.contype = 'p' and c.condeferrable) then
     perform {schema}.refuse('PR002', 'table',
-      format('table: %s has a deferrable primary key, and another owner than Postrider', relation),
-      'Make the key not deferrable, or give the table to Postrider''s owner.');
+      format('table: the primary key of %s is deferrable, so two rows could share a job', relation),
+      'Make the key not deferrable.');
   end if;
 
   w.timer := jsonb_build_object('shift_ms', shift_ms, 'time_zone', time_zone,

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::fixture::Fixture;
 
 const TABLE: &str = "create table public.t (
-    id int primary key deferrable, at timestamptz, clinic text not null default 'a', note text)";
+    id int primary key, at timestamptz, clinic text not null default 'a', note text)";
 const SET: &str = "select postrider.set_timer('k', 'public.t', 'at', before => '1 day',
     tenant => '{clinic}')";
 /// Each waiting job as its key, its tenant and the day on which it is due.
@@ -47,7 +47,7 @@ async fn a_write_sets_moves_or_cancels_the_job_of_its_row() {
         ("update t set clinic = 'b'", &["t:1 b 2090-02-01"]),
         ("update t set id = 3 where id = 1", &["t:3 b 2090-02-01"]),
         ("update t set at = '2001-01-01Z' where id = 2", &["t:2 b now", "t:3 b 2090-02-01"]),
-        ("update t set id = 5 - id", &["t:2 b 2090-02-01", "t:3 b now"]),
+        ("update t set id = -id; update t set id = 5 + id", &["t:2 b 2090-02-01", "t:3 b now"]),
         ("update t set at = null where id = 3", &["t:2 b 2090-02-01"]),
         ("update t set at = 'infinity'", &[]),
         ("update t set at = '-infinity' where id = 2", &["t:2 b now"]),
@@ -97,7 +97,9 @@ async fn any_sequence_of_writes_leaves_each_row_with_one_job_for_its_time() {
               where not exists (select from public.t where id = n);
             when 2 then update public.t set at = time, note = said where id between n and n + 1;
             when 3 then update public.t set clinic = chr(97 + round % 3) where id >= n;
-            when 4 then update public.t set id = (id + n) % 6;
+            when 4 then
+              update public.t set id = n, note = said
+              where id = (n + 1) % 6 and not exists (select from public.t where id = n);
             else delete from public.t where id = n;
           end case;
 
@@ -118,7 +120,7 @@ async fn any_sequence_of_writes_leaves_each_row_with_one_job_for_its_time() {
 async fn a_job_that_runs_is_left_alone_and_one_that_waits_for_a_retry_is_replaced() {
     let fixture = timed().await;
     let fail = "update postrider.job set state = 'pending', started_at = null, lease_token = null";
-    let steps: [(&str, &[&str]); 7] = [
+    let steps: [(&str, &[&str]); 8] = [
         ("insert into t values (1, '2001-01-01Z')", &["t:1 a now"]),
         (START, &[]),
         // The time has had its run.
@@ -126,12 +128,13 @@ async fn a_job_that_runs_is_left_alone_and_one_that_waits_for_a_retry_is_replace
         ("update t set at = null", &[]),
         ("update t set at = '2090-01-02Z'", &["t:1 a 2090-01-01"]),
         (fail, &["t:1 a now", "t:1 a 2090-01-01"]),
-        ("update t set at = '2090-02-02Z'", &["t:1 a 2090-02-01"]),
+        ("update t set clinic = 'b'", &["t:1 a now", "t:1 b 2090-01-01"]),
+        ("update t set at = '2090-02-02Z'", &["t:1 b 2090-02-01"]),
     ];
     assert_follows(&fixture, &steps).await;
 
     let asked = "select count(*) from postrider.job_history where state = 'cancelled'";
-    assert_eq!(fixture.count(asked).await, 2);
+    assert_eq!(fixture.count(asked).await, 3);
 }
 
 #[tokio::test]
@@ -153,8 +156,18 @@ async fn existing_rows_get_jobs_unless_their_time_has_passed_or_has_had_its_run(
     assert_eq!(fixture.texts(&set("'2 days', include_past => true")).await, ["unchanged"]);
     assert_follows(&fixture, &steps[4..]).await;
 
-    assert_follows(&fixture, &[("select postrider.delete_timer('k')", &[])]).await;
-    assert_follows(&fixture, &[("insert into t values (5, now())", &[])]).await;
+    let delete = "update postrider.job set last_error = 'failed';
+        select postrider.delete_timer('k')";
+    let steps: [(&str, &[&str]); 4] = [
+        (delete, &[]),
+        ("insert into t values (5, '2001-01-01Z'), (6, '2001-01-01Z')", &[]),
+        (SET, &["t:1 a 2090-01-01"]),
+        (
+            "delete from t where id = 4; update t set id = id - 1 where id > 4",
+            &["t:1 a 2090-01-01"],
+        ),
+    ];
+    assert_follows(&fixture, &steps).await;
 }
 
 #[tokio::test]
@@ -291,6 +304,7 @@ async fn a_writer_with_an_old_snapshot_is_asked_to_repeat_rather_than_miss_a_job
 #[tokio::test]
 async fn an_invalid_timer_is_refused_with_its_reason() {
     let fixture = with_kind(&format!("{TABLE}; create table public.bare (at date)")).await;
+    fixture.sql("create table public.late (id int primary key deferrable, at date)").await;
     let in_order = "update postrider.subscription
         set lane_by = 'key', lane_running_max = 1, lane_on_failure = 'skip' where name = 'k'";
     fixture.sql(in_order).await;
@@ -299,6 +313,7 @@ async fn an_invalid_timer_is_refused_with_its_reason() {
         ("'k', 't', 'at', key => '{clinic}'", "key: k runs in order"),
         ("'kk', 't', 'at'", "kind: kk is not declared"),
         ("'k', 'bare', 'at'", "has no primary key"),
+        ("'k', 'late', 'at'", "is deferrable"),
         ("'k', 't', 'att'", "column: the table public.t has no column"),
         ("'k', 't', 'note'", "column: \"note\" is of type text"),
         ("'k', 't', 'at', '1 day', '1 day'", "only one of before and after"),
