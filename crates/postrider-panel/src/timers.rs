@@ -7,11 +7,15 @@ use postrider_http::{As, Problem, Viewer};
 
 use super::frame::{Frame, Section};
 use super::parts::{Table, address, empty_state, state, state_as};
-use super::{display, periodic, subscriptions};
+use super::query::PageQuery;
+use super::{FlashQuery, display, periodic, subscriptions};
 
-pub(super) async fn page(caller: As<Viewer>) -> Result<Html<String>, Problem> {
+pub(super) async fn page(
+    caller: As<Viewer>,
+    PageQuery(did): PageQuery<FlashQuery>,
+) -> Result<Html<String>, Problem> {
     let timers = caller.redacted().timers().await?;
-    let frame = Frame::of(&caller).await?;
+    let frame = Frame::of(&caller).await?.with_flash(did.code());
 
     let body = html! {
         div .top { h1 { "Timers" } }
