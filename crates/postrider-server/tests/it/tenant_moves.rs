@@ -208,7 +208,8 @@ async fn a_waiting_job_moves_with_its_steps_and_its_group() {
             'kind', 'later', 'tenant', 'acme', 'group', 'g', 'arguments', n = 1)))
         from generate_series(1, 2) n; select postrider.close_group('g', 'a.b', 'acme')";
     sql(&pair.main, group).await;
-    pair.main.wait_for_count("one waits", "select count(*) from postrider.job_step", 1).await;
+    let waits = "select count(*) from postrider.job_step where name = 'it'";
+    pair.main.wait_for_count("one waits", waits, 1).await;
     pair.main.wait_for_count("the other has ended", JOBS, 1).await;
     pair.ok(MOVE).await;
     sql(&pair.main, RECORD).await;
