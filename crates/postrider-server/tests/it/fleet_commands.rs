@@ -16,7 +16,7 @@ const MAIL: &str = "[types.order]\nexposure = 'external'\n\
 const ENDPOINT: &str = "[endpoints.billing]\nurl = 'http://127.0.0.1/hook'\ntypes = ['order']\n";
 const SECRET: &str = "secret = { env = 'SECRET' }\n";
 const WATCH: &str = "[[watches]]\ntable = 'orders'\ntype = 'order'\nsubject = 'order:{id}'\n";
-const ORDERS: &str = "create table public.orders (id int primary key)";
+const ORDERS: &str = "create table public.orders (id int primary key, due_on date)";
 const JOINED: &str = "select count(*) from postrider.fleet_join";
 const HAS_MAIL: &str = "select count(*) from postrider.subscription where name = 'mail'";
 

@@ -32,6 +32,7 @@ async fn whole_format(fleet: &Fleet) -> Vec<String> {
             "name" | "retention" => Vec::new(),
             "types" => accepted_keys(fleet, "types.a._ = 1").await,
             "watches" => accepted_keys(fleet, "watches = [{ _ = 1 }]").await,
+            "timers" => accepted_keys(fleet, "timers = [{ _ = 1 }]").await,
             "subscriptions" => described(SUBSCRIPTION),
             "kinds" => described(KIND),
             "periodic" => described(PERIODIC),
@@ -101,7 +102,8 @@ async fn a_database_that_joins_ends_with_every_row_that_a_plan_of_the_whole_form
     let applied = apply("apply plan.toml --json").await.code(0);
     let changes = column(&applied, "/result/changes");
     let sections = changes[2].as_array().unwrap().iter().map(|step| step["section"].clone());
-    assert_eq!(Value::from_iter(sections), json!(["endpoints", "sources", "watches"]));
+    let expected = json!(["endpoints", "sources", "watches", "timers", "timers"]);
+    assert_eq!(Value::from_iter(sections), expected);
     assert_joined_as_main(&fleet, &fleet.bolt).await;
 
     let examined = fleet.run("doctor").await;
