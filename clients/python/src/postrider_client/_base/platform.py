@@ -30,7 +30,7 @@ else:
     STOPPED_CODE = -signal.SIGTERM
     APART_FROM_TERMINAL = {"start_new_session": True}
 
-# The seconds for which an idle event loop may overlook a signal. On Windows it overlooks each.
+# How often `keep_waking` wakes the loop, in seconds. On Windows, every signal waits for that.
 WAKE_EVERY = 0.1 if sys.platform == "win32" else 1
 LINK_BYTES = 64 * 1024
 

@@ -66,7 +66,7 @@ final class SpringCron {
 		return String.join(",", names);
 	}
 
-	/** The engine reads {@code SUN-SUN} as the whole week, but only some Springs do. */
+	/** {@code SUN-SUN} is Sunday in Spring 7.1, but the whole week in the engine. */
 	private static boolean isRangeOfSundayAlone(String item) {
 		return StringUtils.startsWithIgnoreCase(item, "SUN-") && matching("* * " + item, 7).size() == 1;
 	}
