@@ -8,7 +8,7 @@ from decimal import Decimal
 from enum import Enum, IntEnum
 from functools import reduce
 from types import GenericAlias, NoneType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, get_args
 from uuid import UUID
 
 import pydantic
@@ -109,8 +109,13 @@ def optional(item: Shape) -> Shape:
     return Shape(item.model | NoneType, st.none() | item.values, item.may_be_refused)
 
 
+def has_any(model: Any) -> bool:
+    return model is Any or any(map(has_any, get_args(model)))
+
+
 def union_of(items: list[Shape]) -> Shape:
-    typed = [each for each in items if each.model is not Any] or SCALARS[:2]
+    """Leaves out members with `Any`, which would take the others' values as plain JSON."""
+    typed = [each for each in items if not has_any(each.model)] or SCALARS[:2]
     model = reduce(operator.or_, (each.model for each in typed))
     return Shape(model, st.one_of([each.values for each in typed]), may_be_refused=True)
 
