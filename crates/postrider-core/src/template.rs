@@ -5,6 +5,8 @@
 
 use std::fmt::Write as _;
 
+use uuid::Uuid;
+
 use crate::event::MAIN_DATABASE;
 use crate::{Event, Invalid};
 
@@ -88,7 +90,9 @@ impl Template {
         for part in &self.0 {
             match part {
                 Part::Text(part) => text.push_str(part),
-                Part::Field(Field::Id) => text.push_str(&event.id.to_string()),
+                Part::Field(Field::Id) => {
+                    text.push_str(event.id.hyphenated().encode_lower(&mut Uuid::encode_buffer()));
+                }
                 Part::Field(Field::Type) => text.push_str(&event.event_type),
                 Part::Field(Field::Tenant) => escape.push(&mut text, &event.tenant),
                 Part::Field(Field::Subject) => escape.push(&mut text, &event.subject),
