@@ -6,20 +6,22 @@
 //! sent on the next one. The stream deduplicates them by id, and the sink reports them as
 //! duplicates.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use async_nats::HeaderMap;
 use async_nats::connection::State;
+use async_nats::header::NATS_MESSAGE_ID;
 use async_nats::jetstream::context::{
     Context, GetStreamByNameErrorKind, PublishError, PublishErrorKind,
 };
 use async_nats::jetstream::message::PublishMessage;
 use async_nats::jetstream::publish::PublishAck;
+use async_nats::{HeaderMap, HeaderName, Subject};
 use futures_util::StreamExt as _;
 use futures_util::future::join_all;
-use postrider_core::cloudevents::{Envelope, header_value};
+use postrider_core::cloudevents::{Envelope, Format, header_value, into_header_value};
 use postrider_core::{
-    Answers, BoxFuture, HandlerError, Invalid, Outcome, Outgoing, Settings, Sink, Template,
+    Answers, BoxFuture, Event, HandlerError, Invalid, Outcome, Outgoing, Settings, Sink, Template,
 };
 use tokio::sync::Mutex;
 use uuid::Uuid;
@@ -30,15 +32,21 @@ use super::{answer, subject};
 /// The timeout for looking up a subject's stream, or a message in it.
 const LOOKUP_MAX: Duration = Duration::from_secs(2);
 
+const CONTENT_TYPE: HeaderName = HeaderName::from_static("content-type");
+/// The header for the content type that the CloudEvents NATS binding defines.
+const DATA_CONTENT_TYPE: HeaderName = HeaderName::from_static("ce-datacontenttype");
+
 /// A sink that publishes to a JetStream subject.
 pub(super) struct Nats {
     server: Server,
     subject: Template,
+    /// The subject of all events, if the template has no placeholders.
+    fixed_subject: Option<Subject>,
     envelope: Envelope,
     /// Whether messages have no attributes, so that only `Nats-Msg-Id` carries the event id.
     is_plain: bool,
     has_raw_headers: bool,
-    context: Mutex<Option<Context>>,
+    context: Mutex<Option<Arc<Context>>>,
 }
 
 impl Nats {
@@ -47,6 +55,7 @@ impl Nats {
         subject::check(&template.sample()).map_err(|problem| Invalid::new("subject", problem))?;
         Ok(Self {
             server: Server::of(settings)?,
+            fixed_subject: template.fixed().map(Subject::from),
             subject: template,
             envelope: Envelope::of(settings)?,
             is_plain: settings.text("format") == "plain",
@@ -57,54 +66,79 @@ impl Nats {
 
     /// Returns the connection, replacing it if it was lost. The client reconnects too, but neither
     /// reports why it fails nor rereads `ca_file`.
-    async fn context(&self) -> Result<Context, HandlerError> {
+    async fn context(&self) -> Result<Arc<Context>, HandlerError> {
         let mut cached = self.context.lock().await;
         if let Some(context) = &*cached
             && context.client().connection_state() == State::Connected
         {
-            return Ok(context.clone());
+            return Ok(Arc::clone(context));
         }
-        let context = self.server.connect().await?;
-        *cached = Some(context.clone());
+
+        // Connecting is boxed, because its large future would be allocated for every batch.
+        let context = Arc::new(Box::pin(self.server.connect()).await?);
+        *cached = Some(Arc::clone(&context));
         Ok(context)
     }
 
     /// Builds an event's subject and message, or explains why it cannot be sent.
-    fn message(&self, outgoing: &Outgoing) -> Result<(String, PublishMessage), String> {
-        let event = &outgoing.event;
+    fn message(&self, outgoing: &Outgoing) -> Result<(Subject, PublishMessage), String> {
+        let subject = self.subject_of(&outgoing.event)?;
+        let (content_type, body) = self.envelope.body(&outgoing.event, outgoing.is_replay);
+
+        let headers = self.headers(outgoing, content_type);
+        let message = PublishMessage::build().headers(headers).payload(body.into_owned().into());
+        Ok((subject, message))
+    }
+
+    /// Returns an event's subject, or explains why it is invalid.
+    fn subject_of(&self, event: &Event) -> Result<Subject, String> {
+        if let Some(subject) = &self.fixed_subject {
+            return Ok(subject.clone());
+        }
+
         let subject = self.subject.render(event, subject::ESCAPE);
         subject::check(&subject).map_err(|problem| format!("the subject `{subject}` {problem}"))?;
+        Ok(subject.into())
+    }
 
-        let message = self.envelope.message(event, outgoing.is_replay);
+    /// Builds a message's headers. The client copies a `&str`, so it gets static names and owned
+    /// values where those exist.
+    fn headers(&self, outgoing: &Outgoing, content_type: &str) -> HeaderMap {
+        let event = &outgoing.event;
         let mut headers = HeaderMap::new();
-        for (name, value) in message.headers.iter().filter(|(name, _)| !is_control_header(name)) {
+
+        for (name, value) in event.headers.iter().filter(|(name, _)| !is_control_header(name)) {
             // A line break would end the header.
             if self.has_raw_headers && !value.contains(['\r', '\n']) {
                 headers.insert(name.as_str(), value.as_str());
             } else {
-                headers.insert(name.as_str(), header_value(value).as_str());
+                headers.insert(name.as_str(), header_value(value));
             }
-        }
-        for (name, value) in &message.attributes {
-            headers.insert(format!("ce-{name}").as_str(), header_value(value).as_str());
-        }
-        headers.insert("content-type", message.content_type);
-        if !message.attributes.is_empty() {
-            // The header defined by the CloudEvents NATS binding.
-            headers.insert("ce-datacontenttype", message.content_type);
         }
 
-        let publish = PublishMessage::build().headers(headers).payload(message.body.into());
-        let publish = match (outgoing.is_replay, self.is_plain) {
-            (true, _) if outgoing.replay_id().is_some() => {
-                publish.message_id(delivery_id(outgoing))
-            }
+        for (name, value) in self.envelope.header_attributes(event, outgoing.is_replay) {
+            headers.insert(HeaderName::from_static(name.with_hyphen), into_header_value(value));
+        }
+        headers.insert(CONTENT_TYPE, content_type);
+        if self.envelope.format() == Format::Binary {
+            headers.insert(DATA_CONTENT_TYPE, content_type);
+        }
+
+        if let Some(id) = self.message_id(outgoing) {
+            headers.insert(NATS_MESSAGE_ID, id);
+        }
+        headers
+    }
+
+    /// Returns the id under which a message is first sent.
+    fn message_id(&self, outgoing: &Outgoing) -> Option<String> {
+        match (outgoing.is_replay, self.is_plain) {
+            (true, _) if outgoing.replay_id().is_some() => Some(delivery_id(outgoing)),
             // A redelivery gets no id: with its usual one, the stream would drop it as a duplicate.
-            (true, _) => publish,
-            (false, true) => publish.message_id(event.id.to_string()),
-            (false, false) => publish.message_id(delivery_id(outgoing)),
-        };
-        Ok((subject, publish))
+            (true, _) => None,
+            (false, true) => Some(outgoing.event.id.to_string()),
+            (false, false) => Some(delivery_id(outgoing)),
+        }
     }
 
     /// Sends a message again under another id, for as long as the stream calls it a duplicate
@@ -157,9 +191,16 @@ impl Sink for Nats {
                         Ok(sent) => sent.await,
                         Err(error) => Err(error),
                     };
+                    // The rare steps are boxed, or every event would carry their large futures.
                     let response = match response {
-                        Ok(ack) => self.resend_if_unproven(context, ack, &subject, outgoing).await,
-                        Err(error) => Err(explain_timeout(context, &subject, error).await),
+                        Ok(ack) if !ack.duplicate => Ok(ack),
+                        Ok(ack) => {
+                            Box::pin(self.resend_if_unproven(context, ack, &subject, outgoing))
+                                .await
+                        }
+                        Err(error) => {
+                            Err(Box::pin(explain_timeout(context, &subject, error)).await)
+                        }
                     };
                     answer::record(answers, index, &subject, response)
                 });
@@ -167,7 +208,8 @@ impl Sink for Nats {
 
             let silence = join_all(waiting).await.into_iter().flatten().next();
             if let Some(reason) = silence {
-                *self.context.lock().await = answers.lost(&reason, self.server.connect()).await;
+                let context = answers.lost(&reason, self.server.connect()).await;
+                *self.context.lock().await = context.map(Arc::new);
             }
         })
     }
@@ -232,7 +274,10 @@ async fn explain_timeout(context: &Context, subject: &str, error: PublishError) 
 fn delivery_id(outgoing: &Outgoing) -> String {
     // The stream stores an event once more for each replay, and still drops a repeated attempt.
     let replay = outgoing.replay_id().map(|id| format!(":{id}")).unwrap_or_default();
-    format!("{}.{}{replay}", outgoing.event.id, outgoing.sender())
+
+    let mut buffer = Uuid::encode_buffer();
+    let event_id: &str = outgoing.event.id.hyphenated().encode_lower(&mut buffer);
+    [event_id, ".", &outgoing.sender(), &replay].concat()
 }
 
 /// Returns whether JetStream would act on a header, such as `Nats-Rollup`, which deletes stored
