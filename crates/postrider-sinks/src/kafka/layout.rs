@@ -23,6 +23,8 @@ const ID_HEADER: &str = "id";
 const ADOPTION_HEADER: &str = "outbox-adoption";
 /// The most bytes that a record takes besides its key, value and headers.
 const RECORD_OVERHEAD: usize = 36;
+/// The room to reserve for the content type and the attributes. The client adds more if needed.
+const USUAL_HEADERS: usize = 12;
 
 /// The form of a sink's records.
 pub(super) struct Layout {
@@ -45,7 +47,7 @@ pub(super) struct Content<'a> {
     pub(super) key: Option<Cow<'a, [u8]>>,
     pub(super) headers: OwnedHeaders,
     /// `None` for a tombstone.
-    pub(super) value: Option<Vec<u8>>,
+    pub(super) value: Option<Cow<'a, [u8]>>,
 }
 
 impl Layout {
@@ -97,37 +99,37 @@ impl Content<'_> {
 
         let headers: usize = self.headers.iter().map(of_header).sum();
         let key = self.key.as_ref().map_or(0, |key| key.len());
-        RECORD_OVERHEAD + key + headers + self.value.as_ref().map_or(0, Vec::len)
+        RECORD_OVERHEAD + key + headers + self.value.as_ref().map_or(0, |value| value.len())
     }
 }
 
 fn standard<'a>(
     envelope: &Envelope,
-    outgoing: &Outgoing,
+    outgoing: &'a Outgoing,
     key: Option<Cow<'a, str>>,
     is_tombstone: bool,
 ) -> Content<'a> {
-    let message = envelope.message(&outgoing.event, outgoing.is_replay);
-    let count = message.attributes.len() + message.headers.len() + 1;
-    let mut headers = OwnedHeaders::new_with_capacity(count);
+    let event = &outgoing.event;
+    let (content_type, body) = envelope.body(event, outgoing.is_replay);
+    let mut headers = OwnedHeaders::new_with_capacity(USUAL_HEADERS + event.headers.len());
 
     if !is_tombstone {
-        headers = headers.insert(Header { key: "content-type", value: Some(message.content_type) });
+        headers = headers.insert(Header { key: "content-type", value: Some(content_type) });
     }
-    for (name, value) in &message.attributes {
-        headers = headers.insert(Header { key: &format!("ce_{name}"), value: Some(value) });
+    for (name, value) in envelope.header_attributes(event, outgoing.is_replay) {
+        headers = headers.insert(Header { key: name.with_underscore, value: Some(&*value) });
     }
-    for (name, value) in message.headers {
+    for (name, value) in &event.headers {
         // Prefix headers that could be mistaken for CloudEvents attributes.
-        let prefix = if name.starts_with("ce_") { "header-" } else { "" };
-        headers = headers.insert(Header { key: &format!("{prefix}{name}"), value: Some(value) });
+        let key = if name.starts_with("ce_") { &format!("header-{name}") } else { name };
+        headers = headers.insert(Header { key, value: Some(value) });
     }
 
     let key = key.map(|key| match key {
         Cow::Borrowed(key) => key.as_bytes().into(),
         Cow::Owned(key) => key.into_bytes().into(),
     });
-    Content { key, headers, value: (!is_tombstone).then_some(message.body) }
+    Content { key, headers, value: (!is_tombstone).then_some(body) }
 }
 
 fn debezium(
@@ -152,5 +154,5 @@ fn debezium(
 
     let key = key.map(|key| converters.key(key).into());
     let value = if is_tombstone { None } else { converters.value(&event.payload) };
-    Content { key, headers, value }
+    Content { key, headers, value: value.map(Cow::Owned) }
 }
