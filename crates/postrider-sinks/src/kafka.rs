@@ -9,6 +9,7 @@
 mod clients;
 mod compaction;
 mod debezium;
+mod destinations;
 mod diagnosis;
 mod layout;
 mod msk;

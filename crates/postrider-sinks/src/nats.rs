@@ -7,6 +7,7 @@
 
 mod answer;
 pub(crate) mod server;
+mod silence;
 mod sink;
 mod subject;
 

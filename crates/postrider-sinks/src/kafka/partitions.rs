@@ -69,7 +69,7 @@ impl Partitioner for Chooser {
         };
 
         if self.counts.admits(topic, partitions, self.opened_at, Instant::now()) {
-            (murmur2(key).cast_signed() & i32::MAX) % partitions
+            partition_of(key, partitions)
         } else {
             // This one does not exist, so the client fails the record with `UnknownPartition`.
             partitions
@@ -116,6 +116,11 @@ impl Count {
         }
         is_certain
     }
+}
+
+/// Returns the partition of a record with this key, in a topic with `count` partitions.
+pub(super) fn partition_of(key: &[u8], count: i32) -> i32 {
+    (murmur2(key).cast_signed() & i32::MAX) % count
 }
 
 /// Hashes a key as Kafka's Java client does, so that topics written by either are co-partitioned.

@@ -78,6 +78,14 @@ impl Run {
         }
     }
 
+    /// Ends the run if its next event is among `faults`, which has errors by index.
+    pub(super) fn stop_at_fault(&mut self, faults: &HashMap<usize, String>, answers: &Answers) {
+        if let Some((index, error)) = self.first().and_then(|index| faults.get_key_value(&index)) {
+            answers.unreachable(*index, error);
+            self.waiting.clear();
+        }
+    }
+
     /// Returns the next event.
     pub(super) fn first(&self) -> Option<usize> {
         self.waiting.front().map(|(index, _)| *index)

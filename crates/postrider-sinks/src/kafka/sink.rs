@@ -2,13 +2,15 @@
 //!
 //! If no broker is reachable, every record times out, which counts as an outage. After a failed or
 //! cancelled batch the client is dropped, so that no queued record is sent later out of order and
-//! the producer's state on the broker is reset.
+//! the producer's state on the broker is reset. A missing topic or a partition without a leader is
+//! no outage, and `faults` keeps it from holding up the other records.
 //!
 //! An oversized record costs the others at most one resend. That goes through a second client,
 //! because the first would group the record with those of concurrent batches again. A client whose
 //! count of partitions is outdated also costs one resend, through its replacement.
 
 mod check;
+mod faults;
 mod pipeline;
 
 use std::sync::Arc;
@@ -23,11 +25,14 @@ use rdkafka::producer::{BaseRecord, Producer as _};
 use tokio::sync::mpsc;
 
 use super::clients::{Clients, Grouping};
+use super::destinations::{self, Destinations};
 use super::layout::Layout;
 use super::records::{KafkaClient, Report, UNPROVEN};
 use super::{RECORD_BYTES_MAX, server, topic};
+use faults::Awaited;
 
 const NO_OFFSET: &str = "Kafka gave a record no offset, so it may not be stored, and is sent again";
+const WITHDRAWN: &str = "the record was taken back with those for a topic that takes none";
 
 /// A sink that publishes to a Kafka topic.
 pub(super) struct Kafka {
@@ -38,6 +43,7 @@ pub(super) struct Kafka {
     resending: Clients,
     /// The clients for several records of a key. They connect on first use.
     gapless: Clients,
+    destinations: Destinations,
     /// Whether the brokers are known to refuse a gap in a producer's sequence numbers.
     refuses_gaps: bool,
     timeout: Duration,
@@ -88,6 +94,7 @@ impl Kafka {
             layout,
             resending: clients.with(Grouping::Alone),
             gapless: clients.with(Grouping::Gapless),
+            destinations: Destinations::new(clients.with(Grouping::Together)),
             clients,
             refuses_gaps: !server::is_event_hubs(&server::brokers(settings)?),
             timeout: Duration::from_millis(server::timeout_ms(settings)),
@@ -206,12 +213,14 @@ impl Kafka {
         let mut in_flight = InFlight { clients, kafka, answers, is_finished: false };
         let kafka = &in_flight.kafka;
 
-        let (to, mut reported) = mpsc::unbounded_channel();
+        let (to, reports) = mpsc::unbounded_channel();
+        let mut awaited = Awaited::new(reports, batch);
         for index in indexes {
             answers.before_send().await;
             let report = Report { index, to: to.clone() };
-            if let Err(outcome) = self.send(kafka, &batch[index], None, report) {
-                answers.set(index, outcome);
+            match self.send(kafka, &batch[index], None, report) {
+                Ok(_) => awaited.is_pending[index] = true,
+                Err(outcome) => answers.set(index, outcome),
             }
         }
         drop(to);
@@ -219,7 +228,7 @@ impl Kafka {
         let is_grouped = clients.grouping == Grouping::Together;
         let mut published = Published::default();
         let mut is_reusable = true;
-        while let Some((index, result)) = reported.recv().await {
+        while let Some((index, result)) = self.next_report(kafka, batch, &mut awaited).await {
             let topic = || self.topic.render(&batch[index].event, topic::ESCAPE);
             match result {
                 Ok(_) => {
@@ -229,7 +238,13 @@ impl Kafka {
                 Err(code) if is_too_large(code) && is_grouped => published.rejected.push(index),
                 Err(code) if is_too_large(code) => answers.set(index, too_large(&topic(), code)),
                 Err(UnknownTopic | UnknownTopicOrPartition) => {
-                    answers.unreachable(index, format!("the topic `{}` does not exist", topic()));
+                    self.destinations.suspect(topic());
+                    answers.unreachable(index, destinations::missing(&topic()));
+                }
+                Err(RDKafkaErrorCode::PurgeQueue) => {
+                    // A record without a fault was taken back by a concurrent batch.
+                    let error = awaited.withdrawn.get(&index).map_or(WITHDRAWN, String::as_str);
+                    answers.unreachable(index, error);
                 }
                 Err(RDKafkaErrorCode::UnknownPartition) => {
                     is_reusable = false;
@@ -237,8 +252,8 @@ impl Kafka {
                 }
                 Err(TopicAuthorizationFailed) => {
                     is_reusable = false;
-                    let error = format!("not authorized to write to the topic `{}`", topic());
-                    answers.unreachable(index, error);
+                    self.destinations.suspect(topic());
+                    answers.unreachable(index, destinations::denied(&topic()));
                 }
                 Err(UNPROVEN) => {
                     is_reusable = false;
@@ -260,7 +275,7 @@ impl Kafka {
             }
         }
 
-        if !is_reusable {
+        if !is_reusable || !awaited.withdrawn.is_empty() {
             clients.discard(kafka);
         }
         in_flight.is_finished = true;
@@ -305,7 +320,14 @@ impl Sink for Kafka {
             for index in needless {
                 answers.set(index, Outcome::Done(None));
             }
-            self.publish_and_resend(batch, needed.into_iter(), answers).await;
+
+            let faults = self.known_faults(batch).await;
+            for (index, error) in &faults {
+                answers.unreachable(*index, error);
+            }
+
+            let sendable = needed.into_iter().filter(|index| !faults.contains_key(index));
+            self.publish_and_resend(batch, sendable, answers).await;
         })
     }
 

@@ -128,7 +128,7 @@ impl Link {
         &mut self,
         messages: Vec<(usize, Publish)>,
         answers: &Answers,
-        acknowledged: impl Fn(usize, PubAckReason),
+        mut acknowledged: impl FnMut(usize, PubAckReason),
     ) -> Result<(), HandlerError> {
         let mut unsent = VecDeque::with_capacity(messages.len());
         for (index, message) in messages {
@@ -165,6 +165,11 @@ impl Link {
 
         self.used_at = Instant::now();
         Ok(())
+    }
+
+    /// Returns whether the connection was closed, rather than silent.
+    pub(super) fn is_closed(&self) -> bool {
+        self.is_closed
     }
 
     /// Returns whether the connection was closed before the broker had answered any message.

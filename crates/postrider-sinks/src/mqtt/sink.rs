@@ -5,9 +5,11 @@
 //! it runs, so cancelling it drops the connection and a late acknowledgement cannot be matched to
 //! the wrong message.
 
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
 use postrider_core::cloudevents::Envelope;
 use postrider_core::{
-    Answers, BoxFuture, HandlerError, Invalid, Outcome, Outgoing, Settings, Sink, Template,
+    Answers, BoxFuture, Event, HandlerError, Invalid, Outcome, Outgoing, Settings, Sink, Template,
 };
 use rumqttc::v5::mqttbytes::QoS;
 use rumqttc::v5::mqttbytes::v5::{PubAckReason, Publish, PublishProperties};
@@ -15,6 +17,10 @@ use tokio::sync::Mutex;
 
 use super::link::{Address, Link};
 use super::{BATCH_MAX, topic};
+
+/// A batch is given up once the broker has hung up on this many topics in a row, because each costs
+/// a connection.
+const DENIED_IN_A_ROW_MAX: usize = 8;
 
 /// CloudEvents attribute names. Event headers with these names get a prefix.
 const ATTRIBUTES: [&str; 12] = [
@@ -102,14 +108,17 @@ impl Mqtt {
     }
 
     /// Records the event's outcome for a PUBACK reason code.
-    fn record_outcome(&self, answers: &Answers, index: usize, reason: PubAckReason) {
-        let refused = || format!("the broker rejected the message: {reason:?}");
+    fn record_outcome(&self, answers: &Answers, index: usize, event: &Event, reason: PubAckReason) {
+        let topic = || self.topic.render(event, topic::ESCAPE);
+        let refused = || format!("the broker rejected the message for `{}`: {reason:?}", topic());
         let outcome = match reason {
             PubAckReason::Success => Outcome::Done(None),
             PubAckReason::NoMatchingSubscribers if !self.subscriber_needed => Outcome::Done(None),
             PubAckReason::NoMatchingSubscribers => {
-                let error =
-                    "the broker accepted the message, but nobody has subscribed to the topic";
+                let error = format!(
+                    "the broker accepted the message, but nobody has subscribed to the topic `{}`",
+                    topic()
+                );
                 return answers.unreachable(index, error);
             }
             PubAckReason::QuotaExceeded | PubAckReason::NotAuthorized => {
@@ -122,43 +131,100 @@ impl Mqtt {
         };
         answers.set(index, outcome);
     }
+
+    /// Publishes some events of a batch, and records their outcomes. Returns the error of the link,
+    /// with the events that are left without an outcome.
+    async fn publish(
+        &self,
+        link: &mut Link,
+        batch: &[Outgoing],
+        indexes: &[usize],
+        answers: &Answers,
+    ) -> Result<(), (HandlerError, BTreeSet<usize>)> {
+        let mut messages = Vec::with_capacity(indexes.len());
+        for &index in indexes {
+            match self.message(&batch[index], link.packet_bytes_max) {
+                Ok(message) => messages.push((index, message)),
+                Err(problem) => answers.set(index, Outcome::Discard(problem)),
+            }
+        }
+
+        let mut unanswered: BTreeSet<usize> = messages.iter().map(|(index, _)| *index).collect();
+        let record = |index: usize, reason| {
+            unanswered.remove(&index);
+            self.record_outcome(answers, index, &batch[index].event, reason);
+        };
+        let published = link.publish(messages, answers, record).await;
+        published.map_err(|error| (error, unanswered))
+    }
+
+    /// Sorts events by their topics.
+    fn by_topic(
+        &self,
+        batch: &[Outgoing],
+        indexes: BTreeSet<usize>,
+    ) -> BTreeMap<String, Vec<usize>> {
+        let mut topics = BTreeMap::<_, Vec<_>>::new();
+        for index in indexes {
+            topics
+                .entry(self.topic.render(&batch[index].event, topic::ESCAPE))
+                .or_default()
+                .push(index);
+        }
+        topics
+    }
 }
 
 impl Sink for Mqtt {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             let mut cached = self.link.lock().await;
-            let Some(mut link) = answers.connected(self.take_link(&mut cached)).await else {
-                return;
-            };
+            let mut parts = VecDeque::from([Vec::from_iter(0..batch.len())]);
+            let mut denied_in_a_row = 0;
 
-            let mut messages = Vec::with_capacity(batch.len());
-            for (index, outgoing) in batch.iter().enumerate() {
-                match self.message(outgoing, link.packet_bytes_max) {
-                    Ok(message) => messages.push((index, message)),
-                    Err(problem) => answers.set(index, Outcome::Discard(problem)),
+            while let Some(part) = parts.pop_front() {
+                if denied_in_a_row >= DENIED_IN_A_ROW_MAX {
+                    let error = "not sent, because the broker has closed the connection for \
+                                 several other topics; check the user's permissions";
+                    for index in part {
+                        answers.unreachable(index, error);
+                    }
+                    continue;
+                }
+
+                let Some(mut link) = answers.connected(self.take_link(&mut cached)).await else {
+                    return;
+                };
+                let published = self.publish(&mut link, batch, &part, answers).await;
+                let Err((error, unanswered)) = published else {
+                    *cached = Some(link);
+                    denied_in_a_row = 0;
+                    continue;
+                };
+
+                // RabbitMQ answers a missing permission by closing the connection. Only a new
+                // connection with a single topic shows for which.
+                let topics = self.by_topic(batch, unanswered);
+                if link.was_turned_away() && topics.len() == 1 {
+                    denied_in_a_row += 1;
+                    *cached = answers.connected(Link::connect(&self.address, BATCH_MAX)).await;
+                    if cached.is_none() {
+                        return;
+                    }
+                    for (topic, indexes) in topics {
+                        let error = format!(
+                            "{error}; check that the user may publish to the topic `{topic}`"
+                        );
+                        indexes.into_iter().for_each(|index| answers.unreachable(index, &error));
+                    }
+                } else if link.is_closed() && self.topic.fixed().is_none() {
+                    topics.into_values().rev().for_each(|part| parts.push_front(part));
+                } else {
+                    let connecting = Link::connect(&self.address, BATCH_MAX);
+                    *cached = answers.lost(&error.to_string(), connecting).await;
+                    return;
                 }
             }
-
-            let sent: Vec<usize> = messages.iter().map(|(index, _)| *index).collect();
-            let record = |index, reason| self.record_outcome(answers, index, reason);
-            let published = link.publish(messages, answers, record);
-            *cached = match published.await {
-                Ok(()) => Some(link),
-                // RabbitMQ answers a missing permission by closing the connection.
-                Err(error) if link.was_turned_away() => {
-                    let link = answers.connected(Link::connect(&self.address, BATCH_MAX)).await;
-                    let error = format!("{error}; check that the user may publish to the topic");
-                    for index in sent.into_iter().filter(|_| link.is_some()) {
-                        answers.unreachable(index, error.clone());
-                    }
-                    link
-                }
-                Err(error) => {
-                    let connecting = Link::connect(&self.address, BATCH_MAX);
-                    answers.lost(&error.to_string(), connecting).await
-                }
-            };
         })
     }
 

@@ -44,6 +44,10 @@ pub(super) fn record(
     None
 }
 
+pub(super) fn no_stream(subject: &str) -> String {
+    format!("no stream covers the subject `{subject}`")
+}
+
 fn record_error(
     answers: &Answers,
     index: usize,
@@ -58,14 +62,12 @@ fn record_error(
 
     match (kind, refused) {
         (PublishErrorKind::TimedOut | PublishErrorKind::BrokenPipe, _) => return Some(text),
-        (PublishErrorKind::StreamNotFound, _) => {
-            answers.unreachable(index, format!("no stream covers the subject `{subject}`"));
-        }
+        (PublishErrorKind::StreamNotFound, _) => answers.unreachable(index, no_stream(subject)),
         (PublishErrorKind::MaxPayloadExceeded, _) | (_, Some((_, TOO_LARGE_FOR_STREAM))) => {
             answers.set(index, Outcome::Discard(text));
         }
         (_, Some((UNAVAILABLE, _) | (_, ACCOUNT_FULL | DUPLICATE_IN_PROCESS))) => {
-            answers.unreachable(index, text);
+            answers.unreachable(index, format!("the subject `{subject}` takes no message: {text}"));
         }
         _ => answers.set(index, Outcome::Retry(text)),
     }

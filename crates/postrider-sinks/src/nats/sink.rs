@@ -7,13 +7,10 @@
 //! duplicates.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use async_nats::connection::State;
 use async_nats::header::NATS_MESSAGE_ID;
-use async_nats::jetstream::context::{
-    Context, GetStreamByNameErrorKind, PublishError, PublishErrorKind,
-};
+use async_nats::jetstream::context::{Context, PublishError, PublishErrorKind};
 use async_nats::jetstream::message::PublishMessage;
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::{HeaderMap, HeaderName, Subject};
@@ -27,10 +24,8 @@ use tokio::sync::Mutex;
 use uuid::Uuid;
 
 use super::server::Server;
+use super::silence::{LOOKUP_MAX, Lookups, Silences};
 use super::{answer, subject};
-
-/// The timeout for looking up a subject's stream, or a message in it.
-const LOOKUP_MAX: Duration = Duration::from_secs(2);
 
 const CONTENT_TYPE: HeaderName = HeaderName::from_static("content-type");
 /// The header for the content type that the CloudEvents NATS binding defines.
@@ -47,6 +42,7 @@ pub(super) struct Nats {
     is_plain: bool,
     has_raw_headers: bool,
     context: Mutex<Option<Arc<Context>>>,
+    silences: Silences,
 }
 
 impl Nats {
@@ -61,6 +57,7 @@ impl Nats {
             is_plain: settings.text("format") == "plain",
             has_raw_headers: settings.flag("raw_headers"),
             context: Mutex::new(None),
+            silences: Silences::default(),
         })
     }
 
@@ -174,6 +171,7 @@ impl Sink for Nats {
         Box::pin(async move {
             let Some(context) = answers.connected(self.context()).await else { return };
 
+            let lookups = &Lookups::default();
             let mut waiting = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
                 let (subject, message) = match self.message(outgoing) {
@@ -183,23 +181,30 @@ impl Sink for Nats {
                         continue;
                     }
                 };
+                if let Some(error) = self.silences.pause_of(&subject) {
+                    answers.unreachable(index, error);
+                    continue;
+                }
+
                 answers.before_send().await;
                 let sent = context.send_publish(subject.clone(), message).await;
                 let context = &context;
                 waiting.push(async move {
-                    let response = match sent {
-                        Ok(sent) => sent.await,
-                        Err(error) => Err(error),
+                    let heard = match sent {
+                        Ok(sent) => self.silences.hear(context, lookups, &subject, sent).await,
+                        Err(error) => Ok(Err(error)),
                     };
-                    // The rare steps are boxed, or every event would carry their large futures.
-                    let response = match response {
-                        Ok(ack) if !ack.duplicate => Ok(ack),
-                        Ok(ack) => {
+                    let response = match heard {
+                        Ok(Ok(ack)) if !ack.duplicate => Ok(ack),
+                        // The rare step is boxed, or every event would carry its large future.
+                        Ok(Ok(ack)) => {
                             Box::pin(self.resend_if_unproven(context, ack, &subject, outgoing))
                                 .await
                         }
-                        Err(error) => {
-                            Err(Box::pin(explain_timeout(context, &subject, error)).await)
+                        Ok(Err(error)) => Err(error),
+                        Err(silence) => {
+                            answers.unreachable(index, silence);
+                            return None;
                         }
                     };
                     answer::record(answers, index, &subject, response)
@@ -253,20 +258,6 @@ async fn has_message(context: &Context, ack: &PublishAck, subject: &str, sent: &
         stored.subject.as_str() == subject
             && database.map(async_nats::HeaderValue::as_str) == sent.event.database()
     })
-}
-
-/// Checks whether a timeout was caused by a missing stream. The server reports that directly only
-/// if the subject has no subscribers; with a plain subscriber, the publish times out.
-async fn explain_timeout(context: &Context, subject: &str, error: PublishError) -> PublishError {
-    if error.kind() != PublishErrorKind::TimedOut {
-        return error;
-    }
-    match tokio::time::timeout(LOOKUP_MAX, context.stream_by_subject(subject)).await {
-        Ok(Err(lookup)) if lookup.kind() == GetStreamByNameErrorKind::NotFound => {
-            PublishErrorKind::StreamNotFound.into()
-        }
-        _ => error,
-    }
 }
 
 /// Returns the deduplication id. It includes the sender, so that subscriptions and databases that

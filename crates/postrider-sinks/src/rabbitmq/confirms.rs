@@ -16,12 +16,9 @@ use tokio::sync::oneshot;
 const PRECONDITION_FAILED: u16 = 406;
 /// The reply code for an exchange that does not exist.
 const NOT_FOUND: u16 = 404;
-/// The reply code for an exchange that the user may not publish to.
+/// The reply code for an exchange or a routing key that the user may not publish to.
 const ACCESS_REFUSED: u16 = 403;
 
-/// The error for a message that RabbitMQ answered with a nack.
-const NACK: &str = "RabbitMQ rejected the message (nack), as when a queue is full or has lost its \
-                    leader; any other bound queue gets a copy with each attempt";
 /// The error for the pending messages when a return or a confirm fits none of them.
 const UNMATCHED: &str = "RabbitMQ answered for a message that was not sent, so it is unknown \
                          whether this one was stored";
@@ -34,9 +31,12 @@ pub(super) type Confirmation = Result<(), Failure>;
 pub(super) enum Failure {
     /// A retry may succeed.
     Transient(String),
-    /// The message is unroutable, access was denied, or a queue rejected it while others may have
-    /// kept it.
+    /// The message is unroutable, or its exchange is missing.
     Undeliverable(String),
+    /// A queue rejected the message, while others may have kept it.
+    Nacked,
+    /// The server denied access for a message, not necessarily this one, and closed the channel.
+    Denied(String),
     /// The connection was lost before the confirm arrived.
     Lost(String),
     /// The server rejected a message, not necessarily this one, and closed the channel.
@@ -122,11 +122,11 @@ impl Confirms {
                 continue;
             };
             let result = match (returned, accepted) {
-                (Some(reason), _) => Err(reason),
+                (Some(reason), _) => Err(Failure::Undeliverable(reason)),
                 (None, true) => Ok(()),
-                (None, false) => Err(NACK.to_owned()),
+                (None, false) => Err(Failure::Nacked),
             };
-            let _ = answer.send(result.map_err(Failure::Undeliverable));
+            let _ = answer.send(result);
         }
     }
 
@@ -152,7 +152,8 @@ impl Confirms {
 fn closed(code: u16, reason: String) -> Failure {
     match code {
         PRECONDITION_FAILED => Failure::Rejected(reason),
-        NOT_FOUND | ACCESS_REFUSED => Failure::Undeliverable(reason),
+        NOT_FOUND => Failure::Undeliverable(reason),
+        ACCESS_REFUSED => Failure::Denied(reason),
         _ => Failure::Transient(reason),
     }
 }
@@ -244,9 +245,8 @@ mod tests {
     #[test]
     fn a_missing_or_forbidden_exchange_is_not_blamed_on_the_message() {
         let reason = || "closed".to_owned();
-        for code in [403, 404] {
-            assert_eq!(closed(code, reason()), Failure::Undeliverable(reason()), "{code}");
-        }
+        assert_eq!(closed(403, reason()), Failure::Denied(reason()));
+        assert_eq!(closed(404, reason()), Failure::Undeliverable(reason()));
         assert_eq!(closed(406, reason()), Failure::Rejected(reason()));
         assert_eq!(closed(541, reason()), Failure::Transient(reason()));
     }

@@ -183,7 +183,7 @@ impl RabbitMq {
                 };
                 is_silent = answer.is_err();
                 match answer {
-                    Ok(answer) => record_outcome(answers, index, answer),
+                    Ok(answer) => self.record_outcome(answers, index, &batch[index], answer),
                     Err(()) => answers.set(index, Outcome::Retry(timeout_message())),
                 }
             }
@@ -213,6 +213,35 @@ impl RabbitMq {
             *open = Some((channel, confirms));
         }
         or_lost(answer)
+    }
+
+    /// Records an event's outcome. Pass a rejection only if the event was published on its own.
+    fn record_outcome(
+        &self,
+        answers: &Answers,
+        index: usize,
+        sent: &Outgoing,
+        answer: Confirmation,
+    ) {
+        match answer {
+            Ok(()) => answers.set(index, Outcome::Done(None)),
+            Err(Failure::Undeliverable(reason) | Failure::Denied(reason)) => {
+                answers.unreachable(index, reason);
+            }
+            Err(Failure::Nacked) => {
+                let key = self.routing_key.render(&sent.event, ESCAPE);
+                let error = format!(
+                    "RabbitMQ rejected the message (nack) for the routing key `{key}`, as when a \
+                     queue is full or has lost its leader; any other bound queue gets a copy with \
+                     each attempt"
+                );
+                answers.unreachable(index, error);
+            }
+            Err(Failure::Rejected(reason)) => answers.set(index, Outcome::Discard(reason)),
+            Err(Failure::Transient(reason) | Failure::Lost(reason)) => {
+                answers.set(index, Outcome::Retry(reason));
+            }
+        }
     }
 
     /// Reconnects and verifies that the server accepts messages. When low on memory or disk, it
@@ -257,8 +286,12 @@ impl Sink for RabbitMq {
                         Err(reason @ (Failure::Rejected(_) | Failure::Lost(_))) => {
                             Some((index, reason))
                         }
+                        // A topic permission may deny another message's routing key only.
+                        Err(reason @ Failure::Denied(_)) if self.routing_key.fixed().is_none() => {
+                            Some((index, reason))
+                        }
                         answer => {
-                            record_outcome(answers, index, answer);
+                            self.record_outcome(answers, index, outgoing, answer);
                             None
                         }
                     }
@@ -326,18 +359,6 @@ fn or_lost(answer: Result<Confirmation, oneshot::error::RecvError>) -> Confirmat
     answer.unwrap_or_else(|_| Err(Failure::Lost("the RabbitMQ channel was closed".to_owned())))
 }
 
-/// Records an event's outcome. Pass a rejection only if the event was published on its own.
-fn record_outcome(answers: &Answers, index: usize, answer: Confirmation) {
-    match answer {
-        Ok(()) => answers.set(index, Outcome::Done(None)),
-        Err(Failure::Undeliverable(reason)) => answers.unreachable(index, reason),
-        Err(Failure::Rejected(reason)) => answers.set(index, Outcome::Discard(reason)),
-        Err(Failure::Transient(reason) | Failure::Lost(reason)) => {
-            answers.set(index, Outcome::Retry(reason));
-        }
-    }
-}
-
 /// Returns the error message for a confirm timeout.
 fn timeout_message() -> String {
     format!("no confirm within {} s", RESPONSE_TIMEOUT.as_secs())
@@ -355,13 +376,11 @@ async fn report_existence(
         return Ok(format!("{server} has the {what} `{name}`"));
     }
     match timeout(RESPONSE_TIMEOUT, confirms.expect(String::new())).await {
-        Ok(Ok(Err(Failure::Undeliverable(reason)))) if reason.contains("ACCESS_REFUSED") => {
-            Err(format!(
-                "{server} does not tell this user whether it has the {what} `{name}`, although \
+        Ok(Ok(Err(Failure::Denied(reason)))) => Err(format!(
+            "{server} does not tell this user whether it has the {what} `{name}`, although \
                  publishing may work: {reason}"
-            )
-            .into())
-        }
+        )
+        .into()),
         _ => Err(format!("{server} has no {what} `{name}`").into()),
     }
 }

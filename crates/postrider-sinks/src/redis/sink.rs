@@ -119,6 +119,16 @@ impl Redis {
         Err(format!("too few replicas: `replicas_needed` is {needed}, but {problem}"))
     }
 
+    /// Returns whether an error leaves the sink's other streams usable: the stream's key holds
+    /// another type, or the user's permissions do not cover it.
+    fn concerns_one_stream(&self, error: &RedisError) -> bool {
+        match error.code() {
+            Some("WRONGTYPE") => true,
+            Some("NOPERM") => self.stream.fixed().is_none(),
+            _ => false,
+        }
+    }
+
     /// Builds an event's XADD command, or explains why it cannot be sent.
     fn entry(&self, outgoing: &Outgoing, value_bytes_max: usize) -> Result<Cmd, String> {
         let message = self.envelope.message(&outgoing.event, outgoing.is_replay);
@@ -189,6 +199,11 @@ impl Sink for Redis {
                     Ok(id) if !is_entry_id(&id) => answers.unreachable(index, NO_ID),
                     Ok(_) if too_few_replicas.is_some() => {}
                     Ok(_) => answers.set(index, Outcome::Done(None)),
+                    Err(error) if self.concerns_one_stream(&error) => {
+                        let stream = self.stream.render(&batch[index].event, ESCAPE);
+                        let error = format!("the stream `{stream}` takes no entry: {error}");
+                        answers.unreachable(index, error);
+                    }
                     Err(error) if is_outage(&error) => outage = Some(error),
                     Err(error) => answers.set(index, Outcome::Retry(error.to_string())),
                 }

@@ -109,6 +109,7 @@ async fn subscriber_needed_retries_an_event_without_subscribers() {
     let sink = mqtt.sink().open(&settings).unwrap();
     let outcomes = deliver(&*sink, &numbered(1)).await;
     assert!(outcomes[0].contains("nobody has subscribed"), "{outcomes:?}");
+    assert!(outcomes[0].contains(settings.text("topic")), "{outcomes:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

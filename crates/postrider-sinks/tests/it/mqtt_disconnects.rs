@@ -87,3 +87,62 @@ async fn a_broker_that_hangs_up_on_every_message_uses_no_attempt() {
     let sink = postrider_sinks::mqtt().open(&settings).unwrap();
     assert_eq!(crate::support::unreached(&*sink, &numbered(1)).await, 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_topic_on_which_the_broker_hangs_up_holds_up_no_other() {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    const PUBLISH: u8 = 3;
+
+    async fn serve(mut client: tokio::net::TcpStream) -> std::io::Result<()> {
+        loop {
+            let kind = client.read_u8().await? >> 4;
+            let mut length = 0;
+            for shift in [0, 7, 14] {
+                let byte = client.read_u8().await?;
+                length |= usize::from(byte & 0x7f) << shift;
+                if byte < 0x80 {
+                    break;
+                }
+            }
+            let mut packet = vec![0; length];
+            client.read_exact(&mut packet).await?;
+
+            if kind != PUBLISH {
+                client.write_all(&[0x20, 3, 0, 0, 0]).await?;
+                continue;
+            }
+            let (topic, id) = packet[2..].split_at(packet[1].into());
+            if topic.starts_with(b"t/denied") {
+                return Ok(());
+            }
+            client.write_all(&[0x40, 2, id[0], id[1]]).await?;
+        }
+    }
+
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("mqtt://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((client, _)) = listener.accept().await {
+            tokio::spawn(serve(client));
+        }
+    });
+    let settings = postrider_core::Settings::from([("url", &*url), ("topic", "t/{key}")]);
+    let sink = postrider_sinks::mqtt().open(&settings).unwrap();
+
+    let keys = ["z", "denied", "a", "denied", "z"];
+    let mut batch = numbered(5);
+    for (outgoing, key) in batch.iter_mut().zip(keys) {
+        outgoing.event.key = key.into();
+    }
+    for (outcome, key) in deliver(&*sink, &batch).await.iter().zip(keys) {
+        let expected = if key == "denied" { "publish to the topic `t/denied`" } else { "done" };
+        assert!(outcome.ends_with(expected), "{key}: {outcome}");
+    }
+
+    let mut batch = numbered(30);
+    for (number, outgoing) in batch.iter_mut().enumerate() {
+        outgoing.event.key = format!("denied{number}");
+    }
+    let outcomes = deliver(&*sink, &batch).await;
+    assert_eq!(outcomes.iter().filter(|outcome| outcome.contains("not sent")).count(), 22);
+}

@@ -11,7 +11,8 @@ use postrider_core::{Settings, SinkType};
 use tokio::sync::Mutex;
 
 use crate::conformance::{Received, Rig, conformance};
-use crate::support::{address, broker_url, deliver, numbered, unique};
+use crate::server::{self, Server};
+use crate::support::{address, answers, broker_url, deliver, keyed, kinds, numbered, unique};
 
 /// A topic exchange with a queue of the same name that gets everything.
 pub(crate) struct RabbitMq {
@@ -172,4 +173,24 @@ async fn a_missing_virtual_host_is_retried() {
     assert!(outcomes.iter().all(|outcome| outcome.starts_with("retry: ")), "{outcomes:?}");
     let error = sink.check().await.unwrap_err().to_string();
     assert!(error.contains("refused the virtual host"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: takes long"]
+async fn only_the_events_for_a_denied_routing_key_wait() {
+    let server = Server::start(server::rabbitmq).await;
+    server.control(&["await_startup"]);
+    server.control(&["set_topic_permissions", "guest", "amq.topic", "^allowed$", ".*"]);
+    let settings = Settings::from([
+        ("url", format!("amqp://{}", server.address()).as_str()),
+        ("exchange", "amq.topic"),
+        ("routing_key", "{key}"),
+        ("queue_needed", "false"),
+    ]);
+
+    let sink = postrider_sinks::rabbitmq().open(&settings).unwrap();
+    let found = answers(&*sink, &keyed(&["denied", "allowed"])).await;
+
+    assert_eq!(kinds(&found), ["unreachable", "done"]);
+    assert!(found[0].contains("'denied'"));
 }

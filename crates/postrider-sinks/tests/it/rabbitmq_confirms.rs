@@ -141,6 +141,7 @@ async fn a_nack_gets_the_next_batch_a_new_channel_and_fails_no_other_message() {
 
     let first = answers(&*sink, &keyed(&["a", "b", "c"])).await;
     assert_eq!(kinds(&first), ["unreachable", "done", "unreachable"]);
+    assert!(first[0].contains("for the routing key `"));
     for _ in 0..2 {
         assert_eq!(answers(&*sink, &keyed(&["a", "c"])).await, ["done"; 2]);
     }

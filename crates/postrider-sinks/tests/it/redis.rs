@@ -6,7 +6,9 @@ use redis::{AsyncTypedCommands as _, streams::StreamRangeReply};
 
 use crate::conformance::{Received, Rig, conformance};
 use crate::server::{self, Server};
-use crate::support::{address, answers, broker_url, deliver, numbered, unique, unreached, with};
+use crate::support::{
+    address, answers, broker_url, deliver, keyed, kinds, numbered, unique, unreached, with,
+};
 
 /// A uniquely named stream.
 pub(crate) struct Redis {
@@ -98,7 +100,7 @@ async fn event_values_cannot_redirect_to_another_stream() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rejected_entry_is_retried_and_the_others_are_added() {
+async fn only_the_entries_for_a_key_of_another_type_wait() {
     let redis = Redis::new().await;
     let mut settings = redis.settings(&redis.address());
     settings.set("stream", format!("{}.{{tenant}}", redis.stream));
@@ -106,12 +108,25 @@ async fn a_rejected_entry_is_retried_and_the_others_are_added() {
     let sink = redis.sink().open(&settings).unwrap();
     let mut batch = numbered(3);
     batch[1].event.tenant = "other".into();
-    let outcomes = deliver(&*sink, &batch).await;
-    assert_eq!((outcomes[0].as_str(), outcomes[2].as_str()), ("done", "done"));
-    assert!(
-        outcomes[1].starts_with("retry: ") && outcomes[1].contains("WRONGTYPE"),
-        "{outcomes:?}"
-    );
+    let found = answers(&*sink, &batch).await;
+    assert_eq!(kinds(&found), ["done", "unreachable", "done"]);
+    assert!(found[1].contains(".other`") && found[1].contains("WRONGTYPE"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_entries_for_a_denied_stream_wait() {
+    let server = Server::start(server::redis).await;
+    let mut redis = Redis::on(&format!("redis://{}", server.address()), unique("test")).await;
+    let mut change = redis::cmd("ACL");
+    change.arg("SETUSER").arg("default").arg("resetkeys").arg("~allowed");
+    change.query_async::<()>(&mut redis.connection).await.unwrap();
+    let settings = with(&redis.settings(&redis.address()), &[("stream", "{key}")]);
+
+    let sink = redis.sink().open(&settings).unwrap();
+    let found = answers(&*sink, &keyed(&["denied", "allowed"])).await;
+
+    assert_eq!(kinds(&found), ["unreachable", "done"]);
+    assert!(found[0].contains("`denied`"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,30 +1,31 @@
 //! Sends the runs of a pipelined subscription, in the rounds that `runs` allows.
 
-use std::time::Duration;
+use std::convert::Infallible;
 
 use postrider_core::{Answers, Event, Outcome, Outgoing};
 use rdkafka::error::RDKafkaErrorCode;
 use rdkafka::producer::{Producer as _, PurgeConfig};
 use tokio::sync::mpsc;
 
+use super::faults::{Awaited, Faults, PURGE_INTERVAL};
 use super::{InFlight, Kafka, explain};
-use crate::kafka::records::{KafkaClient, Report, Reported};
+use crate::kafka::records::{KafkaClient, Report};
 use crate::kafka::runs::{Place, Run, Stretch};
 use crate::kafka::topic;
-
-/// How often a stopped client is made to report the records that it will never send.
-const PURGE_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Kafka {
     /// Sends a batch that may have a key many times. Events behind a refused one get no result.
     pub(super) async fn publish_runs(&self, batch: &[Outgoing], answers: &Answers) {
         let mut runs = Run::all_of(batch, |outgoing| self.place(&outgoing.event));
+        let mut faults = self.known_faults(batch).await;
 
         let needs_gapless = self.refuses_gaps && runs.len() < batch.len();
-        if needs_gapless && self.publish_stretches(batch, &mut runs, answers).await.is_none() {
+        if needs_gapless
+            && self.publish_stretches(batch, &mut runs, &mut faults, answers).await.is_none()
+        {
             return;
         }
-        self.publish_rest(batch, &mut runs, answers).await;
+        self.publish_rest(batch, &mut runs, &faults, answers).await;
     }
 
     /// Returns where an event's record goes, or `None` if it needs none.
@@ -38,13 +39,14 @@ impl Kafka {
         Some((self.topic.render(event, topic::ESCAPE), key))
     }
 
-    /// Sends the runs through the gapless client, as far as nothing is refused, and gives only the
-    /// stored events a result. Returns `None` after an outage, which it reports for the whole
-    /// batch.
+    /// Sends the runs through the gapless client, as far as nothing is refused, and gives a result
+    /// only to the stored events and to those with a known fault. Adds the faults that it finds.
+    /// Returns `None` after an outage, which it reports for the whole batch.
     async fn publish_stretches(
         &self,
         batch: &[Outgoing],
         runs: &mut [Run],
+        faults: &mut Faults,
         answers: &Answers,
     ) -> Option<()> {
         let clients = &self.gapless;
@@ -57,23 +59,29 @@ impl Kafka {
         while !is_stopped(kafka) {
             for run in &mut *runs {
                 run.pass_needless(answers);
+                run.stop_at_fault(faults, answers);
             }
             let stretches: Vec<_> = runs.iter().map(Run::stretch).collect();
             if stretches.iter().all(|stretch| stretch.indexes.is_empty()) {
                 break;
             }
 
-            let mut reported = self.send_stretches(kafka, batch, stretches, answers).await;
-            let all_reported = tokio::time::timeout(self.timeout, async {
-                while let Some((index, result)) = next_report(kafka, &mut reported).await {
+            let mut awaited = self.send_stretches(kafka, batch, stretches, answers).await;
+            let all_reported = async {
+                while let Some((index, result)) = self.next_report(kafka, batch, &mut awaited).await
+                {
                     is_reusable &= result.is_ok();
                     if let Ok(partition) = result {
                         stored_in[index] = Some(partition);
                         answers.set(index, Outcome::Done(None));
                     }
                 }
-            });
-            if all_reported.await.is_err() {
+            };
+            let all_reported = tokio::select! {
+                ended = tokio::time::timeout(self.timeout, all_reported) => ended,
+                never = purge_when_stopped(kafka) => match never {},
+            };
+            if all_reported.is_err() {
                 // The guard drops the client, and with it the records.
                 answers.unreachable_all(explain(kafka, RDKafkaErrorCode::MessageTimedOut));
                 return None;
@@ -81,6 +89,12 @@ impl Kafka {
 
             for run in &mut *runs {
                 run.end_stretch(&stored_in);
+            }
+
+            if !awaited.withdrawn.is_empty() {
+                faults.extend(awaited.withdrawn);
+                is_reusable = false;
+                break;
             }
         }
 
@@ -98,8 +112,9 @@ impl Kafka {
         batch: &[Outgoing],
         stretches: Vec<Stretch>,
         answers: &Answers,
-    ) -> mpsc::UnboundedReceiver<Reported> {
-        let (to, reported) = mpsc::unbounded_channel();
+    ) -> Awaited {
+        let (to, reports) = mpsc::unbounded_channel();
+        let mut awaited = Awaited::new(reports, batch);
         for Stretch { indexes, partition } in stretches {
             for index in indexes {
                 answers.before_send().await;
@@ -107,17 +122,25 @@ impl Kafka {
                 if !matches!(self.send(kafka, &batch[index], partition, report), Ok(true)) {
                     break;
                 }
+                awaited.is_pending[index] = true;
             }
         }
-        reported
+        awaited
     }
 
     /// Sends what remains of the runs, with one event of each at a time.
-    async fn publish_rest(&self, batch: &[Outgoing], runs: &mut [Run], answers: &Answers) {
+    async fn publish_rest(
+        &self,
+        batch: &[Outgoing],
+        runs: &mut [Run],
+        faults: &Faults,
+        answers: &Answers,
+    ) {
         let mut is_stored = vec![false; batch.len()];
         loop {
             for run in &mut *runs {
                 run.pass_needless(answers);
+                run.stop_at_fault(faults, answers);
             }
             let firsts: Vec<usize> = runs.iter().filter_map(Run::first).collect();
             if firsts.is_empty() {
@@ -136,15 +159,10 @@ impl Kafka {
     }
 }
 
-/// Waits for the next report of a gapless client.
-async fn next_report(
-    kafka: &KafkaClient,
-    reported: &mut mpsc::UnboundedReceiver<Reported>,
-) -> Option<Reported> {
+/// Makes a gapless client that has stopped report the records that it will never send.
+async fn purge_when_stopped(kafka: &KafkaClient) -> Infallible {
     loop {
-        if let Ok(report) = tokio::time::timeout(PURGE_INTERVAL, reported.recv()).await {
-            return report;
-        }
+        tokio::time::sleep(PURGE_INTERVAL).await;
         // A request that fails after the client has stopped returns to its queue, for ever.
         if is_stopped(kafka) {
             kafka.purge(PurgeConfig::default().queue().non_blocking());
