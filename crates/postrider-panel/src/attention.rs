@@ -91,7 +91,7 @@ pub(super) fn title(kind: ConcernKind) -> &'static str {
         ConcernKind::HeldKeys => "Failed jobs hold up others",
         ConcernKind::DiscardedJobs => "Jobs were discarded",
         ConcernKind::DisabledEndpoint => "Endpoints are disabled",
-        ConcernKind::UnreachableSink => "Sinks are unreachable",
+        ConcernKind::UnreachableSink => "Sinks do not take some events",
         ConcernKind::FailingEndpoint => "Endpoints are failing",
         ConcernKind::FailingJobs => "Jobs keep failing",
         ConcernKind::UnmeasuredBacklog => "Limits are not enforced",

@@ -117,7 +117,7 @@ fn trouble(
         _ if is_queue_paused => "queue paused".to_owned(),
         Some(ConcernKind::UnhandledJobs) => "no worker".to_owned(),
         Some(ConcernKind::HeldKeys) => "keys held".to_owned(),
-        Some(ConcernKind::UnreachableSink) => "sink unreachable".to_owned(),
+        Some(ConcernKind::UnreachableSink) => "events undelivered".to_owned(),
         Some(ConcernKind::DisabledEndpoint) => "endpoints disabled".to_owned(),
         Some(ConcernKind::DiscardedJobs) => {
             format!("{} discarded", display::count(attention.discarded(name).into_iter().sum()))

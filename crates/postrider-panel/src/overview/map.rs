@@ -192,7 +192,7 @@ fn destination(flow: &Flow<'_>, attention: &Attention) -> Node {
         }),
         ConcernKind::UnreachableSink => Some(Node {
             tone: Tone::of(one.kind),
-            ..Node::new(&node.name, "unreachable", &node.path)
+            ..Node::new(&node.name, "events not taken", &node.path)
         }),
         _ => None,
     });

@@ -42,7 +42,7 @@ pub enum ConcernKind {
     DiscardedJobs,
     /// An endpoint was disabled because it kept failing.
     DisabledEndpoint,
-    /// A subscription's sink is unreachable.
+    /// A subscription's sink, or one of its destinations, does not take events.
     UnreachableSink,
     /// The last delivery to an endpoint failed.
     FailingEndpoint,
@@ -184,7 +184,8 @@ impl ConcernKind {
             Self::HeldKeys => "fix the cause, then retry or skip the job",
             Self::FailingJobs => "fix the cause before the jobs run out of attempts",
             Self::UnreachableSink => {
-                "check why the sink is unreachable; its events wait for up to five days"
+                "fix what the error names, which may be the whole sink or one destination; its \
+                 events wait for up to five days"
             }
             kind => kind.cause().advice(),
         }
@@ -262,7 +263,11 @@ impl ConcernKind {
             }
             Self::FailingJobs => format!("{about}: jobs keep failing and are being retried"),
             Self::UnreachableSink => {
-                format!("{about}: its {} sink has been unreachable{lasts}: {reason}", text("sink"))
+                // A job does not store whether the whole sink refused it, or only its destination.
+                format!(
+                    "{about}: its {} sink has not taken some events{lasts}: {reason}",
+                    text("sink")
+                )
             }
             Self::FailingSource => format!("{about} has refused webhooks: {reason}"),
             Self::DisabledEndpoint => format!("{endpoint} is disabled: {reason}"),

@@ -101,13 +101,13 @@ async fn an_outage_uses_up_no_attempt_and_after_five_days_it_makes_dead_letters(
     let database = fixture.database();
     let report = admin::examine(&database, &Schema::default(), Limits::default()).await.unwrap();
     let told = report.findings.iter().find(|finding| finding.check == "sinks").unwrap();
-    assert!(told.found.starts_with("out has been unreachable for"), "{told:?}");
+    assert!(told.found.starts_with("the sink of out has not taken some events"), "{told:?}");
     engine.advance_clock(DAY * 4);
     engine.maintain().await.unwrap();
     let alerts = fixture.admin().await.alerts(false).await.unwrap();
     let alert = alerts.iter().find(|alert| alert.about == "out").expect("an alert stands");
     assert!(
-        alert.found.starts_with("out: its mqtt sink has been unreachable for 4 days"),
+        alert.found.starts_with("out: its mqtt sink has not taken some events for 4 days"),
         "{alert:?}"
     );
     assert!(alert.advice.contains("its events wait"), "{alert:?}");

@@ -229,17 +229,20 @@ pub(super) fn filters(subscriptions: &[SubscriptionInfo]) -> Finding {
 /// Reports sinks that are unreachable or have no destination for events.
 pub(super) fn sinks(outages: &[Outage]) -> Finding {
     if outages.is_empty() {
-        return Finding::ok("sinks", "no sink is known to be unreachable");
+        return Finding::ok("sinks", "no sink is known to leave events waiting");
     }
 
     let describe = |outage: &Outage| {
         let name = &outage.subscription;
         let error = outage.error.as_deref().unwrap_or_default();
-        format!("{name} has been unreachable for {}: {error}", duration(outage.lasts_ms))
+        let lasts = duration(outage.lasts_ms);
+        format!("the sink of {name} has not taken some events for {lasts}: {error}")
     };
     let names: Vec<String> = outages.iter().map(describe).collect();
 
-    let advice =
-        "its events wait for up to five days; find the cause: postrider subscriptions check NAME";
+    // `subscriptions check` would pass, if a template has only some destinations that are faulty.
+    let advice = "fix what the error names, which may be the whole sink or one destination; its \
+                  events wait for up to five days; see all errors: postrider jobs errors --state \
+                  retryable --subscription NAME";
     Finding::warning("sinks", short_list(&names, "; "), advice).number("away", outages.len())
 }
