@@ -374,11 +374,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 65;
+const FUNCTIONS_REVISION: i32 = 66;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x274d_efdc_433c_50fe;
+const FUNCTIONS_HASH: u64 = 0xdf78_d9d4_0a53_000e;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

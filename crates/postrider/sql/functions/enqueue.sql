@@ -354,8 +354,11 @@ begin
       unique_by, unique_states, unique_for, debounce, debounce_max, batch_position, at);
   end if;
 
-  if not {schema}.is_trace_only(headers) then
-    perform {schema}.check_headers(headers, batch_position);
+  -- The outer test spares a job without headers the setup of the inner expression.
+  if headers is not null then
+    if not {schema}.is_trace_only(headers) then
+      perform {schema}.check_headers(headers, batch_position);
+    end if;
   end if;
 
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');

@@ -127,10 +127,14 @@ end
 $$;
 
 -- Returns whether the headers are a lone `traceparent`, which is common and needs no further check.
--- The planner inlines this function.
+-- A value of 55 characters fills the pattern, which leaves no room for another header. One regular
+-- expression with a counted repetition would cost several times as much. The planner inlines this
+-- function.
 create or replace function {schema}.is_trace_only(headers jsonb) returns boolean
   language sql stable as $$
-  select pg_column_size(headers) <= 100 and headers::text ~ '^{"traceparent": "[0-9a-f-]{55}"}$'
+  select pg_column_size(headers) <= 100
+    and headers::text like '{"traceparent": "' || repeat('_', 55) || '"}'
+    and octet_length(headers ->> 'traceparent') = 55 and headers ->> 'traceparent' ~ '^[0-9a-f-]+$'
 $$;
 
 -- Returns whether a text is a valid name: not empty, within `bytes_max`, and free of control
@@ -423,14 +427,27 @@ declare
   earlier_xid xid8 := pg_current_xact_id_if_assigned();
   batch_setting text;
 begin
-  -- Typical events pass in one expression; each extra one would slow down every event. The limit on
-  -- `data` is never below 1024 bytes.
-  if (key is null and tenant = '' and headers is null and body is null and content_type is null
-      and {schema}.is_name(subject, 1024) and not starts_with(type, 'postrider.')
-      and {schema}.is_short(data)) is not true then
+  -- Typical events pass without a call of another function. Each transaction sets up the whole of
+  -- every expression that it reaches, so the optional fields have expressions of their own. The
+  -- limit on `data` is never below 1024 bytes.
+  if (body is null and content_type is null and {schema}.is_name(subject, 1024)
+      and not starts_with(type, 'postrider.') and {schema}.is_short(data)) is not true then
     data := {schema}.checked_data(type, subject, data, key, tenant, headers, body, content_type,
       batch_position);
     headers := nullif(headers, '{}');
+  elsif key is not null or tenant is distinct from '' or headers is not null then
+    if ((key is null or {schema}.is_name(key, 1024))
+        and (tenant = '' or {schema}.is_name(tenant, 255))) is not true then
+      perform {schema}.check_text('key', coalesce(key, subject), 1024, batch_position);
+      perform {schema}.check_text('tenant', tenant, 255, batch_position);
+    end if;
+
+    if headers is not null then
+      if not {schema}.is_trace_only(headers) then
+        perform {schema}.check_headers(headers, batch_position);
+        headers := nullif(headers, '{}');
+      end if;
+    end if;
   end if;
 
   {draw_event_seq(variable => seq)};

@@ -5,6 +5,7 @@ use serde_json::value::RawValue;
 use tokio_postgres::Client;
 
 use crate::fixture::Fixture;
+use crate::record_batch::{function_calls, outcome};
 
 /// A call, its SQLSTATE, the field it names, and a part of what it says.
 const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
@@ -220,6 +221,75 @@ async fn what_is_just_within_the_limits_is_taken() {
     let events = fixture.count("select count(*) from postrider.event").await;
     assert_eq!(usize::try_from(events), Ok(calls.len()));
     assert_eq!(fixture.count("select count(*) from postrider.event where headers = '{}'").await, 0);
+}
+
+/// A valid `traceparent`, which has 55 characters.
+const TRACE: &str = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_a_tenant_and_a_trace_call_no_further_function() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+
+    let call = format!(
+        "select postrider.record('a.b', 's', key => repeat('k', 1024), tenant => repeat('t', 255),
+          headers => jsonb_build_object('traceparent', '{TRACE}'))"
+    );
+    assert_eq!(function_calls(&fixture, &call).await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn headers_that_resemble_a_lone_trace_are_checked() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+
+    // The first three print as long as a lone trace does.
+    let padding = "0".repeat(34);
+    for (headers, says) in [
+        (format!(r#"{{"traceparent": "0", "postrider-xy": "{padding}"}}"#), "reserved"),
+        (format!(r#"{{"traceparent": "{}\u007f"}}"#, &TRACE[1..]), "control characters"),
+        (format!(r#"{{"postrider-x": "{TRACE}"}}"#), "reserved"),
+        (format!(r#"{{"traceparent": "{TRACE}", "x": 1}}"#), "the value of x"),
+        (format!(r#"{{"traceparent": "{TRACE}\n"}}"#), "control characters"),
+        (format!(r#"{{"traceparent": "{}"}}"#, "0".repeat(8192)), "the limit is 8192"),
+        (format!(r#"{{"traceparent": {}}}"#, "1".repeat(55)), "must be a string"),
+        (r#"{"traceparent": null}"#.to_owned(), "must be a string"),
+        (r#"["traceparent"]"#.to_owned(), "not a JSON array"),
+    ] {
+        let event = format!(r#"{{"type": "a.b", "subject": "s", "headers": {headers}}}"#);
+        let single = format!("record('a.b', 's', headers => '{headers}')");
+        for call in [single, format!("record_many('[{event}, {event}]')")] {
+            let error = refused(&fixture.client, &call).await;
+            let report = error.as_db_error().unwrap();
+            assert!(report.message().contains(says), "{call}: {report:?}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn short_and_long_data_have_the_same_checks_of_key_tenant_and_headers() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+
+    let keys = ["null", "''", "repeat('é', 512)", "repeat('é', 512) || 'k'", "chr(159)"];
+    let tenants = ["null", "''", "repeat('t', 255)", "repeat('é', 128)", "chr(31)"];
+    let trace = format!("jsonb_build_object('traceparent', '{TRACE}')");
+    let all_headers = ["null", "'{}'", "'null'", r#"'{"x": "y"}'"#, &trace];
+
+    let read = "select row(key, tenant, headers)::text from postrider.event";
+    for key in keys {
+        for tenant in tenants {
+            for headers in all_headers {
+                let fields = format!("{key}, {tenant}, {headers}");
+                let call =
+                    format!("select postrider.record('a.b', 's', $1::text::jsonb, {fields})");
+
+                // Long data sends every field through `checked_data`.
+                let expected = outcome(&fixture, &call, r#""LONG""#, read).await;
+                assert_eq!(outcome(&fixture, &call, "{}", read).await, expected, "{call}");
+            }
+        }
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
