@@ -43,8 +43,13 @@ const BATCH_CHECKS: [(Rule, &str, &str); 2] = checks![
 
 /// The further checks of a schema with pipelining.
 const PIPELINING_CHECKS: [(Rule, &str, &str); 2] = checks![
-    Order "batch_has_its_keys" "the key hashes of ordered batches",
+    Order "batch_has_its_keys" "the keys of ordered batches",
     Stuck "floor_hides_no_job" "that claims see each job of a shared lane",
+];
+
+/// The further checks of a schema with streams.
+const STREAM_CHECKS: [(Rule, &str, &str); 1] = checks![
+    Order "stream_has_one_owner" "that only its owner runs the jobs of a stream",
 ];
 
 /// The further checks of a schema with steps and groups.
@@ -121,6 +126,7 @@ impl Database<'_> {
         let further = BATCH_CHECKS.into_iter().filter(|_| layout.has_batches);
         let further =
             further.chain(PIPELINING_CHECKS.into_iter().filter(|_| layout.has_pipelining));
+        let further = further.chain(STREAM_CHECKS.into_iter().filter(|_| layout.has_streams));
         let further = further.chain(STEP_CHECKS.into_iter().filter(|_| layout.has_steps));
         let further = further.chain(SCHEDULE_CHECKS.into_iter().filter(|_| layout.has_schedules));
         let further = further.chain(MOVE_CHECKS.into_iter().filter(|_| layout.has_moves));

@@ -220,8 +220,12 @@ async fn figures(
     let counts = admin.job_totals(Some(name)).await?;
     let rates = admin.subscription_rates(name, span.times().0).await?;
     let errors = errors::section(caller, name).await?;
+    let owner = admin.stream_owner(name).await?;
     Ok(html! {
-        section #lag data-live { (tiles(info, &counts, &history::completed(span, &rates))) }
+        section #lag data-live {
+            (tiles(info, &counts, &history::completed(span, &rates)))
+            @if let Some(owner) = owner { p .soft { "Sent by " (owner) } }
+        }
         (history::view(&path(name), span, &rates))
         (errors)
     })
@@ -257,7 +261,7 @@ fn detail(
         }
         @if let Some(error) = &info.filter_error { section {
             div .head { h2 { "The filter is failing" }
-                span .note { "affected events appear as discarded jobs" } }
+                span .note { "affected jobs are discarded, or hold their keys" } }
             pre tabindex="0" { (error) }
         } }
         section #needs data-live { (attention::summary(frame, &attention.items)) }

@@ -331,6 +331,7 @@ CREATE TABLE job (
   debounced_at timestamptz,
   behind_job_id bigint,
   start_by timestamptz,
+  key_lanes bigint[],
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
@@ -1221,6 +1222,14 @@ CREATE TABLE log_entry (
   data jsonb,
   CONSTRAINT an_entry_is_numbered_once PRIMARY KEY (job_id, number),
   CONSTRAINT an_entry_is_a_value_or_a_gap CHECK ((data IS NULL) = (dropped > 0))
+);
+
+CREATE TABLE stream (
+  subscription_id integer NOT NULL,
+  session_id uuid NOT NULL,
+  rank smallint,
+  cleared_on text,
+  CONSTRAINT stream_pkey PRIMARY KEY (subscription_id)
 );
 
 -- ALTER TABLE job_completed ADD CONSTRAINT a_completed_job_was_started CHECK (started_at IS NOT NULL) NOT VALID;

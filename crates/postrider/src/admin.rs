@@ -176,7 +176,7 @@ pub use crate::model::source::SourceUpdate;
 pub use crate::model::source::{SourceOutcome, WebhookSource};
 pub use crate::model::step::{JobStep, JobSteps, StepAttempt, StepChildren, StepKind, StepState};
 pub use crate::model::subject_timeline::{Timeline, TimelineEntry, TimelineFilter, TimelineKind};
-pub use crate::model::subscription::{Lag, SubscriptionInfo};
+pub use crate::model::subscription::{Lag, StreamOwner, SubscriptionInfo};
 pub use crate::model::timer::{Timer, TimerReport};
 pub use crate::model::trail::{
     EndedWait, EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,

@@ -255,6 +255,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(81, "oldest_program", "0081_oldest_program"),
     migration!(82, "watch_tombstones", "0082_watch_tombstones"),
     migration!(83, "installation", "0083_installation"),
+    migration!(84, "streams", "0084_streams"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -298,8 +299,12 @@ const FUNCTIONS: &[&str] = &[
     function!("batch_triggers"),
     function!("key_lanes"),
     function!("lane_floor"),
-    function!("key_claims_whole"),
+    function!("key_choice"),
     function!("key_claims"),
+    function!("streams"),
+    function!("fan_out"),
+    function!("filter_errors"),
+    function!("released/key_claims"),
     function!("past"),
     function!("replay"),
     function!("maintenance"),
@@ -366,7 +371,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!(concat!(env!("OUT_DIR"), "/frequent.sql")),
     include_str!("../sql/migrate/frequent_forget.sql"),
     // Last, because fan-outs may wait for it.
-    function!("key_lanes_upgrade"),
+    function!("released/lanes_upgrade"),
 ];
 
 /// A query that repairs what a move to another server has left behind, and lists the repairs.
@@ -378,7 +383,7 @@ const FUNCTIONS_REVISION: i32 = 66;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xdf78_d9d4_0a53_000e;
+const FUNCTIONS_HASH: u64 = 0x0f99_3711_ed1b_b83b;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

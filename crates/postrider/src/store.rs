@@ -90,6 +90,7 @@ pub(crate) mod source_settings;
 mod state_counts;
 #[cfg(test)]
 pub(crate) mod stopped_clock;
+mod stream;
 pub(crate) mod subject_timeline;
 mod subscription;
 mod subscription_rename;
@@ -124,7 +125,7 @@ pub(crate) use endpoint_fanout::{Expanded, Expansion};
 #[cfg(feature = "webhook")]
 pub(crate) use endpoint_settings::{EndpointChange, EndpointPut, SecretPut};
 pub(crate) use event_type::StoredType;
-pub(crate) use fanout::{Fanned, Started, fanned_single};
+pub(crate) use fanout::{Fanned, OwedScan, Started, fanned_single};
 pub(crate) use fanout_failure::{DueFailure, Failure};
 pub(crate) use functions::Callable;
 use guard::Guard;
@@ -132,7 +133,7 @@ pub(crate) use idle_check::{IdleCheck, IdleSubscriptions};
 pub(crate) use job::FoundJob;
 pub(crate) use job_bulk::{IdRange, Jobs};
 pub(crate) use job_claim::{
-    AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, JobPayload,
+    AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, JobPayload, OwnerClaim,
 };
 pub(crate) use job_settle::{JobToEnd, JobToReschedule, Settled, Whereabouts};
 pub(crate) use job_step::{FinishedStep, NextRound, StoredRecord, StoredSteps, Waited, Woken};
@@ -154,6 +155,7 @@ pub(crate) use pull::{PullOpening, Pullable, RetryState, WorkerLease};
 pub(crate) use sample::AfterSample;
 pub(crate) use schedule::{DueSchedule, SchedulePlan};
 pub(crate) use session::Renewed;
+pub(crate) use stream::StreamOffer;
 pub(crate) use subscription::StoredSubscription;
 pub(crate) use tally::CountedAttempt;
 

@@ -81,6 +81,12 @@ impl Batched {
         self.current.ok(&["check"]).await.prints("no violation found");
     }
 
+    /// Returns the numbers of the events that `stream_to_function` has sent.
+    async fn sent(&self) -> Vec<i64> {
+        let rows = self.client.query("select number from public.sent order by nth", &[]).await;
+        rows.unwrap().iter().map(|row| row.get(0)).collect()
+    }
+
     /// Lets the released binary do a subscription's jobs, and returns their events' numbers.
     async fn drain(&self, name: &str, count: usize) -> Vec<i64> {
         let tail = self.released.start(&["tail", "--subscription", name]);
@@ -214,4 +220,83 @@ async fn the_shared_lanes_of_0_2_0_keep_their_order_and_their_holds_through_the_
 
     let numbers = events.iter().map(|event| event["data"].as_i64().unwrap());
     assert_handled("ordered", numbers.collect(), all);
+}
+
+/// Creates a function that lists its events in the order of its calls, and a stream to it.
+async fn stream_to_function(program: &Program, client: &Client) {
+    let function = "create table public.sent (nth serial, number bigint);
+        create function public.send(event jsonb) returns void language sql
+          as $$ insert into public.sent (number) values ((event ->> 'data')::bigint) $$";
+    client.batch_execute(function).await.unwrap();
+
+    for line in [
+        "migrate",
+        "types declare a",
+        "subscriptions create stream --type a --pipelined --sink sql --set function=public.send",
+    ] {
+        program.ok(&line.split(' ').collect::<Vec<_>>()).await;
+    }
+}
+
+#[tokio::test]
+async fn a_compatible_release_leaves_a_stream_to_its_owner_and_serves_it_after_a_rollback() {
+    for release in compatible() {
+        let db = TestDatabase::create().await;
+        let Some(released) = Program::released(release, &db.url()) else { return };
+        let current = Program::current(&db.url());
+        let batched = Batched { current, released, client: db.client().await, db };
+        stream_to_function(&batched.current, &batched.client).await;
+
+        // This owner takes nothing, and its lease does not expire.
+        let owner = batched.current.serve().await;
+        batched.wait_for("count(cleared_on) = 1 from postrider.stream").await;
+        owner.kill().await;
+        let renew = "update postrider.session set expires_at = now() + interval '1 hour'";
+        batched.client.batch_execute(renew).await.unwrap();
+
+        batched.record(BACKLOG).await;
+        let serve = batched.released.serve().await;
+        batched.wait_for("count(*) = 0 from postrider.owed").await;
+        // The worker takes the calls of lanes just before it claims, and finishes that at a stop.
+        batched.wait_for("count(*) = 0 from postrider.lane_call").await;
+        serve.stop().await;
+        assert_eq!(batched.sent().await, [0; 0]);
+
+        let expire = "update postrider.session set ended_at = now(), end_reason = 'lost'
+            where ended_at is null";
+        batched.client.batch_execute(expire).await.unwrap();
+        let serve = batched.released.serve().await;
+        let all = 0..BACKLOG.end + KEYS;
+        batched.record(BACKLOG.end..all.end).await;
+        batched.finish().await;
+        serve.stop().await;
+        assert_handled("stream", batched.sent().await, all);
+    }
+}
+
+#[tokio::test]
+async fn the_held_keys_of_0_3_0_stay_held_through_the_upgrade() {
+    let db = TestDatabase::create().await;
+    let Some(released) = Program::released(release(80), &db.url()) else { return };
+    let current = Program::current(&db.url());
+    let batched = Batched { current, released, client: db.client().await, db };
+    stream_to_function(&batched.released, &batched.client).await;
+
+    batched.released.ok(&["keys", "pause", "stream", "key:7"]).await;
+    batched.record(BACKLOG).await;
+    batched.released.ok(&["serve", "--once"]).await;
+
+    batched.current.ok(&["migrate"]).await;
+    let serve = batched.current.serve().await;
+    let all = 0..BACKLOG.end + KEYS;
+    batched.record(BACKLOG.end..all.end).await;
+    let unpaused = all.clone().filter(|number| number % KEYS != 7).count();
+    batched.wait_for(&format!("count(*) = {unpaused} from public.sent")).await;
+    batched.wait_for(&format!("count(*) = 0 from public.sent where number % {KEYS} = 7")).await;
+
+    batched.current.ok(&["keys", "list"]).await.prints("key:7");
+    batched.current.ok(&["keys", "release", "stream", "key:7"]).await;
+    batched.finish().await;
+    serve.stop().await;
+    assert_handled("stream", batched.sent().await, all);
 }

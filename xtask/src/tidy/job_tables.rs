@@ -36,27 +36,26 @@ const RULES: [Rule; 5] = [
         advice: "a row may be a batch, so include the part `count_jobs`",
     },
     Rule {
-        texts: &["batch_size", ".batch", ".members", ".next_batches", ".batch_rows"],
+        texts: &["batch_size", ".batch", ".members", ".next_batches", ".divided_rows"],
         owners: &KNOW_BATCHES,
         advice: "include a part that finds, lists or counts jobs",
     },
 ];
 
-const KNOW_BATCHES: [&str; 30] = [
+const KNOW_BATCHES: [&str; 29] = [
     // The functions that split, claim and complete batches.
     "batches",
     "batch_claims",
     "batch_leases",
     "batch_triggers",
     "job_log",
-    "key_claims",
-    "key_claims_whole",
-    "key_hashes",
-    "key_lanes_upgrade",
+    "key_choice",
+    "key_lanes",
+    "streams",
     // Claims, and the statements that read or end their leases.
     "claim_jobs",
     "lanes_free",
-    "lease_batches",
+    "lease_batch_columns",
     "rescue_jobs",
     "settle_batches",
     // The parts that add and end jobs.

@@ -2,8 +2,8 @@
 -- their events, whichever lanes and rows hold them. Only one lease may have jobs of a key, and
 -- several only if the subscription is pipelined, or has changed since the claim and so may have been.
 --
--- The leases of a pipelined sink may follow each other in one session. After a refusal, the first
--- returns its jobs before the next does, so only the WAL shows whether one of them overtook.
+-- The owner of a stream may have a key's jobs in several leases. After a refusal, the first returns
+-- its jobs before the next does, so only the WAL shows whether one of them overtook.
 with busy as materialized (
   select s.id, {is_pipelined} as is_pipelined, age(s.xmin) as age, r.last_seq,
     s.sink not in ('handler', 'pull') as has_sink

@@ -26,8 +26,7 @@ Examples:
 
 const PAUSE_HELP: &str = "\
 The key's jobs wait until it is released; running jobs finish. A blocked or
-parked key cannot be paused, because it is already held. In a batched
-subscription, this pauses all keys that share the key's lane.
+parked key cannot be paused, because it is already held.
 
 Examples:
   postrider keys pause ledger account:7 --reason 'correcting the balance'

@@ -209,9 +209,11 @@ async fn show(name: &str, context: &Context) -> Result<(), Failure> {
 
     let noun = if info.declared.source == Source::Enqueue { "job kind" } else { "subscription" };
     let attention = admin.subscription_attention(Some(name)).await?;
+    let owner = admin.stream_owner(name).await?;
 
     let status = [
         ("state", attention.state(&info).to_owned()),
+        ("sent by", owner.map(|owner| safe(&owner.to_string())).unwrap_or_default()),
         ("waiting", info.lag.waiting.to_string()),
         ("discarded", attention.discarded(name).map(|n| n.to_string()).unwrap_or_default()),
         ("filter error", safe(info.filter_error.as_deref().unwrap_or_default())),
@@ -296,7 +298,9 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
         notes.push(format!("{name}: {}", settings.join(" ")));
     }
     if let Some(error) = &info.filter_error {
-        notes.push(format!("{name}: jobs were discarded because the filter failed: {error}"));
+        notes.push(format!(
+            "{name}: jobs are discarded or hold their keys, because the filter failed: {error}"
+        ));
     }
 
     if info.declared.coalesce {

@@ -18,9 +18,9 @@ use postrider::admin::{
     NewToken, Overview, Page, PageAfter, PeriodicDeclared, PeriodicInfo, PeriodicRun, QueueInfo,
     QueueStatus, Rate, Receipt, ReceiptStatus, Refusal, Release, Replay, ReplayAction,
     ReplayChanged, ReplayFilter, ReplayPreview, RequestKey, Requeued, Retention, RetentionSet,
-    Retried, RetryPreview, ScheduleFilter, Since, Skipped, Sources, StateCount, SubscriptionInfo,
-    SubscriptionRate, Throughput, Timeline, TimelineFilter, TimerReport, TokenInfo, TypeInfo, Via,
-    Waiting, WorkerInfo,
+    Retried, RetryPreview, ScheduleFilter, Since, Skipped, Sources, StateCount, StreamOwner,
+    SubscriptionInfo, SubscriptionRate, Throughput, Timeline, TimelineFilter, TimerReport,
+    TokenInfo, TypeInfo, Via, Waiting, WorkerInfo,
 };
 use postrider::fields::Values;
 use postrider::webhook::Webhooks;
@@ -274,6 +274,7 @@ impl RedactedAdmin {
         fn overview() -> Overview;
         fn fleet_overview() -> FleetOverview;
         fn workers() -> Vec<WorkerInfo>;
+        fn stream_owner(name: &str) -> Option<StreamOwner>;
 
         fn attention() -> Attention;
         fn subscription_attention(name: Option<&str>) -> Attention;

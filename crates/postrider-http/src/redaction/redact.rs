@@ -10,8 +10,8 @@ use postrider::admin::{
     Holder, JobTotals, KeyReleased, KindDeclared, Left, ListedToken, Names, NearMiss, Overview,
     Page, PageAfter, PeriodicDeclared, PeriodicRun, QueueInfo, QueueStatus, Rate, ReceiptStatus,
     ReplayPreview, Requeued, Retention, RetentionSet, Retried, RetryPreview, Skipped, StateCount,
-    SubscriptionRate, Throughput, TimerReport, TokenInfo, TypeInfo, TypeSummary, Waiting,
-    WorkerInfo,
+    StreamOwner, SubscriptionRate, Throughput, TimerReport, TokenInfo, TypeInfo, TypeSummary,
+    Waiting, WorkerInfo,
 };
 use postrider::webhook::{
     Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EventReceiver, Recalled, Resent,
@@ -117,7 +117,7 @@ has_no_job_text! {
 // Settings, and the state of processes.
 has_no_job_text! {
     AlertLimits, BacklogLimit, FleetOverview, Holder, ListedToken, Overview, Retention, TokenInfo,
-    TimerReport, TypeInfo, TypeSummary, WorkerInfo,
+    StreamOwner, TimerReport, TypeInfo, TypeSummary, WorkerInfo,
 }
 // The outcomes of changes.
 has_no_job_text! {

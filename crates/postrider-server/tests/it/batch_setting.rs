@@ -123,7 +123,7 @@ async fn the_first_line_of_a_pipe_declares_the_batch() {
 }
 
 #[tokio::test]
-async fn a_held_key_keeps_batching_from_being_switched() {
+async fn a_paused_key_stays_paused_when_batching_is_switched() {
     let program = &with_type().await;
     create(program, "--batch 50 --in-order park").await.code(0);
     let limit = program.run(&["keys", "limit", "index", "o:7", "--rate", "2/1h"]).await;
@@ -131,9 +131,9 @@ async fn a_held_key_keeps_batching_from_being_switched() {
     program.ok(&["keys", "pause", "index", "o:7"]).await;
     program.ok(&["keys", "list"]).await.says("o:7");
     let unbatched = plan_file(program, "policy.lanes.in_order = 'park'");
-    program.run(&["apply", unbatched.path()]).await.code(2).complains("paused keys");
-    program.ok(&["keys", "release", "index", "o:7"]).await;
     program.ok(&["apply", unbatched.path()]).await;
+    program.ok(&["keys", "list"]).await.says("o:7");
+    program.ok(&["keys", "release", "index", "o:7"]).await;
     assert_eq!(program.ok(&["keys", "pause", "index", "o:7"]).await.out, "paused index o:7\n");
 }
 

@@ -41,20 +41,33 @@ begin
 end
 $$;
 
+-- Moves the holds of an ordered subscription to the lanes that their keys have now. A job that ran
+-- during a change of lanes may have left one on its former lane. The pause of a whole tenant is
+-- not that of a key, so a pause moves only from the lanes that older releases gave to keys.
+create or replace function {schema}.move_holds(subscription integer) returns void
+  language sql as $$
+  with former as (
+    delete from {schema}.lane l
+    where l.subscription_id = subscription and l.held is not null
+      and (l.held <> 'paused' or l.id >> 32 = subscription)
+      and l.id <> {schema}.lane_of(subscription, 'key', l.tenant, l.key)
+    returning l.*, {schema}.lane_of(subscription, 'key', l.tenant, l.key) as new_id)
+  insert into {schema}.lane as l (id, subscription_id, held, held_reason, held_job_id, held_at,
+    held_until, tenant, key)
+  select distinct on (f.new_id) f.new_id, subscription, f.held, f.held_reason, f.held_job_id,
+    f.held_at, f.held_until, f.tenant, f.key
+  from former f
+  on conflict (id) do update
+    set (held, held_reason, held_job_id, held_at, held_until, tenant, key, version) = (
+    excluded.held, excluded.held_reason, excluded.held_job_id, excluded.held_at,
+    excluded.held_until, excluded.tenant, excluded.key, l.version + 1)
+$$;
+
 -- Keeps a subscription's batches and lanes consistent, whichever statement changes the
 -- subscription.
 create or replace function {schema}.follow_batching() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
-  if (old.batch_max is null) <> (new.batch_max is null)
-     and old.lane_by = 'key' and new.lane_by = 'key'
-     and exists (select from {schema}.lane l
-       where l.subscription_id = old.id and l.held in ('parked', 'paused')) then
-    perform {schema}.refuse('PR002', 'batch',
-      format('batch: cannot be switched on or off while %s has parked or paused keys', old.name),
-      'Release them first; `postrider keys list` shows them.');
-  end if;
-
   if (old.batch_max is null) <> (new.batch_max is null) and new.lane_on_failure is not null then
     new.lanes_change_up_to := nextval('{schema_in_literal}.job_id_seq');
   elsif new.lanes_change_up_to < old.lanes_change_up_to then
@@ -63,22 +76,7 @@ begin
     new.lanes_change_up_to := least(old.lanes_change_up_to, new.lanes_change_up_to + 1000);
   elsif old.lanes_change_up_to is not null and new.lanes_change_up_to is null
       and new.lane_on_failure is not null then
-    -- Moves holds to the new lanes, because a job that ran during the change may have parked its
-    -- former lane. A block is only deleted: the job blocks its new lane when it fails again.
-    with former as (
-      delete from {schema}.lane l
-      where l.subscription_id = old.id and l.held in ('parked', 'blocked')
-        and l.id <> {schema}.lane_of(old.id, 'key', l.tenant, l.key)
-      returning l.*, {schema}.lane_of(l.subscription_id, 'key', l.tenant, l.key) as new_id)
-    insert into {schema}.lane as l (id, subscription_id, held, held_reason, held_job_id, held_at,
-      held_until, tenant, key)
-    select distinct on (f.new_id) f.new_id, old.id, f.held, f.held_reason, f.held_job_id, f.held_at,
-      f.held_until, f.tenant, f.key
-    from former f where f.held = 'parked'
-    on conflict (id) do update
-      set (held, held_reason, held_job_id, held_at, held_until, tenant, key, version) = (
-      excluded.held, excluded.held_reason, excluded.held_job_id, excluded.held_at,
-      excluded.held_until, excluded.tenant, excluded.key, l.version + 1);
+    perform {schema}.move_holds(old.id);
   end if;
 
   return new;

@@ -65,43 +65,45 @@ begin
 end
 $$;
 
--- Returns the rows into which a batch is divided: one for each of the `labels` of its jobs. `hashes`
+-- Returns the rows into which a batch is divided: one for each of the `labels` of its jobs. `lanes`
 -- are those of their keys, or null.
-create or replace function {schema}.batch_rows(
-  whole {schema}.job_batch, hashes integer[], labels bigint[])
+create or replace function {schema}.divided_rows(
+  whole {schema}.job_batch, lanes bigint[], labels bigint[])
   returns table (id bigint, event_seq bigint, event_occurred_at timestamptz, tenant text,
-    batch_size smallint, batch {schema}.job_batch, key_hashes integer[])
+    batch_size smallint, batch {schema}.job_batch, key_lanes bigint[])
   language sql stable as $$
   select p.ids[1], p.seqs[1], p.times[1],
     coalesce((select e.tenant::text from {schema}.event_at(p.seqs[1], p.times[1]) e), ''),
     nullif(p.jobs, 1)::smallint,
     case when p.jobs > 1 then (p.ids, p.seqs, p.times)::{schema}.job_batch end,
-    case when p.hashes[1] is not null then p.hashes end
+    case when p.lanes[1] is not null then p.lanes end
   from (
     select count(*) as jobs, array_agg(m.id) as ids, array_agg(m.seq) as seqs,
-      array_agg(m.at) as times, array_agg(m.hash) as hashes
+      array_agg(m.at) as times, array_agg(m.lane) as lanes
     from (
       -- This one sort serves the grouping, and orders every array.
       select unnest(whole.ids) as id, unnest(whole.seqs) as seq, unnest(whole.times) as at,
-        unnest(hashes) as hash, unnest(labels) as label
+        unnest(lanes) as lane, unnest(labels) as label
       order by label, id) m
     group by m.label) p
 $$;
 
--- Divides a locked or deleted row of `job` into its `batch_rows`, which all keep its state and
--- lease. In an ordered lane, each new row is placed by its first event.
+-- Divides a locked or deleted row of `job` into its `divided_rows`, which all keep its state and
+-- lease. In an ordered lane, each new row is placed by its first event. It has the owner's rights,
+-- because no role may call `divided_rows`.
 create or replace function {schema}.divide_batch(b {schema}.job, labels bigint[])
-  returns void language plpgsql set plan_cache_mode = force_generic_plan as $$
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 begin
   with part as materialized (
-    select * from {schema}.batch_rows(b.batch, b.key_hashes, labels)
+    select * from {schema}.divided_rows(b.batch, b.key_lanes, labels)
   ), shrunk as (
     update {schema}.job j
-      set (batch_size, batch, key_hashes) = (
-        select p.batch_size, p.batch, p.key_hashes from part p where p.id = b.id)
+      set key_hashes = null, (batch_size, batch, key_lanes) = (
+        select p.batch_size, p.batch, p.key_lanes from part p where p.id = b.id)
     where j.id = b.id
   )
-  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, key_hashes,
+  insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, key_lanes,
     {kept_columns},
     due_at, lease_token, started_at, attempt, state, lane_id, place)
   select p.*,
@@ -205,7 +207,7 @@ create or replace function {schema}.restore_completed(
     {kept_columns},
     b.state, b.finished_at, b.started_at, b.session_id, b.attempt, b.extra_attempts
   from {schema}.part_labels((b.batch).ids, chosen, 1) labels,
-    {schema}.batch_rows(b.batch, null, labels) p, (select (b).*) whole
+    {schema}.divided_rows(b.batch, null, labels) p, (select (b).*) whole
   where p.id is distinct from omitted
 $$;
 

@@ -72,6 +72,30 @@ create or replace function {schema}.events_at(bigint[], timestamptz, timestamptz
   where $2 < {schema}.planning_day(-7) or $2 >= {schema}.planning_day(3)
 $$;
 
+-- Returns the events with these seqs and times, with one lookup for each day.
+create or replace function {schema}.scattered_events(seqs bigint[], times timestamptz[])
+  returns setof {schema}.event language plpgsql stable rows 1 cost 1
+  set plan_cache_mode = force_generic_plan as $$
+begin
+  return query
+    select e.*
+    from (
+      select array_agg(w.seq) as seqs, min(w.at) as first_at, max(w.at) as last_at
+      from unnest(seqs, times) w(seq, at)
+      group by date_bin('24 hours', w.at, 'epoch')) d
+    cross join lateral (select * from {schema}.events_at(d.seqs, d.first_at, d.last_at) offset 0) e;
+end
+$$;
+
+-- Returns the events with these seqs, which ascend, and times, which lie between the two others.
+create or replace function {schema}.read_events(
+  seqs bigint[], times timestamptz[], first_at timestamptz, last_at timestamptz)
+  returns setof {schema}.event language plpgsql set plan_cache_mode = force_generic_plan as $$
+begin
+  return query {events_in(seqs => seqs, times => times, first_at => first_at, last_at => last_at)};
+end
+$$;
+
 -- Returns an event as `postrider tail` prints it.
 create or replace function {schema}.event_json(e {schema}.event) returns jsonb
   language sql stable as $$

@@ -1,35 +1,103 @@
 -- Order by key in a batched subscription: where its jobs wait. `key_claims.sql` starts them.
 --
 -- A lane for each key would cost rows for each event again. So fan-outs put all jobs into one
--- *shared lane*, in batches that may have a key many times. Several claims may run there at once,
--- each with other keys.
+-- *shared lane*, in batches that may have a key many times.
 --
 -- A claim reads only the head of the shared lane. A key that would clog that head is *set apart*:
--- its jobs move to its *own lane* as they reach the head. That happens to a key which has failed,
--- must wait, is slow or floods the lane. It lasts while its own lane has a job or a hold.
+-- as its jobs reach the head, they move to the *key's lane*, which is the one that it would have
+-- without batches. That happens to a key which has failed, must wait, is slow or floods the lane.
+-- It lasts while the key's lane has a job or a hold.
 --
 -- The order of a key's jobs is that of their events, whichever lanes and rows they are in. A row's
 -- place is never above the seq of its first job, so every job beyond a row has a higher seq than
 -- that row's place. No job starts while:
 --
--- - another lease has a job of its key, unless the claim follows that lease,
+-- - another lease has a job of its key,
 -- - its key is set apart, if the job is in the shared lane,
--- - a pending row of the shared lane is placed before it, if the job is in its own lane.
+-- - a pending row of the shared lane is placed before it, if the job is in its key's lane.
+--
+-- All running jobs of a stream are with its owner, which queues later jobs behind them. Running
+-- jobs therefore count for none of these rules there; see `streams.sql`.
 
--- Returns the hashes of the keys of events, for a row that does not store them.
-create or replace function {schema}.key_hashes_of_events(
+-- Returns the lanes of the keys of events, for a row that does not store them.
+create or replace function {schema}.key_lanes_of_events(
   subscription integer, seqs bigint[], times timestamptz[])
-  returns integer[] language plpgsql stable set plan_cache_mode = force_generic_plan as $$
+  returns bigint[] language plpgsql stable set plan_cache_mode = force_generic_plan as $$
 begin
   return array(
-    select {schema}.key_hash(subscription, coalesce(e.tenant, ''), e.key)
+    select {schema}.lane_of(subscription, 'key', coalesce(e.tenant, ''), e.key)
     from unnest(seqs, times) with ordinality m(seq, at, nth)
     left join {schema}.event_at(m.seq, m.at) e on true
     order by m.nth);
 end
 $$;
 
--- Moves locked, pending rows to the own lanes of their keys. Each row has jobs of one key only.
+-- Returns those of the lanes of some keys that have a job or a hold. Usually none has, which one
+-- scan shows. Indexes: job_place_in_lane, lane_held, lane_pkey.
+create or replace function {schema}.keys_apart(
+  subscription integer, key_lanes bigint[], counts_running boolean, at timestamptz)
+  returns bigint[] language plpgsql stable
+  set plan_cache_mode = force_generic_plan set enable_bitmapscan = off as $$
+#variable_conflict use_variable
+begin
+  if not exists (
+        select from {schema}.job j where j.lane_id = any(key_lanes) and j.place is not null)
+      and not exists (
+        select from {schema}.lane l
+        where l.subscription_id = subscription and l.held is not null) then
+    return '{}';
+  end if;
+
+  return array(
+    select k.id
+    from (select distinct unnest(key_lanes) as id) k
+    where (select true from {schema}.job j
+        where j.lane_id = k.id and j.place is not null and (counts_running or j.state = 'pending')
+        limit 1)
+      or (select l.held_until > at from {schema}.lane l where l.id = k.id));
+end
+$$;
+
+-- Returns the lane that the key of one job of a row has.
+create or replace function {schema}.key_lane_of_job(own {schema}.job, job_id bigint) returns bigint
+  language plpgsql stable as $$
+declare
+  nth constant integer := coalesce(array_position((own.batch).ids, job_id), 1);
+begin
+  return ({schema}.key_lanes_of_events(own.subscription_id,
+    array[coalesce((own.batch).seqs[nth], own.event_seq)],
+    array[coalesce((own.batch).times[nth], own.event_occurred_at)]))[1];
+end
+$$;
+
+-- Returns the first job of a key, for a later job of it in the row `own` of a shared lane. It looks
+-- only in the key's lane and in the first row of the shared one, so null proves nothing.
+create or replace function {schema}.first_job_of_key(own {schema}.job, job_id bigint) returns bigint
+  language plpgsql stable set plan_cache_mode = force_generic_plan as $$
+declare
+  nth constant integer := coalesce(array_position((own.batch).ids, job_id), 1);
+  own_seq constant bigint := coalesce((own.batch).seqs[nth], own.event_seq);
+  key_lane constant bigint := {schema}.key_lane_of_job(own, job_id);
+begin
+  return (
+    select k.id
+    from (
+      (select j.id, j.event_seq, key_lane as lane from {schema}.job j
+       where j.lane_id = key_lane and j.place is not null order by j.place, j.id limit 1)
+      union all
+      select unnest(coalesce((j.batch).ids, array[j.id])),
+        unnest(coalesce((j.batch).seqs, array[j.event_seq])), unnest({key_lanes(row => j)})
+      from (
+        select * from {schema}.job j
+        where j.lane_id = own.lane_id and j.place >= {schema}.lane_floor(own.lane_id)
+        order by j.place, j.id limit 1) j) k
+    where k.lane = key_lane and k.event_seq < own_seq
+    order by k.event_seq
+    limit 1);
+end
+$$;
+
+-- Moves locked, pending rows to the lanes of their keys. Each row has jobs of one key only.
 create or replace function {schema}.set_apart(row_ids bigint[], own_lanes bigint[]) returns void
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 begin
@@ -39,18 +107,19 @@ begin
       set lane_id = own_lanes[array_position(row_ids, j.id)], place = j.event_seq
     where j.id = any(row_ids)
     returning j.subscription_id, j.lane_id, j.due_at)
-  {call_lanes(jobs => moved, due_at => greatest(now(), min(j.due_at) over (partition by j.lane_id)))};
+  {call_lanes(
+    jobs => moved, due_at => greatest(now(), min(j.due_at) over (partition by j.lane_id)))};
 end
 $$;
 
--- Holds a key's own lane, for a job that has failed for good in the shared lane, which the caller
--- has locked. Without an end, a parked key is held until it is released.
+-- Holds a key's lane, for a job that has failed for good in the shared lane. Without an end,
+-- a parked key is held until it is released.
 create or replace function {schema}.hold_key(
   subscription integer, of_tenant text, of_key text, cause {schema}.lane_held, reason text,
   job_id bigint, since timestamptz default now(), until timestamptz default null)
   returns bigint language plpgsql as $$
 declare
-  own bigint := {schema}.own_lane(subscription, {schema}.key_hash(subscription, of_tenant, of_key));
+  own bigint := {schema}.lane_of(subscription, 'key', of_tenant, of_key);
 begin
   insert into {schema}.lane as l
     (id, subscription_id, tenant, key, held, held_reason, held_job_id, held_at, held_until)
@@ -64,7 +133,8 @@ begin
   -- A blocking job goes along at once, because the hold ends when its lane sees the job leave.
   perform {schema}.set_apart(array[j.id], array[own])
   from (
-    select j.id from {schema}.job j where j.id = job_id and j.state = 'pending' for no key update) j;
+    select j.id from {schema}.job j
+    where j.id = job_id and j.state = 'pending' for no key update) j;
   return own;
 end
 $$;

@@ -56,6 +56,17 @@ begin
 end
 $$;
 
+create or replace function {schema}.first_pending_place(lane bigint) returns bigint
+  language plpgsql stable set plan_cache_mode = force_generic_plan set enable_sort = off as $$
+begin
+  return (
+    select j.place from {schema}.job j
+    where j.lane_id = lane and j.place >= (select {schema}.lane_floor(lane)) and j.state = 'pending'
+    order by j.place, j.id
+    limit 1);
+end
+$$;
+
 -- Raises the floor to the lane's first row, if that is at least `step_min` higher and no row is
 -- being added. Needs `read committed`.
 create or replace function {schema}.raise_lane_floor(lane bigint, step_min bigint) returns void

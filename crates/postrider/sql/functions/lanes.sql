@@ -4,20 +4,6 @@ create or replace function {schema}.shared_lane(subscription_id integer) returns
   select subscription_id::bigint << 32
 $$;
 
--- Returns the hash by which a batched subscription tells its keys apart. Two keys have the same with
--- a chance of 1 in 2^31. They then wait for each other, which breaks no order.
-create or replace function {schema}.key_hash(subscription_id integer, tenant text, key text)
-  returns integer language sql immutable as $$
-  select (hashtextextended(coalesce(key, ''), hashtextextended(tenant, subscription_id))
-    & 2147483647)::integer
-$$;
-
--- Returns the id of the lane that a key of a batched subscription has while it is set apart.
-create or replace function {schema}.own_lane(subscription_id integer, key_hash integer)
-  returns bigint language sql immutable as $$
-  select {schema}.shared_lane(subscription_id) + 2147483648 + key_hash
-$$;
-
 -- Returns a new job's lane id, derived from its subscription and `lane_by` value, or null without
 -- lanes. No lookup is needed, so a job can join a lane that does not exist yet. Keys whose hashes
 -- collide (1 in 2^64) share a lane, which breaks no guarantee.
@@ -26,8 +12,7 @@ create or replace function {schema}.lane_of(
   language sql immutable as $$
   select case lane_by
     when 'key' then case
-      -- This is `shared_lane`, which the role of an older engine gets only after an upgrade.
-      when is_batched then subscription_id::bigint << 32
+      when is_batched then {schema}.shared_lane(subscription_id)
       else hashtextextended(coalesce(key, ''), hashtextextended(tenant, subscription_id)) end
     when 'tenant' then hashtextextended(tenant, subscription_id)
     when 'subscription' then subscription_id end
@@ -45,13 +30,8 @@ $$;
 -- Like the `lane_of` above, but never a shared lane. Holds and retried jobs go here.
 create or replace function {schema}.lane_of(
   subscription_id integer, lane_by text, tenant text, key text) returns bigint
-  language plpgsql stable cost 10 as $$
-begin
-  if lane_by = 'key' and {schema}.shares_lanes(subscription_id) then
-    return {schema}.own_lane(subscription_id, {schema}.key_hash(subscription_id, tenant, key));
-  end if;
-  return {schema}.lane_of(subscription_id, lane_by, tenant, key, false);
-end
+  language sql immutable as $$
+  select {schema}.lane_of(subscription_id, lane_by, tenant, key, false)
 $$;
 
 -- Public API: locks a key until the transaction ends, and returns the key. Use it in writers that

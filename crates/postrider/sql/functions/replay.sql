@@ -169,19 +169,13 @@ begin
     event_occurred_at => w.occurred_at,
     lane_id => w.lane_id,
     place => case when s.lane_on_failure is not null then w.seq end)},
-  failed_filters as (
-    {discard_filter_errors(
-      source => wanted w where w.failure is not null,
-      id => w.job_id,
-      subscription_id => s.id,
-      origin => 'replay',
-      priority => job_priority,
-      tenant => w.tenant,
-      event_seq => w.seq,
-      event_occurred_at => w.occurred_at,
-      at => at,
-      error => w.failure)}
-  ), recorded as (
+  unjudged as (
+    select w.job_id, s.id as subscription_id, job_priority as priority, s.lane_on_failure,
+      w.seq, w.occurred_at, w.tenant, w.key, w.failure as error
+    from wanted w where w.failure is not null
+  ),
+  {store_filter_errors(jobs => unjudged, origin => 'replay', at => at)},
+  recorded as (
     insert into {schema}.replay_job (event_seq, replay_id, job_id)
       select w.seq, r.id, w.job_id from wanted w
   )

@@ -115,8 +115,7 @@ begin
     select to_jsonb(l) || jsonb_build_object('name', s.name,
       'held_reason', {schema}.tenant_error(l.held_job_id, l.held_reason))
     from {schema}.lane l join {schema}.subscription s on s.id = l.subscription_id
-    where l.id = wanted and s.deleted_at is null and s.lane_by <> 'subscription'
-      and not {schema}.shares_lanes(s.id));
+    where l.id = wanted and s.deleted_at is null and s.lane_by <> 'subscription');
   end case;
 end
 $$;

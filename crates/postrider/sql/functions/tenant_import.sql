@@ -236,7 +236,7 @@ create or replace function {schema}.tenant_import_job(copy jsonb) returns bigint
   language plpgsql as $$
 declare
   j {schema}.job := jsonb_populate_record(null::{schema}.job,
-    copy - '{lane_id,place,key_hashes,arguments,behind_job_id}'::text[]);
+    copy - '{lane_id,place,key_hashes,key_lanes,arguments,behind_job_id}'::text[]);
   h {schema}.job_history;
   is_webhook boolean := copy ->> 'name' = 'webhook.delivery';
 begin
@@ -370,7 +370,7 @@ begin
       c.running_max, c.rate_jobs, c.rate_per_ms, c.token_at, c.bucket_full_at
     from {schema}.subscription s
     where s.name = copy ->> 'name' and s.deleted_at is null and s.lane_by <> 'subscription'
-      and c.key is not null and not {schema}.shares_lanes(s.id)
+      and c.key is not null
     on conflict (id) do update
       set (tenant, key, held, held_reason, held_job_id, held_at, held_until, running_max, rate_jobs,
           rate_per_ms, token_at, bucket_full_at, version)

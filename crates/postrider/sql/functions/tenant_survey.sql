@@ -51,12 +51,6 @@ create or replace function {schema}.tenant_obstacle(moving text, shard bigint) r
   language plpgsql as $$
 begin
   return coalesce(
-    -- The keys of a batched subscription share their lanes, so the hold would stop other tenants in
-    -- the target.
-    (select format('the release of the %s key %s of %s', l.held, to_json(l.key), s.name)
-      from {schema}.subscription s join {schema}.lane l on l.subscription_id = s.id
-      where s.deleted_at is null and {schema}.shares_lanes(s.id) and l.held in ('parked', 'paused')
-        and {schema}.tenant_moves(l.tenant, moving, shard) limit 1),
     -- A replay's jobs get their replay's id from this database, and inboxes need it.
     (select format('the end or the cancellation of replay %s', r.id) from {schema}.replay r
       where r.finished_at is null

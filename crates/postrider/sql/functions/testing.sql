@@ -51,12 +51,13 @@ begin
   end if;
 
   perform {schema}.keep_batches_whole(true);
-  update {schema}.job set due_at = due_at - span, created_at = created_at - span,
-    start_by = start_by - span,
+  update {schema}.job set due_at = coalesce(nullif(due_at, {unjudged_due_at}) - span, due_at),
+    created_at = created_at - span, start_by = start_by - span,
     idempotency_key = {schema}.job_idempotency_key(idempotency_key, origin, id, created_at);
   perform {schema}.keep_batches_whole(false);
-  update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,
-    token_at = token_at - span, bucket_full_at = bucket_full_at - span,
+  update {schema}.lane
+  set next_due_at = coalesce(nullif(next_due_at, {unjudged_due_at}) - span, next_due_at),
+    served_at = served_at - span, token_at = token_at - span, bucket_full_at = bucket_full_at - span,
     held_until = held_until - span;
 
   -- A deadline in the past would not wait for the fan-out of the events that were recorded since.

@@ -3,6 +3,7 @@
 -- Takes:
 --   {sinks}          the sinks that the process delivers to, a text[]
 --   {is_registered}  whether it has a handler for the subscription `s`
+--   {is_left_to_others} = false  whether another process has the jobs of `s` to itself
 --   {relays}         whether it runs a relay
 --   {watermark}      a query for the seq above which events may be owed
 --   {with_others}    whether `active` and `next_job` include the subscriptions of other processes
@@ -14,6 +15,7 @@
 
 {next_job(
   is_own => coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = any({sinks})
+      and not {is_left_to_others}
     or {is_registered},
   with_others => {with_others})},
 

@@ -1,110 +1,117 @@
--- Creates the jobs of some events for every kind of subscription, and records that it did.
+-- Creates the jobs of some events for every kind of subscription, and records that it did. It
+-- follows the part `read_events`.
+--
+-- Starting a plan costs as much as running it for dozens of events, and each of its nodes counts,
+-- whether it is needed or not. So what only some subscriptions need is in `functions/fan_out.sql`.
 --
 -- Takes:
---   {taken}     the events, as rows with `seq` and `occurred_at`, which this statement has deleted
---               from `owed` or `fanout_failure`
---   {deferred} = (select null::bigint as seq where false)  events left for later, for the summary
+--   {chosen}                   what `read_events` got
+--   {taken}                    the rows of `events` that this statement deletes from `owed` or
+--                              `fanout_failure`
+--   {deferred} = '{}'::bigint[]  the seqs of the events that are left for later, for the summary
+--   {session} = null::uuid     a session that owns streams
+--   {streams} = null::integer[]  those of them whose jobs it would take
+--   {rooms} = null::integer[]  the most jobs that it would take of each
+--   {last_tokens} = null::bigint[]  the latest lease that it has received of each
+--   {keys_away} = null::bigint[]  the lanes of the keys of which it wants no jobs
 --
 -- Gives CTEs, of which the last is `summary`: the row of the part `fanout_summary`.
---
--- Indexes: subscription_pkey, the primary key of event_default.
-{read_events(chosen => {taken})},
 
-{match_events(events => events, candidates => candidates)},
-
--- Gives each subscription the lists of its audience, which `match_events` explains, and draws an id
--- for each job. Ids are drawn here, so that the `fanout` rows need no join with the jobs, and after
--- the sort, so that they rise with the events. `size` is the most jobs that may share one row of
--- `job`, as a batch.
-numbered as materialized (
-  select l.*,
-    array(select nextval('{schema_in_literal}.job_id_seq') from (select unnest(l.seqs)) e) as ids
+-- An *audience* is the subscriptions that take all events of the same types and tenant. It is named
+-- after one of them.
+audiences as materialized (
+  select min(c.subscription_id) as id, c.types, c.tenant, array_agg(c.subscription_id) as members
   from (
-    select l.*, s.id as subscription_id, s.priority, s.lane_on_failure is not null as in_order,
-      {now} as at,
-      case
-        when s.batch_max is null then 1
-        -- Retention deletes an event of the default partition once no row of `job` names it, and a
-        -- batch's row names only its first event. So no batch is made beside such events.
-        when exists (
-          select from {schema}.event_default e
-          where e.seq between (select min(seq) from {taken}) and (select max(seq) from {taken}))
-          then 1
-        else s.batch_max
-      end as size
-    from lists l
-    join (select a.id, unnest(a.subscription_ids) as subscription_id from audiences a) a
-      on a.id = l.audience
-    cross join lateral (
-      select s.id, s.priority, s.batch_max, s.lane_on_failure
-      from {schema}.subscription s
-      where s.id = a.subscription_id
-      offset 0) s
-    order by s.id, l.seqs[1]) l
+    select c.subscription_id, c.tenant, array_agg(c.type) as types
+    from candidates c
+    where not c.selects
+    group by c.subscription_id, c.tenant) c
+  group by c.types, c.tenant
 ),
 
--- Inserts a row for each slice of a list, from the position `first` to `last`.
+-- The events of each subscription, in their order, with the `ids` of their jobs. An audience's
+-- events are gathered once, so a further member costs little more than its ids. Those are drawn
+-- here, so that the `fanout` rows need no join with the jobs. `select_events` explains the last two
+-- columns.
+lists as materialized (
+  select m.subscription_id,
+    array(select nextval('{schema_in_literal}.job_id_seq') from (select unnest(m.seqs)) e) as ids,
+    m.seqs, m.times, m.tenants, m.keys, null::bigint[] as leaders, null::text as filter_error
+  from (
+    select unnest(a.members) as subscription_id, l.*
+    from (
+      select e.audience, array_agg(e.seq) as seqs, array_agg(e.occurred_at) as times,
+        array_agg(e.tenant) as tenants, array_agg(e.key) as keys
+      from (
+        select a.id as audience, e.seq, e.occurred_at, e.tenant, e.key
+        from {taken} e
+        join (select a.id, a.tenant, unnest(a.types) as type from audiences a) a on a.type = e.type
+        where {serves_tenant(own => a.tenant, tenant => e.tenant)}
+        order by a.id, e.seq) e
+      group by e.audience) l
+    join audiences a on a.id = l.audience
+    order by 1) m
+
+  union all
+
+  select *
+  from {schema}.select_events(
+    array(select distinct c.subscription_id from candidates c where c.selects),
+    array(select e.seq from {taken} e order by e.seq),
+    array(select e.occurred_at from {taken} e order by e.seq), {now})
+  where exists (select from candidates c where c.selects)
+),
+
+-- The lists whose jobs are to be inserted, with the settings of their subscriptions.
+wanted as not materialized (
+  select l.*, s.*
+  from lists l
+  cross join lateral (
+    select s.priority, s.batch_max, s.lane_by, s.lane_on_failure is not null as in_order
+    from {schema}.subscription s
+    where s.id = l.subscription_id
+    offset 0) s
+  where l.leaders is null and l.filter_error is null
+),
+
 inserted as (
   {insert_jobs(
-    id => n.ids[first],
-    subscription_id => n.subscription_id,
+    source => (
+      select w.subscription_id, w.priority, w.lane_by, w.in_order, unnest(w.ids) as id,
+        unnest(w.seqs) as seq, unnest(w.times) as occurred_at, unnest(w.tenants) as tenant,
+        unnest(w.keys) as key
+      from wanted w
+      where w.batch_max is null) d,
+    id => d.id,
+    subscription_id => d.subscription_id,
     origin => 'fanout',
-    priority => n.priority,
-    tenant => n.tenants[first],
-    created_at => n.at,
-    event_seq => n.seqs[first],
-    event_occurred_at => n.times[first],
-    lane_id => n.lane_id,
-    place => case when n.in_order then n.seqs[first] end,
-    key_hashes => n.key_hashes[first:last],
-    batch_size => nullif(last - first + 1, 1),
-    batch => case when last > first then
-      (n.ids[first:last], n.seqs[first:last], n.times[first:last])::{schema}.job_batch end,
-    source => numbered n
-      cross join lateral (
-        -- The ids of a batch must span less than `size`, which is at most 1,000, because lookups
-        -- seek a job's batch only that far below its id. Other sessions draw ids too, so a slice
-        -- may have fewer jobs. `width_bucket` finds its end by binary search.
-        with recursive slice (first, last) as (
-          select 0, 0
-          union all
-          select last + 1, greatest(last + 1, width_bucket(n.ids[last + 1] + n.size - 1, n.ids))
-          from slice
-          where last < cardinality(n.ids))
-        select * from slice where first > 0) slice
-      where n.filter_error is null)}
+    priority => d.priority,
+    tenant => d.tenant,
+    created_at => (select {now}),
+    event_seq => d.seq,
+    event_occurred_at => d.occurred_at,
+    lane_id => {schema}.lane_of(d.subscription_id, d.lane_by, d.tenant, d.key),
+    place => case when d.in_order then d.seq end)}
+  returning job.subscription_id, job.lane_id, job.due_at
 ),
 
 called as (
-  {call_lanes(jobs => (select * from numbered where filter_error is null), due_at => j.at)}
+  {call_lanes(jobs => inserted)}
 ),
 
--- A row for each event and each subscription that gets it. A coalesced event has its leader's job;
--- for any other, `leader` is null.
-deliveries as not materialized (
-  select unnest(n.seqs) as seq, null::bigint as leader, unnest(n.ids) as job_id, n.subscription_id
-  from numbered n
-  union all
-  select f.seq, f.leader, n.ids[array_position(n.seqs, f.leader)], n.subscription_id
-  from numbered n
-  cross join unnest(n.followers, n.leaders) f(seq, leader)
-),
-
-failed_filters as (
-  {discard_filter_errors(
-    id => n.ids[nth],
-    subscription_id => n.subscription_id,
-    origin => 'fanout',
-    priority => n.priority,
-    tenant => n.tenants[nth],
-    event_seq => n.seqs[nth],
-    event_occurred_at => n.times[nth],
-    at => n.at,
-    error => n.filter_error,
-    source => numbered n
-      cross join lateral (select generate_subscripts(n.ids, 1) as nth) e
-      where n.filter_error is not null)}
-  returning subscription_id, last_error
+-- The number of jobs of each batched subscription, and whether they have started.
+batched as materialized (
+  select cardinality(w.ids) as jobs,
+    {schema}.insert_batches(
+      w.subscription_id, w.priority, w.batch_max, w.in_order, w.ids, w.seqs, w.times, w.tenants,
+      w.keys, {now},
+      case
+        when cardinality(w.ids) <= ({rooms})[array_position({streams}, w.subscription_id)]
+          then {session}
+      end,
+      ({last_tokens})[array_position({streams}, w.subscription_id)], {keys_away}) as has_started
+  from wanted w
+  where w.batch_max is not null
 ),
 
 -- Writes a `fanout` row for each event, also for one that nobody gets. Its primary key rejects a
@@ -116,12 +123,14 @@ recorded as (
   select d.seq, min(d.occurred_at), (select {now}), (select version from {schema}.routing),
     coalesce(array_agg(d.subscription_id) filter (where d.job_id is not null), '{}'),
     coalesce(array_agg(d.job_id) filter (where d.job_id is not null), '{}'),
-    case when bool_or(true) filter (where d.leader is not null) then
+    case when count(d.leader) > 0 then
       array_agg(d.leader)
-        filter (where (select bool_or(a.coalesces) from audiences a) and d.job_id is not null)
+        filter (where (select bool_or(c.selects) from candidates c) and d.job_id is not null)
     end
   from (
-    select d.seq, null as occurred_at, d.job_id, d.leader, d.subscription_id from deliveries d
+    select unnest(l.seqs) as seq, null::timestamptz as occurred_at, unnest(l.ids) as job_id,
+      unnest(l.leaders) as leader, l.subscription_id
+    from lists l
     union all
     select t.seq, t.occurred_at, null, null, null from {taken} t
     -- Sorts, because hashing the arrays of 1,000 events would spill to disk.
@@ -130,15 +139,5 @@ recorded as (
 ),
 
 summary as (
-  {fanout_summary(
-    taken => {taken},
-    deferred => {deferred},
-    events => events,
-    types => types,
-    candidates => candidates,
-    jobs => (
-      select coalesce(sum(cardinality(n.ids)), 0) from numbered n where n.filter_error is null),
-    filter_errors => (
-      select jsonb_object_agg(f.subscription_id, left(f.last_error, 200))
-      from (select distinct on (subscription_id) * from failed_filters limit 10) f))}
+  {fanout_summary(chosen => {chosen}, taken => {taken}, deferred => {deferred})}
 )

@@ -25,18 +25,19 @@
 --   {started_at} = null
 --   {attempt} = 0
 --   {extra_attempts} = 0
+--   {last_error} = null
 --   {batch_size} = null
 --   {batch} = null
---   {key_hashes} = null
+--   {key_lanes} = null
 --
 -- Gives an insert, to which `returning` may be added.
 insert into {schema}.job (
   id, subscription_id, origin, priority, tenant, created_at, due_at,
   event_seq, event_occurred_at, arguments, headers, idempotency_key, key, tick_at,
   lane_id, place, state, lease_token, started_at,
-  attempt, extra_attempts, batch_size, batch, key_hashes)
+  attempt, extra_attempts, last_error, batch_size, batch, key_lanes)
 select {id}, {subscription_id}, {origin}, {priority}, {tenant}, {created_at}, {due_at},
   {event_seq}, {event_occurred_at}, {arguments}, {headers}, {idempotency_key}, {key}, {tick_at},
   {lane_id}, {place}, {state}, {lease_token}, {started_at},
-  {attempt}, {extra_attempts}, {batch_size}, {batch}, {key_hashes}
+  {attempt}, {extra_attempts}, {last_error}, {batch_size}, {batch}, {key_lanes}
 from {source}

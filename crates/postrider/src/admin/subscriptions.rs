@@ -320,6 +320,15 @@ impl Admin {
         Ok(self.describe_subscriptions(stored, 0).await?.pop())
     }
 
+    /// Returns the engine that sends the events of a pipelined subscription to its sink, if one
+    /// does.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn stream_owner(&self, name: &str) -> Result<Option<super::StreamOwner>, Error> {
+        self.store.stream_owner(name).await
+    }
+
     /// Pauses a subscription or job kind in all processes: running jobs finish, and the rest wait.
     /// New jobs are still created. Idempotent.
     ///

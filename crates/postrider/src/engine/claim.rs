@@ -16,7 +16,7 @@ mod prefetch;
 mod scheduler;
 mod settings;
 
-pub(super) use capacity::{Capacity, QueueSlots, Queues, ReservedSlots};
+pub(super) use capacity::{Booking, Capacity, QueueSlots, Queues, ReservedSlots};
 pub(super) use dispatcher::{Dispatcher, Dispatchers, JobWithSlot, Room};
 pub(super) use handover::Handover;
 pub(super) use isolation::{CRASHES_TO_ISOLATE, Isolation, Occupant};

@@ -11,12 +11,15 @@
 //! - [`together`] does the same for a batched subscription in one task, and gathers the outcomes so
 //!   that a batch's row can be settled whole. It also forms the calls of batch handlers.
 //! - [`serial`] makes the calls of a sink or a SQL function one after another.
+//!
+//! A pipelined subscription to a sink has no dispatcher. It is a [`stream`], whose owner gets its
+//! jobs and writes their ends itself.
 
 #[cfg(feature = "webhook")]
 pub(super) mod alert;
 mod batch;
 mod call;
-mod chain;
+mod caller;
 mod checkpoints;
 mod children;
 mod concurrent;
@@ -28,7 +31,6 @@ mod handler;
 mod handler_span;
 mod job;
 mod lease_guard;
-mod line;
 mod log_writer;
 pub(super) mod pipe;
 pub(super) mod pull;
@@ -43,6 +45,7 @@ mod sql;
 mod step_calls;
 mod steps;
 mod stop;
+mod stream;
 mod supervisor;
 mod task;
 mod timeout;
@@ -66,5 +69,6 @@ pub use log_writer::JobLogWriter;
 pub use race::{Race, Winner};
 pub(super) use sinks::Sinks;
 pub use steps::Steps;
+pub(super) use stream::{LocalOwner, Owner};
 pub(super) use supervisor::SupervisorContext;
 pub(super) use task::STOP_GRACE;

@@ -15,6 +15,7 @@ use tokio::task::JoinHandle;
 use tracing::{Instrument as _, Span};
 
 use super::claim::Handover;
+use super::consume::LocalOwner;
 use super::lease::{Connectivity, LEASE, rescue};
 use super::loops::Loop;
 use super::observer::Observer;
@@ -138,6 +139,7 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     let sinks = parts.sinks();
     let signals = Arc::new(Signals { counters: parts.counters, ..Signals::default() });
     let handover = Arc::new(Handover::default());
+    let local_owner = LocalOwner::default();
     let connectivity = Arc::new(Connectivity::new(parts.lease));
     let store = || parts.store.clone();
     let in_background = || parts.store.in_background();
@@ -150,6 +152,7 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
         connectivity: Arc::clone(&connectivity),
         signals: Arc::clone(&signals),
         handover: Arc::clone(&handover),
+        local_owner: local_owner.clone(),
     };
     let session = sessions.open().await?;
 
@@ -192,7 +195,8 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
     if let Some(config) = parts.relay {
         background.spawn(Loop::Periodic, |stop| periodic::run(store(), signals.clone(), stop));
         background.spawn(Loop::Replay, |stop| replay::run(store(), signals.clone(), stop));
-        let relay = Relay::new(store(), config, signals.clone(), handover, parts.direct);
+        let relay =
+            Relay::new(store(), config, signals.clone(), handover, local_owner, parts.direct);
         fan_outs.spawn(Loop::Relay, |stop| relay.run(session.id, parts.lease, stop));
     }
 

@@ -29,10 +29,11 @@ use self::sleep::{Arrivals, Woken};
 use self::wake_lock::WakeLock;
 use self::watermark::{Claim, Watermark};
 use super::claim::Handover;
+use super::consume::{LocalOwner, Owner};
 use super::lease::neighbours;
 use super::signals::{Part, Signals};
 use crate::jitter::jittered;
-use crate::store::{Fanned, Store};
+use crate::store::{Fanned, OwedScan, Store};
 use crate::{Database, Error, EventType};
 
 /// The interval for a follower that was not asked for help. The leader finds the events anyway, and
@@ -45,9 +46,10 @@ const HELP_EVERY: Duration = Duration::from_millis(50);
 /// How long the relay fans out continuously before it attends to failed events.
 const SCAN_MAX: Duration = Duration::from_secs(1);
 /// A subscription is *special* if it filters, coalesces or has lanes. After an event for one, or
-/// for a batched one, the relay uses the general fan-out for this many passes. The plain statement
-/// is cheaper, but would read such events only to decline them.
+/// for a batched one, the relay expects more of them for this many passes.
 const SPECIAL_FOR: u32 = 20;
+/// How long the first owed event must stay before a relay that stands by fans it out.
+const STUCK_AFTER: Duration = Duration::from_millis(500);
 /// The bounds of the backoff after a failed pass.
 const BACKOFF_MIN: Duration = Duration::from_secs(2);
 const BACKOFF_MAX: Duration = Duration::from_secs(60);
@@ -75,6 +77,7 @@ pub(crate) struct Relay {
     config: RelayConfig,
     signals: Arc<Signals>,
     handover: Arc<Handover>,
+    local_owner: LocalOwner,
     wake_lock: WakeLock,
     watermark: Watermark,
     /// The number of events still to fan out singly, because one of them may have crashed a relay.
@@ -99,6 +102,8 @@ pub(crate) struct Relay {
     arrivals: Arrivals,
     /// The number of notifications answered since the last scan.
     unscanned: u32,
+    /// While the relay stands by: the first owed event at its last look, and since when that is so.
+    first_owed: Option<(i64, Instant)>,
 }
 
 impl Relay {
@@ -107,6 +112,7 @@ impl Relay {
         config: RelayConfig,
         signals: Arc<Signals>,
         handover: Arc<Handover>,
+        local_owner: LocalOwner,
         database: Database,
     ) -> Self {
         let wake_lock = WakeLock::new(database, store.clone(), Arc::clone(&signals));
@@ -115,6 +121,7 @@ impl Relay {
             config,
             signals,
             handover,
+            local_owner,
             wake_lock,
             watermark: Watermark::default(),
             suspects: 0,
@@ -130,6 +137,7 @@ impl Relay {
             batched_for: 0,
             arrivals: Arrivals::default(),
             unscanned: 0,
+            first_owed: None,
         }
     }
 
@@ -245,7 +253,7 @@ impl Relay {
         let mut more = self.may_be_owed().await?;
         while more && Instant::now() < until && !*stop.borrow() {
             self.keep_pace().await;
-            more = self.pass().await? > 0;
+            more = !self.leaves_events_to_owner().await? && self.pass().await? > 0;
             if more {
                 self.wake_lock.release().await;
             }
@@ -253,6 +261,25 @@ impl Relay {
 
         self.retry_if_due(stop).await?;
         Ok(more)
+    }
+
+    /// Whether the engine that owns this one's streams is fanning out. A second relay would only
+    /// slow it down, because the two would wait for each other's keys.
+    async fn leaves_events_to_owner(&mut self) -> Result<bool, Error> {
+        if self.signals.wakes.is_leader() || !self.owner().is_some_and(|owner| owner.stands_by()) {
+            return Ok(false);
+        }
+        let Some(seq) = self.store.first_owed(self.watermark.claim(1).above).await? else {
+            return Ok(false);
+        };
+
+        let since = self.first_owed.filter(|(first, _)| *first == seq).map(|(_, since)| since);
+        self.first_owed = Some((seq, since.unwrap_or_else(Instant::now)));
+        Ok(since.is_none_or(|since| since.elapsed() < STUCK_AFTER))
+    }
+
+    fn owner(&self) -> Option<Arc<Owner>> {
+        self.local_owner.borrow().upgrade()
     }
 
     /// Lets events accumulate after a pass that was not full.
@@ -354,6 +381,12 @@ impl Relay {
         let result = self.fan_out(claim).await;
 
         match &result {
+            Ok(fanned) if fanned.has_started_all => {
+                // Its notification says so, and is no echo to pass over.
+                self.signals.wakes.fanned_nothing();
+                self.signals.wakes.fanned_and_started();
+                self.signals.counters.fanned_out(fanned.events);
+            }
             Ok(fanned) if fanned.events > 0 => {
                 self.signals.wakes.fanned_here(fanned.has_webhooks);
                 self.signals.counters.fanned_out(fanned.events);
@@ -363,20 +396,18 @@ impl Relay {
         result
     }
 
-    /// Fans out the events of a claim, and leaves their jobs to the workers. The plain statement is
-    /// used unless recent events, or these, need the general one.
+    /// Fans out the events of a claim. The streams of this engine get their jobs at once if they
+    /// can.
     async fn fan_out(&mut self, claim: Claim) -> Result<Fanned, Error> {
-        if self.special_for == 0 && self.batched_for == 0 {
-            let fanned = self.store.fan_out_plain(claim.above, claim.most).await?;
-            if !fanned.was_declined() {
-                return Ok(fanned);
-            }
+        let checkpoint = &self.watermark.numbers();
+        let scan = OwedScan { above: claim.above, events_max: claim.most, checkpoint };
 
-            self.special_for = fanned.has_special.into();
-            self.batched_for = fanned.has_batched.into();
+        // A stream makes events special, so others do not pay for the offer.
+        let may_have_stream = self.special_for > 0 || self.succeeded == 0;
+        match self.owner().filter(|_| may_have_stream).and_then(Owner::offer) {
+            Some(round) => round.fan_out(scan).await,
+            None => self.store.fan_out_owed(scan).await,
         }
-
-        self.store.fan_out_general(claim.above, claim.most, &self.watermark.numbers()).await
     }
 
     /// The most events that the next pass takes.

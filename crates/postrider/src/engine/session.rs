@@ -10,6 +10,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
+use futures_util::future::join;
 use postrider_core::{SinkKind, SinkType, Subscription};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
@@ -21,7 +23,9 @@ use super::claim::{
     Capacity, Dispatchers, Handover, Isolation, Permits, ProcessLimits, Queues, Scheduler,
     SessionLeases,
 };
-use super::consume::{ConcurrentDispatcher, Consumer, FailureHooks, Sinks, SupervisorContext};
+use super::consume::{
+    ConcurrentDispatcher, Consumer, FailureHooks, LocalOwner, Owner, Sinks, SupervisorContext,
+};
 use super::lease::neighbours::Presence;
 use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus, Status};
 use super::settle::Settler;
@@ -77,6 +81,8 @@ pub(super) struct Config {
     pub(super) is_piped: bool,
     pub(super) master_key_ids: Vec<String>,
     pub(super) runs_relay: bool,
+    /// Whether the engine stops when the due work is done.
+    pub(super) is_single_run: bool,
     /// How often to scan for due jobs without being notified.
     pub(super) poll: Duration,
     /// How long running attempts may take to finish at shutdown.
@@ -146,6 +152,7 @@ pub(super) struct Sessions {
     pub(super) connectivity: Arc<Connectivity>,
     pub(super) signals: Arc<Signals>,
     pub(super) handover: Arc<Handover>,
+    pub(super) local_owner: LocalOwner,
 }
 
 /// An open session.
@@ -268,8 +275,8 @@ impl Sessions {
         phase.unwrap_or(Phase::Lost)
     }
 
-    /// Starts a session's heartbeat and worker, and its settler, which is returned apart because it
-    /// is never aborted.
+    /// Starts a session's heartbeat and worker, and the task of its settler and its streams, which
+    /// is returned apart because it is never aborted.
     fn start_tasks<'a>(
         &'a self,
         session: &Session,
@@ -277,7 +284,6 @@ impl Sessions {
     ) -> (SessionTasks<'a>, JoinHandle<()>) {
         let (to_settler, results) = mpsc::unbounded_channel();
         let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
-        let settler = tokio::spawn(settler.run(results).in_current_span());
 
         let heartbeat = Heartbeat {
             store: Heartbeat::store(&self.store, self.connectivity.lease()),
@@ -300,6 +306,10 @@ impl Sessions {
         };
         let worker = self.worker(session, context);
         self.handover.open(Arc::clone(&worker.leases), worker.dispatchers.clone());
+        self.local_owner.send_replace(Arc::downgrade(&worker.owner));
+        let settling = join(settler.run(results), Arc::clone(&worker.owner).run());
+        let settler = tokio::spawn(settling.map(drop).in_current_span());
+
         let Config { poll, drain_limit, .. } = self.config;
         let working = worker.run(Arc::clone(&self.handover), poll, drain_limit);
 
@@ -318,15 +328,23 @@ impl Sessions {
         let mut scheduler = Scheduler::new(Arc::clone(&leases), config.poll);
         let dispatchers = self.dispatchers(session, scheduler.queues(), &context);
 
+        let owner = Owner::new(
+            self.store.clone(),
+            Arc::clone(&leases),
+            &context,
+            config.runs_relay,
+            config.is_single_run,
+        );
         let sinks = Sinks::new(
             self.store.clone(),
             session.id,
             context.clone(),
+            Arc::clone(&owner),
             config.sinks.clone(),
             config.function_slots,
         );
         let isolation = Arc::clone(&config.isolation);
-        Worker { scheduler, leases, dispatchers, sinks, context, isolation }
+        Worker { scheduler, leases, dispatchers, sinks, owner, context, isolation }
     }
 
     /// Creates a dispatcher for each declared subscription. Those of one queue share a capacity.

@@ -14,7 +14,8 @@
 //!
 //! Steps 1 and 2 are in `claim/`, and run in the worker's task. Steps 3 to 5 are in `consume/`: the
 //! dispatcher starts a task for the supervisor, which starts one for the consumer. Steps 6 and 7
-//! are in `settle/`, and run in the settler's task, for many jobs at once.
+//! are in `settle/`, and run in the settler's task, for many jobs at once. The jobs of streams take
+//! steps 1 to 3, 6 and 7 with their owner instead; see `consume/stream.rs`.
 //!
 //! # The end of a session
 //!
@@ -26,7 +27,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::claim::{Dispatchers, Handover, Isolation, Scheduler, SessionLeases};
-use super::consume::{STOP_GRACE, Sinks, SupervisorContext};
+use super::consume::{Owner, STOP_GRACE, Sinks, SupervisorContext};
 use super::lease::{Phase, Status};
 use super::signals::Part;
 use crate::Error;
@@ -40,6 +41,7 @@ pub(super) struct Worker {
     pub(super) leases: Arc<SessionLeases>,
     pub(super) dispatchers: Dispatchers,
     pub(super) sinks: Sinks,
+    pub(super) owner: Arc<Owner>,
     pub(super) context: SupervisorContext,
     pub(super) isolation: Arc<Isolation>,
 }
@@ -126,16 +128,23 @@ impl Worker {
 
         let followed =
             self.sinks.follow(&mut self.dispatchers, self.scheduler.queues(), every).await;
-        if has_changed || !matches!(followed, Ok(false)) {
+        let may_differ = has_changed || !matches!(followed, Ok(false));
+        if may_differ {
             self.scheduler.invalidate();
+            self.scheduler.set_streams(self.owner.owned());
         }
 
         // The round counts as a job in the process, so that an isolated job also waits for the jobs
         // that the round is about to bring.
         let _round = (!self.isolation.is_reserved()).then(|| self.isolation.enter());
         // An error about the sinks is returned only after the round, so that it delays no handler.
-        let again_in = self.scheduler.round(&self.dispatchers, is_polled).await?;
-        followed.map(|_| again_in)
+        let again_in = self.scheduler.round(&self.dispatchers, is_polled).await;
+
+        // This follows the round, which has fetched the slots of new streams.
+        if may_differ {
+            self.owner.reconsider();
+        }
+        followed.and(again_in)
     }
 
     /// Lets attempts finish within `limit`, and then asks the rest to stop.

@@ -7,6 +7,23 @@ use super::count::Count;
 use crate::fields::{KIND, SUBSCRIPTION, Values};
 use crate::{Globs, SinkKind, Source, Subscription};
 
+/// The engine that sends all events of a pipelined subscription to its sink.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamOwner {
+    /// The name of the engine.
+    pub engine: String,
+    /// Whether it sends nothing yet, because jobs that were started earlier still run.
+    pub is_waiting: bool,
+}
+
+impl std::fmt::Display for StreamOwner {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let waiting = if self.is_waiting { ", once the running jobs have ended" } else { "" };
+        write!(f, "{}{waiting}", self.engine)
+    }
+}
+
 /// A live subscription and its status.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

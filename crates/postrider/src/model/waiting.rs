@@ -134,7 +134,11 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) held_by: Option<i64>,
     /// When the lane's rate next allows a job.
     pub(crate) token_at: Option<OffsetDateTime>,
-    /// The first job of an ordered lane, unless it is this job.
+    /// Whether the filter has failed on its event, so that only an operator can let it run.
+    pub(crate) is_unjudged: bool,
+    /// Whether the job is in the lane that the keys of a batched subscription share.
+    pub(crate) is_in_shared_lane: bool,
+    /// The first job of its key's ordered lane, unless it is this job.
     pub(crate) head: Option<i64>,
     /// The earlier job for which a debounced one was put off.
     pub(crate) predecessor: Option<i64>,
@@ -190,6 +194,8 @@ impl PendingJob<'_> {
             (WaitReason::QueuePaused, format!("paused until the queue {queue} is resumed"))
         } else if self.held == Some("paused") {
             (WaitReason::HeldKey, format!("paused until {} is released", self.lane()))
+        } else if self.is_unjudged {
+            (WaitReason::HeldKey, "its filter failed; held until it is retried or skipped".into())
         } else if let Some(difference) = self.difference {
             (WaitReason::Difference, format!("held, because {}", difference.describe()))
         } else {
@@ -249,7 +255,7 @@ impl PendingJob<'_> {
         let (reason, text) = if self.is_unreached && self.is_webhook() {
             (WaitReason::Unreachable, "the receiver was unavailable; next retry")
         } else if self.is_unreached {
-            (WaitReason::Unreachable, "the sink was unreachable; next retry")
+            (WaitReason::Unreachable, "the sink did not take it; next retry")
         } else if self.was_tried {
             (WaitReason::Backoff, "next retry")
         } else {
@@ -280,6 +286,8 @@ impl PendingJob<'_> {
             return self.until(WaitReason::RateLimit, &text, at);
         }
 
+        // Only a claim finds out whether a job of a shared lane is the first of its key.
+        let or_order = if self.is_in_shared_lane { ", or for earlier jobs of its key" } else { "" };
         let (reason, sentence) = match (self.full_lane, self.full_queue) {
             (Some(max), _) => {
                 (WaitReason::LaneLimit, format!("{lane} is at its limit of {max} at a time"))
@@ -288,8 +296,10 @@ impl PendingJob<'_> {
                 WaitReason::QueueLimit,
                 format!("the queue {queue} is at its limit of {max} at a time"),
             ),
-            _ if is_pulled => (WaitReason::Pull, "waiting for a client to pull it".to_owned()),
-            _ => (WaitReason::Worker, "waiting for a free worker".to_owned()),
+            _ if is_pulled => {
+                (WaitReason::Pull, format!("waiting for a client to pull it{or_order}"))
+            }
+            _ => (WaitReason::Worker, format!("waiting for a free worker{or_order}")),
         };
         Waiting::new(reason, sentence)
     }

@@ -2,15 +2,13 @@
 //!
 //! A fan-out is atomic. It takes the routing lock in share mode before its statement's snapshot.
 //!
-//! `fanout_general` handles every kind of subscription. `fanout_retry` and `fanout_behind` differ
-//! from it only in where they take their events from: a failed event, and those that waited behind
-//! one. Two more statements exist for speed:
+//! `fanout_owed` handles every kind of subscription. `fanout_retry` and `fanout_behind` differ from
+//! it only in where they take their events from: a failed event, and those that waited behind one.
+//! `fanout_single` exists for speed, and cuts the idle latency of handlers by about a third.
 //!
-//! * `fanout_plain` costs less where no subscription is special or batched.
-//! * `fanout_single` cuts the idle latency by about a third.
-//!
-//! Only `fanout_single` starts jobs. Starting them in the others would make a transaction of a few
-//! events 5 % faster, but double the 99th percentile of the latency under load.
+//! `fanout_single` starts the jobs of handlers, and `fanout_owed` those of streams. Starting the
+//! jobs of handlers there too would make a transaction of a few events 5 % faster, but double the
+//! 99th percentile of the latency under load.
 
 use std::collections::HashMap;
 
@@ -21,6 +19,8 @@ use tokio_postgres::types::Json;
 
 use super::fanout_failure::Failure;
 use super::lease::started;
+use super::lease_batches::by_seq;
+use super::stream::{Handed, StreamOffer};
 use super::{ClaimedJob, Store};
 use crate::Error;
 use crate::sql::{self, Query};
@@ -49,13 +49,36 @@ pub(crate) struct Fanned {
     pub(crate) has_batched: bool,
     /// Whether some of the events may be for webhook endpoints.
     pub(crate) has_webhooks: bool,
+    /// Whether all jobs went to the streams of this process, so that nobody needs to claim.
+    pub(crate) has_started_all: bool,
 }
 
-impl Fanned {
-    /// Whether a plain fan-out has left its events to the general one.
-    pub(crate) fn was_declined(&self) -> bool {
-        self.has_special || self.has_batched
-    }
+/// Where a fan-out looks for owed events.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct OwedScan<'a> {
+    /// The scan starts after this seq.
+    pub(crate) above: i64,
+    pub(crate) events_max: i32,
+    /// The watermark's.
+    pub(crate) checkpoint: &'a [i64],
+}
+
+/// The statements that are sent together with a fan-out.
+#[derive(Default)]
+struct Company<'a> {
+    /// Those that follow it in its transaction.
+    writes: Vec<Query<'a>>,
+    /// Those that follow its commit, so that a client which stops reading holds no lock.
+    reads: Vec<Query<'a>>,
+    /// Whether the fan-out may start jobs, which must not run before it is on disk.
+    is_durable: bool,
+}
+
+/// The rows of a fan-out that has committed, and of its [`Company`].
+struct Answers {
+    summary: Vec<Row>,
+    writes: Vec<Vec<Row>>,
+    reads: Result<Vec<Vec<Row>>, Error>,
 }
 
 /// An object from the id of a subscription to the error of its filter.
@@ -70,23 +93,49 @@ pub(crate) enum Started {
 }
 
 impl Store {
-    /// Fans out up to `events_max` owed events with a number `above` the bound, unless one of them
-    /// is for a special or a batched subscription. Then it changes nothing, and says which it met.
-    pub(crate) async fn fan_out_plain(&self, above: i64, events_max: i32) -> Result<Fanned, Error> {
-        self.fan_out(sql::FanoutPlain { above: &above, events_max: &events_max }.into()).await
+    /// Fans out the oldest owed events, and leaves their jobs to claims.
+    pub(crate) async fn fan_out_owed(&self, scan: OwedScan<'_>) -> Result<Fanned, Error> {
+        self.fan_out(owed_query(&scan, &StreamOffer::default())).await
     }
 
-    /// Fans out up to `events_max` owed events with a number `above` the bound, for any kind of
-    /// subscription. `checkpoint` is the watermark's.
-    pub(crate) async fn fan_out_general(
+    /// Fans out the oldest owed events, and does what the owner of some streams asks. Hands nothing
+    /// over if types must be declared first, or if the leased jobs could not be read.
+    pub(crate) async fn fan_out_to_owner(
         &self,
-        above: i64,
-        events_max: i32,
-        checkpoint: &[i64],
-    ) -> Result<Fanned, Error> {
-        let query =
-            sql::FanoutGeneral { above: &above, checkpoint: &checkpoint, events_max: &events_max };
-        self.fan_out(query.into()).await
+        scan: OwedScan<'_>,
+        offer: &StreamOffer,
+    ) -> Result<(Fanned, Option<Handed>), Error> {
+        let StreamOffer { session, streams: subscriptions, last_tokens, completed, .. } = offer;
+        let (ids, tokens, sizes): (Vec<i64>, Vec<i64>, Vec<i16>) =
+            completed.iter().map(|row| (row.id, row.token, row.size)).collect();
+
+        let mut writes = Vec::new();
+        if !completed.is_empty() {
+            writes.push(
+                sql::SettleBatches { ids: &ids, tokens: &tokens, sizes: &sizes, session }.into(),
+            );
+        }
+        if offer.raises_floors {
+            writes.push(sql::StreamFloors { subscriptions }.into());
+        }
+        let reads = vec![
+            sql::StreamJobs { session, subscriptions, last_tokens }.into(),
+            sql::StreamEvents { session, subscriptions, last_tokens }.into(),
+        ];
+
+        let company = Company { writes, reads, is_durable: true };
+        let (fanned, answers) = self.fan_out_with(&owed_query(&scan, offer), &company).await?;
+        let Some(Answers { writes, reads, .. }) = answers else { return Ok((fanned, None)) };
+
+        let handed = reads.and_then(|mut reads| {
+            let events = by_seq(reads.pop().unwrap_or_default())?;
+            let has_completed = completed.is_empty() || !writes[0].is_empty();
+            Ok(Handed { has_completed, rows: reads.pop().unwrap_or_default(), events })
+        });
+        let handed = handed.inspect_err(|error| {
+            tracing::debug!(%error, "could not read the jobs that a fan-out started");
+        });
+        Ok((fanned, handed.ok()))
     }
 
     /// Fans out the events of up to `keys_max` keys that no longer wait behind a failed event.
@@ -113,27 +162,36 @@ impl Store {
         self.fan_out(query.into()).await
     }
 
-    /// Runs a fan-out that ends in the part `fanout_summary`, and reads that.
     async fn fan_out(&self, query: Query<'_>) -> Result<Fanned, Error> {
-        let mut result = self.fan_out_once(&query).await;
+        Ok(self.fan_out_with(&query, &Company::default()).await?.0)
+    }
+
+    /// Runs a fan-out that ends in the part `fanout_summary`, and reads that. There are no answers
+    /// if types must be declared first.
+    async fn fan_out_with(
+        &self,
+        query: &Query<'_>,
+        company: &Company<'_>,
+    ) -> Result<(Fanned, Option<Answers>), Error> {
+        let mut result = self.fan_out_once(query, company).await;
         if super::is_invalidated(&result) {
-            result = self.fan_out_once(&query).await;
+            result = self.fan_out_once(query, company).await;
         }
 
-        let rows = match result {
+        let answers = match result {
             Err(error) if error.sqlstate() == Some(UNDECLARED_TYPES) => {
-                return undeclared(&error);
+                return Ok((undeclared(&error)?, None));
             }
             result => result?,
         };
-        let Some(row) = rows.first() else { return Ok(Fanned::default()) };
+        let Some(row) = answers.summary.first() else { return Ok((Fanned::default(), None)) };
 
         let filter_errors: Option<FilterErrors> = row.try_get("filter_errors")?;
         if let Some(errors) = &filter_errors {
             self.query(sql::FilterError { errors }).await?;
         }
 
-        Ok(Fanned {
+        let fanned = Fanned {
             events: row.try_get("events")?,
             jobs: row.try_get("jobs")?,
             last_seq: row.try_get("last_seq")?,
@@ -143,30 +201,42 @@ impl Store {
             has_special: row.try_get("has_special")?,
             has_batched: row.try_get("has_batched")?,
             has_webhooks: row.try_get("has_webhooks")?,
-        })
+            has_started_all: row.try_get("has_started_all")?,
+        };
+        Ok((fanned, Some(answers)))
     }
 
-    /// Pipelines begin, lock, statement and commit in one round trip. If the statement fails, the
-    /// server turns the commit into a rollback.
-    async fn fan_out_once(&self, query: &Query<'_>) -> Result<Vec<Row>, Error> {
+    /// Sends the routing lock, a fan-out and its company in one round trip. If a statement fails,
+    /// the server turns the commit into a rollback.
+    async fn fan_out_once(
+        &self,
+        query: &Query<'_>,
+        company: &Company<'_>,
+    ) -> Result<Answers, Error> {
         let connection = &self.connection().await?;
 
         // Prepare first: a statement that still needed preparing would be sent after the commit.
-        let share = Query::from(sql::RoutingShare { is_durable: &false });
-        let share = self.ready(connection, &share).await?;
-        let fan_out = self.ready(connection, query).await?;
+        let share = Query::from(sql::RoutingShare { is_durable: &company.is_durable });
+        let mut writes = Vec::new();
+        for query in [&share, query].into_iter().chain(&company.writes) {
+            writes.push(self.ready(connection, query).await?);
+        }
+        let mut reads = Vec::new();
+        for query in &company.reads {
+            reads.push(self.ready(connection, query).await?);
+        }
 
-        let (begun, shared, rows, committed) = join!(
-            self.command(connection, self.opening()),
-            self.run_ready(connection, &share),
-            self.run_ready(connection, &fan_out),
-            self.command(connection, super::COMMIT),
-        );
+        let reading = async {
+            if reads.is_empty() { Ok(Vec::new()) } else { self.transact(connection, &reads).await }
+        };
+        let (written, reads) = join!(self.transact(connection, &writes), reading);
 
-        begun?;
-        let rows = first_failure(shared, rows)?;
-        committed?;
-        Ok(rows)
+        let mut written = written?.into_iter().skip(1);
+        Ok(Answers {
+            summary: written.next().unwrap_or_default(),
+            writes: written.collect(),
+            reads,
+        })
     }
 
     /// Tells the workers that jobs may be due, if a job has drawn `id_min` or a higher id. Returns
@@ -199,17 +269,17 @@ pub(crate) fn fanned_single(rows: &[Row]) -> Result<(Fanned, Started), Error> {
     Ok((fanned, started))
 }
 
-/// The rows of the second of two pipelined statements. If both failed, returns the root cause
-/// rather than "transaction is aborted".
-fn first_failure(
-    first: Result<Vec<Row>, Error>,
-    second: Result<Vec<Row>, Error>,
-) -> Result<Vec<Row>, Error> {
-    match (first, second) {
-        (Ok(_), second) => second,
-        (Err(_), Err(second)) if second.sqlstate() != Some("25P02") => Err(second),
-        (Err(first), _) => Err(first),
-    }
+fn owed_query<'a>(scan: &'a OwedScan<'_>, offer: &'a StreamOffer) -> Query<'a> {
+    Query::from(sql::FanoutOwed {
+        above: &scan.above,
+        checkpoint: &scan.checkpoint,
+        events_max: &scan.events_max,
+        session: &offer.session,
+        streams: &offer.streams,
+        rooms: &offer.rooms,
+        last_tokens: &offer.last_tokens,
+        keys_away: &offer.keys_away,
+    })
 }
 
 /// The empty result of a fan-out whose error lists types that must be declared first.

@@ -170,10 +170,8 @@ pub(crate) struct ClaimRequest<'a> {
     pub(crate) is_batched: bool,
     /// Those of them whose consumer keeps the order of several jobs of a key.
     pub(crate) may_pipeline: Vec<i32>,
-    /// The tokens of leases whose runs may go on in this claim.
-    pub(crate) may_follow: Vec<i64>,
-    /// Those of the subscriptions whose sink has room for more of one long run.
-    pub(crate) with_room: Vec<i32>,
+    /// Set if the claim is for the owner of a stream.
+    pub(crate) as_owner: Option<OwnerClaim<'a>>,
     /// The maximum number of jobs or, in ordered lanes without batches, of lanes.
     pub(crate) most: usize,
     /// How many more jobs than `most` may come, so that a batch need not be split.
@@ -190,6 +188,15 @@ pub(crate) struct ClaimRequest<'a> {
     pub(crate) first: Option<Query<'a>>,
 }
 
+/// What the owner of a stream tells its claim.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct OwnerClaim<'a> {
+    /// The latest lease that it has received.
+    pub(crate) last_token: i64,
+    /// The lanes of the keys of which it wants no jobs.
+    pub(crate) keys_away: &'a [i64],
+}
+
 impl<'a> ClaimRequest<'a> {
     /// The default of `bytes_max`. It bounds the wait, because no job starts before its whole claim
     /// is read, and the queue's next claim waits for that too.
@@ -201,8 +208,7 @@ impl<'a> ClaimRequest<'a> {
             scope,
             is_batched: false,
             may_pipeline: Vec::new(),
-            may_follow: Vec::new(),
-            with_room: Vec::new(),
+            as_owner: None,
             most,
             surplus: 0,
             recent: None,
@@ -236,6 +242,8 @@ impl Store {
                 .map(|jobs| i32::try_from(jobs).unwrap_or(1));
         let [turn, call, ..] = from;
         let scan_bounds = &from.as_slice();
+        let (last_token, keys_away) =
+            &request.as_owner.map(|owner| (owner.last_token, owner.keys_away)).unzip();
 
         let mut queries = Vec::from_iter(request.first.clone());
         if *in_lanes {
@@ -252,8 +260,8 @@ impl Store {
                     surplus,
                     scan_bound: turn,
                     may_pipeline: &request.may_pipeline,
-                    may_follow: &request.may_follow,
-                    with_room: &request.with_room,
+                    last_token,
+                    keys_away,
                 })
             } else {
                 Query::from(sql::ClaimLanes {

@@ -63,6 +63,8 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         held_by: row.try_get("held_by")?,
         token_at: row.try_get("token_at")?,
         predecessor: row.try_get("predecessor")?,
+        is_unjudged: row.try_get("is_unjudged")?,
+        is_in_shared_lane: row.try_get("is_in_shared_lane")?,
         head: row.try_get("head")?,
         step: row.try_get("step")?,
         step_kind: row.try_get("step_kind")?,

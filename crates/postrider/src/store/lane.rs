@@ -58,8 +58,16 @@ pub(crate) struct InLane {
     pub(crate) id: i64,
     /// For an ordered lane, the reaction to a permanent failure.
     pub(crate) on_failure: Option<postrider_core::OnFailure>,
-    /// The hash of the job's key, if its lease may have several jobs of that key: a *run*.
-    pub(crate) run: Option<i32>,
+    /// The lane of the job's key, if its lease may have several jobs of that key: a *run*.
+    pub(crate) run: Option<i64>,
+    /// Whether the lane lists the job as running, which the shared lane of a stream does not.
+    pub(crate) is_listed: bool,
+}
+
+impl InLane {
+    pub(crate) fn new(id: i64, on_failure: Option<postrider_core::OnFailure>) -> Self {
+        Self { id, on_failure, run: None, is_listed: true }
+    }
 }
 
 /// A subscription that has lanes.
@@ -301,5 +309,5 @@ impl Store {
 pub(super) fn in_lane(row: &Row) -> Result<InLane, Error> {
     let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
     let on_failure = on_failure.map(str::parse).transpose()?;
-    Ok(InLane { id: row.try_get("lane_id")?, on_failure, run: None })
+    Ok(InLane::new(row.try_get("lane_id")?, on_failure))
 }

@@ -74,11 +74,21 @@ impl ClaimedLease {
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
     pub(super) fn in_lanes(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
-        let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
-        let on_failure = on_failure.map(str::parse).transpose()?;
         let has_runs = row.try_get("has_runs")?;
         let has_more = row.try_get("has_more")?;
-        Ok(Some(Self { is_in_lanes: true, on_failure, has_runs, has_more, ..lease }))
+        Ok(Some(Self {
+            is_in_lanes: true,
+            on_failure: on_failure(row)?,
+            has_runs,
+            has_more,
+            ..lease
+        }))
+    }
+
+    /// Reads the lease of a row of `stream_jobs`.
+    pub(super) fn of_stream(row: Option<&Row>) -> Result<Option<Self>, Error> {
+        let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
+        Ok(Some(Self { is_in_lanes: true, on_failure: on_failure(row)?, has_runs: true, ..lease }))
     }
 
     fn lease_of(row: Option<&Row>) -> Result<Option<Self>, Error> {
@@ -100,6 +110,11 @@ impl ClaimedLease {
             lone: None,
         }))
     }
+}
+
+fn on_failure(row: &Row) -> Result<Option<OnFailure>, Error> {
+    let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
+    Ok(on_failure.map(str::parse).transpose()?)
 }
 
 /// The raw rows of a lease's jobs.
@@ -170,7 +185,7 @@ impl Store {
             } else if let Some(mut job) = claimed(row, &lease.policy, &mut large)? {
                 if lease.is_in_lanes {
                     let id = row.try_get("lane_id")?;
-                    job.lane = Some(InLane { id, on_failure: lease.on_failure, run: None });
+                    job.lane = Some(InLane::new(id, lease.on_failure));
                     job.key = row.try_get("job_key")?;
                 }
                 jobs.push(job);

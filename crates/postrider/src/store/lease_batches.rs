@@ -3,13 +3,13 @@
 //! The rows are read first, and then only the events that are needed: not those of jobs beyond the
 //! claim's limit, and not those that this process has just read for another subscription.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use postrider_core::Event;
-use time::{Date, OffsetDateTime};
+use time::OffsetDateTime;
 use tokio_postgres::Row;
 
 use super::event::{event_gone, event_with};
@@ -76,8 +76,8 @@ struct Member {
     /// The position of its row.
     row: usize,
     key: EventKey,
-    /// The hash of its ordering key, if the lease has runs.
-    run: Option<i32>,
+    /// The lane of its key, if the lease has runs.
+    run: Option<i64>,
     /// `None` unless it has been read.
     event: Option<Result<Event, Error>>,
 }
@@ -94,20 +94,32 @@ impl Store {
         if rows.is_empty() {
             self.release_leases(&[claimed.token]).await?;
         }
+        self.jobs_of_rows(claimed, request, &Vec::from_iter(&rows), &HashMap::new()).await
+    }
 
+    /// Returns the jobs of a lease's rows, like [`Store::read_batches`]. `events` have been read
+    /// already, by seq.
+    pub(super) async fn jobs_of_rows(
+        &self,
+        claimed: &ClaimedLease,
+        request: &ClaimRequest<'_>,
+        rows: &[&Row],
+        events: &HashMap<i64, Row>,
+    ) -> Result<Vec<ClaimedJob>, Error> {
+        let is_owner = request.as_owner.is_some();
         let firsts: Vec<ClaimedJob> =
-            rows.iter().map(|row| first_of(row, claimed)).collect::<Result<_, _>>()?;
+            rows.iter().map(|row| first_of(row, claimed, is_owner)).collect::<Result<_, _>>()?;
         let recent = request.recent.filter(|recent| {
             firsts.first().is_some_and(|first| recent.are_shared_with(first.subscription_id))
         });
 
-        let mut members = members(&rows)?;
+        let mut members = members(rows)?;
         if claimed.has_runs {
             // A key's jobs may be in several rows, whose ids do not order them.
             members.sort_by_key(|member| (member.key.0, member.id));
         }
-        let wanted = members.len().min(request.most + request.surplus);
-        self.read_events(claimed.token, &mut members[..wanted], request, recent).await?;
+        let wanted = members.len().min(request.most.saturating_add(request.surplus));
+        self.read_events(claimed.token, &mut members[..wanted], request, recent, events).await?;
         forget_behind_unread(&mut members);
 
         let batches = batches_of(&members, &firsts);
@@ -119,7 +131,7 @@ impl Store {
             let first = &firsts[member.row];
             let lease = JobLease { job_id: member.id, ..first.lease };
             let Some(event) = member.event else {
-                left.push(JobToReschedule { lease, ..as_it_was(&rows[member.row])? });
+                left.push(JobToReschedule { lease, ..as_it_was(rows[member.row])? });
                 lanes.extend(first.lane.map(|lane| lane.id));
                 continue;
             };
@@ -162,18 +174,19 @@ impl Store {
         members: &mut [Member],
         request: &ClaimRequest<'_>,
         recent: Option<&RecentEvents>,
+        known: &HashMap<i64, Row>,
     ) -> Result<(), Error> {
         for member in members.iter_mut() {
             member.event = recent.and_then(|recent| recent.get(&member.key)).map(Ok);
         }
-        let rows = self.event_rows(members).await?;
+        let rows = self.event_rows(members, known).await?;
 
         // The jobs with large payloads, which are read separately.
         let mut apart = Vec::new();
         let mut in_slots = Vec::new();
         let mut surplus = Vec::new();
         for (at, member) in members.iter_mut().enumerate().filter(|(_, it)| it.event.is_none()) {
-            match rows.get(&member.key.0) {
+            match known.get(&member.key.0).or_else(|| rows.get(&member.key.0)) {
                 None => member.event = Some(Err(event_gone())),
                 Some(row) if has(row, "data")? || has(row, "body")? => {
                     let event = member.event.insert(event_with(row, row));
@@ -200,47 +213,56 @@ impl Store {
         Ok(())
     }
 
-    /// Reads the events that the members lack, by sequence number. One statement reads each day,
-    /// so that it touches a single partition.
-    async fn event_rows(&self, members: &[Member]) -> Result<HashMap<i64, Row>, Error> {
-        let mut days: BTreeMap<Date, Vec<EventKey>> = BTreeMap::new();
-        for member in members.iter().filter(|member| member.event.is_none()) {
-            days.entry(member.key.1.date()).or_default().push(member.key);
+    /// Reads the events that the members lack and that are not `known`, by seq.
+    async fn event_rows(
+        &self,
+        members: &[Member],
+        known: &HashMap<i64, Row>,
+    ) -> Result<HashMap<i64, Row>, Error> {
+        let is_lacking =
+            |member: &&Member| member.event.is_none() && !known.contains_key(&member.key.0);
+        let mut keys = Vec::from_iter(members.iter().filter(is_lacking).map(|member| member.key));
+        if keys.is_empty() {
+            return Ok(HashMap::new());
         }
+        keys.sort_unstable();
+        keys.dedup();
 
-        let mut rows = HashMap::new();
-        for keys in days.into_values() {
-            let (seqs, times): (Vec<i64>, Vec<OffsetDateTime>) = keys.into_iter().unzip();
-            let query = sql::LeaseEvents {
-                seqs: &seqs,
-                earliest: &times.iter().min(),
-                latest: &times.iter().max(),
-            };
-
-            rows.reserve(seqs.len());
-            for row in self.query(query).await? {
-                rows.insert(row.try_get("seq")?, row);
-            }
-        }
-        Ok(rows)
+        let (seqs, times): (Vec<i64>, Vec<OffsetDateTime>) = keys.into_iter().unzip();
+        let query = sql::LeaseEvents {
+            seqs: &seqs,
+            times: &times,
+            earliest: &times.iter().min(),
+            latest: &times.iter().max(),
+        };
+        by_seq(self.query(query).await?)
     }
 }
 
+/// Indexes the rows of events.
+pub(super) fn by_seq(rows: Vec<Row>) -> Result<HashMap<i64, Row>, Error> {
+    let mut by_seq = HashMap::with_capacity(rows.len());
+    for row in rows {
+        by_seq.insert(row.try_get("seq")?, row);
+    }
+    Ok(by_seq)
+}
+
 /// Lists the jobs of the rows.
-fn members(rows: &[Row]) -> Result<Vec<Member>, Error> {
+fn members(rows: &[&Row]) -> Result<Vec<Member>, Error> {
     let mut members = Vec::new();
     for (at, row) in rows.iter().enumerate() {
         let ids: Vec<i64> = row.try_get("ids")?;
         let seqs: Vec<Option<i64>> = row.try_get("seqs")?;
         let times: Vec<Option<OffsetDateTime>> = row.try_get("times")?;
-        let hashes: Option<Vec<i32>> = row.try_get("key_hashes")?;
-        let mut hashes = hashes.into_iter().flatten();
+        let key_lanes: Option<Vec<i64>> = row.try_get("key_lanes")?;
+        let mut key_lanes = key_lanes.into_iter().flatten();
 
         for ((id, seq), time) in ids.into_iter().zip(seqs).zip(times) {
             // Only a manual edit leaves a job without an event. This key matches no event, so the
             // job fails.
             let key = seq.zip(time).unwrap_or((0, OffsetDateTime::UNIX_EPOCH));
-            members.push(Member { id, row: at, key, run: hashes.next(), event: None });
+            members.push(Member { id, row: at, key, run: key_lanes.next(), event: None });
         }
     }
     Ok(members)
@@ -280,10 +302,13 @@ fn batches_of(members: &[Member], firsts: &[ClaimedJob]) -> Vec<Option<BatchRow>
 }
 
 /// Reads what the jobs of a row have in common.
-fn first_of(row: &Row, claimed: &ClaimedLease) -> Result<ClaimedJob, Error> {
+fn first_of(row: &Row, claimed: &ClaimedLease, is_owner: bool) -> Result<ClaimedJob, Error> {
     let lane = row.try_get::<_, Option<i64>>("lane_id")?.filter(|_| claimed.is_in_lanes);
+    let is_shared: Option<bool> = row.try_get("is_in_shared_lane")?;
+    let is_listed = !(is_owner && is_shared == Some(true));
+
     Ok(ClaimedJob {
-        lane: lane.map(|id| InLane { id, on_failure: claimed.on_failure, run: None }),
+        lane: lane.map(|id| InLane { is_listed, ..InLane::new(id, claimed.on_failure) }),
         is_batched: true,
         runs_alone: row.try_get("has_failed")?,
         ..claimed_with(row, &claimed.policy, Err(event_gone()))?

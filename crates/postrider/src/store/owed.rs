@@ -33,9 +33,14 @@ impl Store {
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("seq")?))
     }
 
+    /// The first event that is owed `above` a number.
+    pub(crate) async fn first_owed(&self, above: i64) -> Result<Option<i64>, Error> {
+        Ok(self.only_row(sql::OwedAny { above: &above }).await?.try_get("first_seq")?)
+    }
+
     /// Whether any event is owed `above` a number.
     pub(crate) async fn is_owed(&self, above: i64) -> Result<bool, Error> {
-        Ok(self.only_row(sql::OwedAny { above: &above }).await?.try_get("is_owed")?)
+        Ok(self.first_owed(above).await?.is_some())
     }
 
     /// The running transactions and the oldest owed event above `watermark`.

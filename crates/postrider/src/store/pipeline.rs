@@ -3,7 +3,7 @@
 use futures_util::future::{BoxFuture, join, join_all};
 use tokio_postgres::Row;
 
-use super::Store;
+use super::{PooledConnection, Ready, Store};
 use crate::Error;
 use crate::sql::Query;
 
@@ -47,10 +47,19 @@ impl Store {
             ready.push(self.ready(&connection, query).await?);
         }
 
-        let running = ready.iter().map(|ready| self.run_ready(&connection, ready));
+        self.transact(&connection, &ready).await
+    }
+
+    /// Sends statements that are ready as one transaction, all at the first poll.
+    pub(super) async fn transact(
+        &self,
+        connection: &PooledConnection,
+        ready: &[Ready<'_>],
+    ) -> Result<Vec<Vec<Row>>, Error> {
+        let running = ready.iter().map(|ready| self.run_ready(connection, ready));
         let (begun, (answers, committed)) = join(
-            self.command(&connection, self.opening()),
-            join(join_all(running), self.command(&connection, super::COMMIT)),
+            self.command(connection, self.opening()),
+            join(join_all(running), self.command(connection, super::COMMIT)),
         )
         .await;
 

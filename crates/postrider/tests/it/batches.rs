@@ -1,13 +1,15 @@
 //! Batched subscriptions: few rows, and an outcome for each event.
 
+mod choice;
 mod floor;
-mod following;
 mod handlers;
 mod operating;
 mod order;
 mod order_model;
+mod owners;
 mod pipelined;
-mod whole_rows;
+mod stalled_keys;
+mod streams;
 
 use std::time::Duration;
 

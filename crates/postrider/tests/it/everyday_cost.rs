@@ -124,7 +124,7 @@ async fn a_few_pipelined_events_take_one_fan_out_one_claim_and_one_settle() {
     let ignored = ["owed_any", "watermark_", "failure_claim", "start transaction", "commit"];
     let expected = [
         "claim_batches",
-        "fanout_general",
+        "fanout_owed",
         "lanes_drain_calls",
         "lanes_free",
         "lanes_lock",

@@ -1,4 +1,4 @@
-//! The single and the plain fan-out handle the common case, and do nothing otherwise.
+//! The single fan-out handles the common case, and does nothing otherwise.
 
 use tokio_postgres::{Client, Row};
 use uuid::Uuid;
@@ -129,34 +129,4 @@ async fn a_single_event_is_left_alone_while_the_routing_is_changing_or_may_be_st
     assert_eq!((fixture.count(newest).await, fixture.count(older).await), (1, 0));
     assert_eq!((fixture.count(OWED).await, fixture.count(JOBS).await), (1, 0));
     assert_eq!(fan_out(&fixture.client).await.len(), 1, "now nothing is in its way");
-}
-
-#[tokio::test]
-async fn a_plain_fan_out_that_meets_a_special_or_batched_subscription_changes_nothing() {
-    let mut fixture = one_owed().await;
-    fixture.declare(&["a.plain"]).await;
-    fixture.subscription("plain", &["a.plain"]).await;
-    fixture.record("a.plain", "y").await;
-
-    let stored = "select concat_ws(' ', (select count(*) from postrider.owed),
-        (select count(*) from postrider.fanout), (select count(*) from postrider.job),
-        (select is_called from postrider.job_id_seq))";
-    for (change, reported, expected) in [
-        ("coalesces = true", Some("has_special"), "2 0 0 f"),
-        ("filter = '$.data'", Some("has_special"), "2 0 0 f"),
-        ("lane_by = 'key', lane_running_max = 1", Some("has_special"), "2 0 0 f"),
-        ("batch_max = 10", Some("has_batched"), "2 0 0 f"),
-        ("coalesces = false", None, "0 2 3 t"),
-    ] {
-        let update = format!("update postrider.subscription set {change} where name = 'two'");
-        fixture.sql(&format!("begin; {update}")).await;
-        Statement::named("routing_share").query(&fixture.client, "is_durable => false").await;
-
-        let plain = Statement::named("fanout_plain");
-        let row = plain.query_one(&fixture.client, "above => 0, events_max => 9").await;
-        assert_eq!(fixture.texts(stored).await, [expected], "with {change}");
-        assert_eq!(row.get::<_, i64>("events") == 0, reported.is_some(), "with {change}");
-        assert!(reported.is_none_or(|column| row.get(column)), "with {change}");
-        fixture.sql("rollback").await;
-    }
 }

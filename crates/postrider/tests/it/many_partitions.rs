@@ -25,13 +25,9 @@ const LOCKED: &str = "
     where l.pid = pg_backend_pid() and i.inhparent = 'postrider.event'::regclass";
 
 /// Frequent statements, each with the partitions that it locks: the ten days that `recent_event`
-/// plans for, and in a fan-out that can make batches also the default partition. `fanout_single`
-/// takes only recent events.
-const FREQUENT: [(&str, i64); 10] = [
-    ("fanout_plain", 10),
+/// plans for. `fanout_single` takes only recent events.
+const FREQUENT: [(&str, i64); 7] = [
     ("fanout_single", 4),
-    ("fanout_general", 11),
-    ("fanout_retry", 11),
     ("endpoint_expand", 10),
     ("lease_jobs", 10),
     ("lease_jobs_enqueued", 0),
@@ -55,6 +51,16 @@ async fn events_of_any_age_are_delivered_without_locking_every_partition() {
         assert_eq!(fixture.count(LOCKED).await, partitions, "{name}");
         fixture.sql("rollback").await;
     }
+
+    // A fan-out reads its events in functions, whose plans are made when they run.
+    fixture.declare(&["a.b"]).await;
+    fixture.sql("begin").await;
+    Statement::named("routing_share").query(&fixture.client, "is_durable => false").await;
+    let arguments = "above => 0, checkpoint => '{0}', events_max => 5, session => null";
+    Statement::named("fanout_owed").query_one(&fixture.client, arguments).await;
+    assert!(fixture.count(LOCKED).await <= 11);
+    fixture.sql("rollback").await;
+
     fixture.sql("begin").await;
     let all = "select count(*) from postrider.owed o, postrider.event_at(o.seq, o.occurred_at)";
     assert_eq!((fixture.count(all).await, fixture.count(LOCKED).await), (41, 10));

@@ -60,8 +60,9 @@ async fn fan_out(client: &Client, most: i32) -> (i64, i64) {
     client.batch_execute("begin").await.unwrap();
     Statement::named("routing_share").query(client, "is_durable => false").await;
 
-    let arguments = format!("above => 0, checkpoint => array[0], events_max => {most}");
-    let row = Statement::named("fanout_general").query_one(client, &arguments).await;
+    let arguments =
+        format!("above => 0, checkpoint => array[0], events_max => {most}, session => null");
+    let row = Statement::named("fanout_owed").query_one(client, &arguments).await;
     (row.get("events"), row.get("deferred"))
 }
 

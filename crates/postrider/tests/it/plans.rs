@@ -18,16 +18,15 @@ type Case = (&'static str, &'static str, &'static [&'static str]);
 const SESSION: &str = "00000000-0000-0000-0000-000000000001";
 
 const CASES: &[Case] = &[
-    ("fanout_plain", "above => 100000, events_max => 200", &["owed_pkey", "event_*_pkey"]),
     (
         "fanout_single",
         "above => 100000, session => '{S}', subscriptions => '{1,2,3}'",
         &["owed_pkey", "event_*_pkey", "a_type_routes_once"],
     ),
     (
-        "fanout_general",
-        "above => 100000, checkpoint => '{100000}', events_max => 200",
-        &["owed_pkey", "event_*_pkey"],
+        "fanout_owed",
+        "above => 100000, checkpoint => '{100000}', events_max => 200, session => null",
+        &["owed_pkey"],
     ),
     ("fanout_behind", "keys_max => 1000, events_max => 200", &["fanout_failure_behind"]),
     (
@@ -56,13 +55,17 @@ const CASES: &[Case] = &[
     (
         "claim_batches",
         "session => '{S}', subscriptions => '{8,9}', jobs_max => 50, surplus => 0,
-         scan_bound => 'epoch', may_pipeline => '{8}', may_follow => '{7}', with_room => '{8}'",
+         scan_bound => 'epoch', may_pipeline => '{8}'",
         &["lane_turn"],
+    ),
+    (
+        "stream_jobs",
+        "session => '{S}', subscriptions => '{8}', last_tokens => '{7}'",
+        &["lease_pkey", "job_pkey"],
     ),
     ("lease_batches", "token => 7, with_keys => true", &["job_pkey"]),
     ("pull_behind", "job_ids => '{70}', tokens => '{7}'", &["lease_pkey", "job_pkey"]),
     ("pull_jobs_together", "tokens => '{7}'", &["lease_pkey"]),
-    ("lease_events", "seqs => '{1,2}', earliest => now(), latest => now()", &["event_*_pkey"]),
     ("lease_jobs", "token => 7, with_policies => true", &["job_pkey", "event_*_pkey"]),
     ("lease_jobs_any_age", "token => 7, with_policies => true", &["job_pkey"]),
     ("lease_jobs_enqueued", "token => 7", &["job_pkey"]),
@@ -317,6 +320,9 @@ const SKIP_SCANS: [(&str, &str, &str); 1] =
 /// changes of subscriptions, what a person asks, and the maintenance that reads a small table or
 /// the catalog.
 const NOT_HOT: &[&str] = &[
+    "stream_bid",
+    "stream_owner",
+    "stream_release",
     "alert_discarded",
     "alert_endpoints",
     "alert_survey",
@@ -608,6 +614,9 @@ const NOT_HOT: &[&str] = &[
 
 /// Hot statements that call a function, whose plans `explain` does not show.
 const CALLS: &[&str] = &[
+    "lease_events",
+    "stream_events",
+    "stream_floors",
     "children_continue",
     "children_results",
     "children_start",

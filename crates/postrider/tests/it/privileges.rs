@@ -29,7 +29,7 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 14] = [
+const BESIDE: [&str; 16] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
@@ -38,6 +38,9 @@ const BESIDE: [&str; 14] = [
     "execute on function \"postrider\".complete_many(job_ids bigint[], token bigint)",
     "execute on function \"postrider\".save_step(job_id bigint, token bigint, name text, \
      output jsonb, duration interval)",
+    // Used inside the functions for streams.
+    "delete on table \"postrider\".stream",
+    "insert on table \"postrider\".stream",
     // Used inside the replay functions, which run with the caller's privileges.
     "insert on table \"postrider\".replay_job",
     "execute on function \"postrider\".is_stuck(lane_id bigint, at timestamp with time zone)",
@@ -54,25 +57,32 @@ const BESIDE: [&str; 14] = [
 ];
 
 /// The functions that those for batches and lanes call with the caller's privileges.
-const CALLED_INSIDE: [&str; 17] = [
-    "batch_rows",
-    "choose_in_own_lane",
-    "choose_in_shared_lane",
-    "choose_whole_rows",
+const CALLED_INSIDE: [&str; 21] = [
+    "choose_by_key",
     "divide_batch",
-    "first_rows",
-    "fitting_rows",
+    "events_at",
+    "first_jobs",
+    "first_pending_place",
+    "has_running_jobs",
+    "is_left_to_owner",
+    "judge_keys",
+    "keys_apart",
     "lane_floor",
+    "lease_to_owner",
     "lock_claims",
-    "own_lane",
+    "lock_head",
+    "may_lease_stream",
     "part_labels",
     "raise_lane_floor",
-    "running_rows",
+    "running_keys_of",
+    "scattered_events",
     "set_apart",
-    "shared_lane_head",
     "shares_lanes",
     "split_batch",
 ];
+
+/// The functions that only the statements of version 0.3.0 call, whose engines may share the role.
+const OF_RELEASE: [&str; 3] = ["claim_batches", "key_hash", "key_hashes_of_events"];
 
 /// Whether the current role may not run one of the prepared statements. They come as one text, and
 /// the server stops at the first that it refuses: a hundred privileges are taken away in turn.
@@ -173,7 +183,7 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
     }
     client.batch_execute(&explains).await.expect("the privileges suffice");
     let mut needed: BTreeSet<Privilege> = BESIDE.map(str::to_owned).into();
-    for name in CALLED_INSIDE {
+    for name in CALLED_INSIDE.into_iter().chain(OF_RELEASE) {
         needed.extend(all.iter().filter(|one| one.contains(&format!(".{name}("))).cloned());
     }
     for privilege in &asked {

@@ -12,6 +12,12 @@ pub(crate) const VIOLATIONS: &[(&str, &str, &str)] = &[
     ("setting", "times_are_positive", "update postrider.setting set event_retention = '0'"),
     ("setting", "times_are_positive", "update postrider.setting set completed_retention = '0'"),
     ("setting", "times_are_positive", "update postrider.setting set discarded_retention = '0'"),
+    // stream
+    (
+        "stream",
+        "stream_pkey",
+        "insert into postrider.stream values (1, gen_random_uuid()), (1, gen_random_uuid())",
+    ),
     // event_type
     ("event_type", "event_type_pkey", "insert into postrider.event_type (type) values ('a.b')"),
     ("event_type", "type_is_well_formed", "insert into postrider.event_type (type) values ('')"),

@@ -1,8 +1,5 @@
 //! What the settle and rescue statements change, and for whom.
 
-use postrider_testkit::wait_until;
-
-use crate::fixture::PATIENCE;
 use crate::prepared::{CLAIM, CLAIM_IN_LANES, IN_ORDER, LANES, prepared, running};
 use crate::statement::{Statement, positional};
 
@@ -139,26 +136,21 @@ async fn settled_batches_say_whether_their_lease_is_gone() {
     }
 }
 
-#[tokio::test]
-async fn a_settle_locks_batches_in_the_order_of_their_ids() {
+#[tokio::test(flavor = "multi_thread")]
+async fn a_settle_of_batches_waits_for_no_lock_and_completes_all_or_none() {
     let fixture = prepared().await;
     fixture.sql(BATCHES).await;
     fixture.execute(CLAIM).await;
-    fixture.sql("set enable_indexscan = off").await;
-    let other = fixture.db.client().await;
-    let lock = |id| format!("select from postrider.job where id = {id} for update nowait");
-    other.batch_execute(&format!("begin; {}", lock(1))).await.unwrap();
-    let split = async {
-        let waiting = "select from pg_locks
-            where not granted and transactionid = pg_current_xact_id()::xid";
-        wait_until("the settle waits", PATIENCE, async || {
-            other.query_one(waiting, &[]).await.map_err(|error| error.to_string())
-        })
-        .await;
-        other.batch_execute(&format!("{}; commit", lock(3))).await.expect("it is not locked yet");
-    };
     let settle = "execute settle_batches(ids => '{3,1}', tokens => '{1,1}', sizes => '{2,2}',
         session => md5('a')::uuid)";
-    tokio::join!(fixture.execute(settle), split);
-    assert!(running(&fixture).await.is_empty());
+    let before = running(&fixture).await;
+
+    let other = fixture.db.client().await;
+    other.batch_execute("begin; select from postrider.job where id = 1 for update").await.unwrap();
+    fixture.execute(settle).await;
+    assert_eq!(running(&fixture).await, before);
+
+    other.batch_execute("rollback").await.unwrap();
+    fixture.execute(settle).await;
+    assert!(!before.is_empty() && running(&fixture).await.is_empty());
 }

@@ -20,6 +20,16 @@ static ALL: LazyLock<Vec<Statement>> = LazyLock::new(|| {
     for_tests::statements(&Schema::default()).into_iter().map(Statement).collect()
 });
 
+/// The arguments that a test may leave out: the clock is not shifted, and no stream is owned.
+const DEFAULTS: [(&str, &str); 6] = [
+    ("clock_shift", "0"),
+    ("streams", "null"),
+    ("rooms", "null"),
+    ("last_token", "null"),
+    ("last_tokens", "null"),
+    ("keys_away", "null"),
+];
+
 /// A statement of the engine, for the default schema.
 #[derive(Clone)]
 pub(crate) struct Statement(for_tests::Statement);
@@ -92,7 +102,9 @@ impl Statement {
             assert!(given.insert(name, value.trim()).is_none(), "{statement} got `{name}` twice");
         }
 
-        given.entry("clock_shift").or_insert("0");
+        for (name, value) in DEFAULTS {
+            given.entry(name).or_insert(value);
+        }
         let value_of = |name: &&str| match given.get(name) {
             Some(value) => *value,
             None => panic!("{statement} needs the argument `{name}`"),
@@ -200,16 +212,17 @@ fn parenthesized<'a>(items: impl Iterator<Item = &'a str>) -> String {
 
 #[test]
 fn named_arguments_are_ordered_and_a_missing_or_unknown_name_fails() {
-    let reversed = "execute fanout_plain(events_max => f(1, 2), above => ',)'); execute other(1)";
-    assert_eq!(positional(reversed), "execute fanout_plain(',)', f(1, 2), 0); execute other(1)");
+    let reversed =
+        "execute fanout_behind(events_max => f(1, 2), keys_max => ',)'); execute other(1)";
+    assert_eq!(positional(reversed), "execute fanout_behind(',)', f(1, 2), 0); execute other(1)");
 
     for (named, expected) in [
-        ("above => 1", "needs the argument `events_max`"),
-        ("above => 1, events_max => 2, below => 3", "has no parameter `below`"),
-        ("above => 1, events_max => 2, above => 3", "got `above` twice"),
+        ("keys_max => 1", "needs the argument `events_max`"),
+        ("keys_max => 1, events_max => 2, below => 3", "has no parameter `below`"),
+        ("keys_max => 1, events_max => 2, keys_max => 3", "got `keys_max` twice"),
         ("1, 2", "has no name"),
     ] {
-        let panic = std::panic::catch_unwind(|| Statement::named("fanout_plain").arguments(named));
+        let panic = std::panic::catch_unwind(|| Statement::named("fanout_behind").arguments(named));
         let message = panic.unwrap_err().downcast::<String>().unwrap();
         assert!(message.contains(expected), "{message}");
     }

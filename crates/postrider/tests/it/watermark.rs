@@ -167,9 +167,10 @@ async fn a_later_event_of_a_key_waits_for_one_that_was_committed_below_the_water
     fixture.sql("begin").await;
     Statement::named("routing_share").query(&fixture.client, "is_durable => true").await;
     let arguments = format!(
-        "above => {watermark}, checkpoint => array[{watermark}, {id}, 0], events_max => 200"
+        "above => {watermark}, checkpoint => array[{watermark}, {id}, 0], events_max => 200,
+         session => null"
     );
-    let row = Statement::named("fanout_general").query_one(&fixture.client, &arguments).await;
+    let row = Statement::named("fanout_owed").query_one(&fixture.client, &arguments).await;
 
     let events: i64 = row.get("events");
     let deferred: i64 = row.get("deferred");

@@ -38,12 +38,9 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
         &[("stale", "completed job 6 after losing")],
     ),
     ("update event set key = 'x' where seq > 8", &[]),
-    (
-        "update job set key_hashes = '{1}' where id = 9",
-        &[("order", "2 jobs, but the key hashes {1}")],
-    ),
-    ("update job set key_hashes[2] = null where id = 9", &[("order", "key hashes {1,NULL}")]),
-    ("update job set key_hashes = null", &[]),
+    ("update job set key_lanes = '{1}' where id = 9", &[("order", "2 jobs, but the keys {1}")]),
+    ("update job set key_lanes[2] = null where id = 9", &[("order", "keys {1,NULL}")]),
+    ("update job set key_lanes = null", &[]),
     (
         "call pg_temp.start(9); update event set tenant = 'other' where seq = 9",
         &[("order", "job 10 is running together with job 8")],
@@ -72,6 +69,14 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
          update subscription set is_pipelined = true, sink = 'nats' where id = 102",
         &[("order", "jobs 8 and 10 of one key are running under two leases")],
     ),
+    ("insert into stream select 102, id, 4, 'x' from session; update lane set running = '{}'", &[]),
+    ("insert into stream values (102, gen_random_uuid(), 4, null)", &[]),
+    ("insert into stream values (102, gen_random_uuid(), 4, 'x')", &[]),
+    (
+        "insert into session select gen_random_uuid(), 'owner', '1', true, now(), 'infinity';
+         insert into stream select 102, id, 4, 'x' from session where name = 'owner'",
+        &[("order", "job 7 of ledger is running in a session that does not own")],
+    ),
     ("call pg_temp.set_floor(7); update job set place = 0 where id = 9", &[]),
     ("call pg_temp.set_floor(8)", &[("stuck", "job 7 lies below the floor")]),
     // Neither a lower place nor another lane puts a job ahead of an earlier event.
@@ -79,7 +84,7 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
     (
         "call pg_temp.start(9); update event set key = 'x' where seq = 9;
          update job set state = 'pending', lease_token = null, started_at = null,
-           lane_id = own_lane(102, 0) where id = 7",
+           lane_id = lane_of(102, 'key', '', 'x') where id = 7",
         &[("order", "job 10 is running before job 8")],
     ),
 ];
@@ -107,7 +112,7 @@ async fn a_run_may_finish_after_pipelining_is_switched_off() {
 async fn a_schema_without_pipelining_is_still_checked() {
     let program = Program::migrated().await;
     let damage = "call pg_temp.start(9); update event set key = 'x' where seq = 9;
-        alter table job rename key_hashes to unknown;
+        alter table stream rename to unknown;
         alter table subscription rename is_pipelined to unknown";
     program.client.batch_execute(&format!("{SOUND}{damage}")).await.unwrap();
 

@@ -3,7 +3,7 @@
 -- running, and 9 and 10 of the same two keys are pending.
 set search_path = postrider;
 truncate subscription, event, fanout, job, job_history, job_attempt, lane, lane_call, session,
-  scan_position cascade;
+  scan_position, stream cascade;
 insert into subscription (id, name, globs, declared_globs, backoff, created_routing_version, lane_by,
   lane_running_max, lane_on_failure, batch_max) overriding system value
 values (101, 'mail', '{a}', '{a}', '{}', 1, null, null, null, 10),
@@ -28,7 +28,7 @@ insert into job_history (id, event_seq, event_occurred_at, finished_at, started_
 select 4, 4, now(), now(), now(), now(), id, 101, 1, 0, 'completed', 'fanout', 2, '', 3, pg_temp.batch(4, 5, 6)
 from session;
 select keep_batches_whole(true);
-update job set lane_id = shared_lane(102), place = id, key_hashes = '{1,0}' where subscription_id = 102;
+update job set lane_id = shared_lane(102), place = id, key_lanes = '{1,0}' where subscription_id = 102;
 create or replace procedure pg_temp.start(row_id bigint) language sql as $$
   update job set state = 'running', lease_token = (select max(token) from lease), started_at = now(), attempt = 1
   where id = row_id

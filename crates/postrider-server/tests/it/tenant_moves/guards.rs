@@ -17,23 +17,12 @@ async fn refusal(program: &Program, statements: &str) -> String {
 async fn what_would_fare_otherwise_in_the_target_is_refused_before_the_hold() {
     let pair = Pair::new().await;
     sql(&pair.main, RECORD).await;
-    let batched = "update postrider.subscription set source = 'events', globs = '{a.b}',
-        declared_globs = '{a.b}', batch_max = 2, lane_by = 'key', lane_running_max = 1,
-        lane_on_failure = 'park'";
     let cases = [
         (
             "update postrider.event_type set exposure = 'internal' where type = 'a.b'",
             "new has other settings for type `a.b`",
         ),
         ("update postrider.setting set data_bytes_max = 300000", "setting `data_bytes_max`"),
-        (
-            &format!(
-                "{batched};
-                 insert into postrider.lane (id, subscription_id, tenant, key, held, held_at)
-                 select 1, id, 'acme', 'k', 'paused', now() from postrider.subscription"
-            ),
-            "cannot move before the release of the paused key \"k\" of later",
-        ),
     ];
     for (difference, reason) in cases {
         sql(&pair.main, difference).await;
@@ -41,8 +30,6 @@ async fn what_would_fare_otherwise_in_the_target_is_refused_before_the_hold() {
     }
     assert_eq!(pair.main.count(MOVES).await + pair.new.count(MOVES).await, 0);
 
-    sql(&pair.new, batched).await;
-    sql(&pair.main, "delete from postrider.lane").await;
     pair.move_with("--run true --allow-differences").await.code(0).says("moved from");
 
     sql(&pair.main, "update postrider.event_type set exposure = 'external' where type = 'a.b'")

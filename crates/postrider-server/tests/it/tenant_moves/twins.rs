@@ -23,6 +23,8 @@ use crate::program::{PATIENCE, Program, Running, end};
 const MOVER: &str = "acme";
 const STAYER: &str = "stays";
 const NAMES: [&str; 2] = ["main", "new"];
+/// The subscriptions whose keys are paused.
+const ORDERED: [&str; 2] = ["single", "batched"];
 const FIRST_SECRET: &str = "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
 /// Makes the transactions of a move small, and stops the one at which the countdown reaches zero.
@@ -187,7 +189,9 @@ impl Twins {
                 Change::CreateEndpoint(number) => self.create_endpoint(tenant, home, number).await,
                 Change::RotateSecrets => self.rotate_secrets(tenant, home).await,
                 Change::PauseKey(key) => {
-                    self.pair.ok(&format!("keys pause single order:{key} {place}")).await;
+                    for name in ORDERED {
+                        self.pair.ok(&format!("keys pause {name} order:{key} {place}")).await;
+                    }
                 }
                 Change::Erase { subject, deletes } => {
                     let flag = if deletes { " --delete" } else { "" };
@@ -304,12 +308,12 @@ impl Twins {
             for row in client.query(discarded, &[&tenant]).await.unwrap() {
                 admin.retry_job(row.get(0)).await.unwrap();
             }
-            let paused = "select key from postrider.lane where tenant = $1 and held = 'paused'";
+            let paused = "select s.name || ' ' || l.key
+                from postrider.lane l join postrider.subscription s on s.id = l.subscription_id
+                where l.tenant = $1 and l.held = 'paused'";
             for row in client.query(paused, &[&tenant]).await.unwrap() {
                 let place = format!("--tenant {tenant} --in {}", NAMES[home]);
-                self.pair
-                    .ok(&format!("keys release single {} {place}", row.get::<_, &str>(0)))
-                    .await;
+                self.pair.ok(&format!("keys release {} {place}", row.get::<_, &str>(0))).await;
             }
         }
         self.settle().await;

@@ -1,4 +1,4 @@
--- Fans out events that `fanout_general` set behind a failing event of their key, once that event is
+-- Fans out events that `fanout_owed` set behind a failing event of their key, once that event is
 -- resolved. The caller holds the routing lock in share mode.
 --
 -- Parameters:
@@ -48,6 +48,8 @@ taken as (
   returning f.seq, f.occurred_at
 ),
 
-{fan_out(taken => taken)}
+{read_events(chosen => taken)},
+
+{fan_out(chosen => taken, taken => events)}
 
 select * from summary

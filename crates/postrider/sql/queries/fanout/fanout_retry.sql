@@ -69,6 +69,8 @@ taken as (
   returning f.seq, f.occurred_at
 ),
 
-{fan_out(taken => taken, deferred => deferred)}
+{read_events(chosen => taken)},
+
+{fan_out(chosen => taken, taken => events, deferred => array(select seq from deferred))}
 
 select * from summary

@@ -39,13 +39,15 @@ select w.id, {now} as now, j.due_at,
       then q.running_max
   end as full_queue,
   case when l.is_full then coalesce(l.running_max, s.lane_running_max) end as full_lane,
-  l.held::text as held,
-  nullif(l.held_until, 'infinity') as held_until,
-  nullif(l.held_job_id, j.id) as held_by, l.token_at, x.name as step, x.type as awaited_type,
+  h.held::text as held,
+  nullif(h.held_until, 'infinity') as held_until,
+  nullif(h.held_job_id, w.id) as held_by, l.token_at, x.name as step, x.type as awaited_type,
   x.due_at as deadline, x.kind as step_kind,
   (select k.hold from {schema}.job_step k where k.job_id = j.id and k.name = '') as difference,
-  j.behind_job_id as predecessor,
+  j.behind_job_id as predecessor, j.due_at = {unjudged_due_at} as is_unjudged,
+  coalesce(j.lane_id = {schema}.shared_lane(j.subscription_id), false) as is_in_shared_lane,
   case
+    when j.lane_id = {schema}.shared_lane(j.subscription_id) then {schema}.first_job_of_key(j, w.id)
     when j.place is not null
       then nullif(
         (select h.id
@@ -65,6 +67,14 @@ cross join lateral (
 join {schema}.subscription s on s.id = j.subscription_id
 left join {schema}.queue q on q.name = s.queue collate "C"
 left join lateral (select * from {schema}.lane l where l.id = j.lane_id limit 1) l on true
+-- A hold is on the lane of the key, which a job of a batch may not have reached yet.
+left join lateral (
+  select *
+  from {schema}.lane h
+  where h.id = (
+    select case when s.batch_max is not null and s.lane_by = 'key'
+      then {schema}.key_lane_of_job(j, w.id) else j.lane_id end)
+  limit 1) h on true
 left join lateral (
   select x.name, x.type, x.due_at, x.kind
   from {schema}.job_step x

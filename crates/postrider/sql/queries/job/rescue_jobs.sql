@@ -8,7 +8,7 @@
 -- had started; the prefetched jobs behind it return unchanged.
 --
 -- Jobs of a batched subscription that were claimed together for their first attempt are spared: the
--- attempt does not count, and they are next claimed alone. So is a single job of a pipelined sink,
+-- attempt does not count, and they are next claimed alone. So is a single job of a stream,
 -- which may have waited behind an earlier lease. A batch is split, and the caller repeats this for
 -- its other jobs.
 --
@@ -108,7 +108,7 @@ judged as materialized (
   cross join lateral (
     select s.batch_max is not null
       and k.last_error is null
-      and (k.has_company or s.is_pipelined is true and s.sink not in ('handler', 'pull'))
+      and (k.has_company or {is_stream(subscription => s)})
       as is_spared) p
   cross join lateral (
     select k.has_left

@@ -8,8 +8,8 @@
 --   :surplus        integer      how many more may come, so that the first batch stays whole
 --   :scan_bound     timestamptz  the earliest turn to look for
 --   :may_pipeline   integer[]    the subscriptions whose consumer can take several jobs of a key
---   :may_follow     bigint[]     the leases of those consumers whose keys the claim may take too
---   :with_room      integer[]    those subscriptions whose sink has room for more of one long run
+--   :last_token     bigint       for the owner of a stream, the latest lease that it has received
+--   :keys_away      bigint[]     for that owner, the lanes of the keys of which it wants no jobs
 --
 -- Indexes: lane_turn, job_place_in_lane. The backlog behind a lane's first jobs is never read.
 --
@@ -27,9 +27,9 @@ claimed as materialized (
     s.lane_on_failure, s.former_names
   from {schema}.subscription s
   cross join lateral (select s.is_pipelined is true and s.id = any(:may_pipeline) as has_runs) r
-  cross join {schema}.claim_batches(
+  cross join {schema}.claim_by_key(
     :session, s.id, :jobs_max, :surplus, r.has_runs, s.sink not in ('handler', 'pull'),
-    (select turn_at from pick), (select at from moment), :may_follow, s.id = any(:with_room)) c
+    (select turn_at from pick), (select at from moment), :last_token, :keys_away) c
   where s.id = (select id from pick)
 )
 

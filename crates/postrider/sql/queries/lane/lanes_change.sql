@@ -10,16 +10,18 @@
 with
 -- The subscription, if a change of its lanes is pending.
 s as materialized (
-  select s.id, s.lane_by, s.lane_on_failure is not null as in_order, s.lanes_change_up_to as up_to
+  select s.id, s.lane_by, s.lane_on_failure is not null as in_order, s.lanes_change_up_to as up_to,
+    case when s.batch_max is not null then {schema}.shared_lane(s.id) end as shared_lane
   from {schema}.subscription s
   where s.id = :subscription_id and s.lanes_change_up_to is not null
 ),
 
 -- The next rows of `job`, with the lane and place that those of the subscription should have.
--- `jobs` is the running total of their jobs.
+-- A row of its shared lane may stay there. `jobs` is the running total of their jobs.
 scanned as materialized (
   select j.ctid as address, j.id, j.state, j.lane_id, j.place, j.due_at, j.jobs,
     case
+      when j.lane_id = s.shared_lane then null
       when j.subscription_id = :subscription_id
         then {schema}.lane_of(
           :subscription_id, s.lane_by, j.tenant,
@@ -36,7 +38,7 @@ scanned as materialized (
     where j.id > :after_id and j.id <= s.up_to
     order by j.id
     limit :jobs_max) j
-  -- A batch counts as all its jobs, because it always has to move, which splits it. The chunk ends
+  -- A batch counts as all its jobs, because a move splits it. The chunk ends
   -- with the row that fills it.
   where j.jobs - case
     when j.subscription_id = :subscription_id then coalesce(j.batch_size, 1)

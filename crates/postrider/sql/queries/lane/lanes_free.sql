@@ -4,7 +4,7 @@
 -- and a parked lane until an operator retries that job.
 --
 -- A shared lane is never full, and gets a turn at once if jobs wait in it: their keys may be free
--- now. Any lane of a pipelined sink gets its turn back, because the next claim may follow a lease.
+-- now. Any lane of a stream gets its turn back, because its owner may take more of a running key.
 --
 -- Parameters:
 --   :lanes  bigint[]  lanes that the caller has locked with `lanes_lock`
@@ -27,7 +27,7 @@ left_running as materialized (
       else r.rows_running
     end as still,
     l.id = {schema}.shared_lane(l.subscription_id) as is_shared,
-    (s.is_pipelined and s.sink not in ('handler', 'pull')) is true as may_be_followed,
+    {is_stream(subscription => s)} as is_of_stream,
     case
       when s.lane_on_failure is not null then 1
       else coalesce(l.running_max, s.lane_running_max, 1000)
@@ -58,7 +58,7 @@ left_running as materialized (
 -- means that it has no limits of its own and no hold that must be kept.
 result as materialized (
   select f.id, f.address, f.still,
-    cardinality(f.still) >= f.running_max and not f.is_shared and not f.may_be_followed as is_full,
+    cardinality(f.still) >= f.running_max and not f.is_shared and not f.is_of_stream as is_full,
     coalesce(
       case
         when f.is_shared and num_nonnulls(f.next_due_at, f.due_again_at) > 0

@@ -10,12 +10,12 @@ select m.id, m.token, m.session_id
 from (
   select m.id, m.token, m.session_id,
     bool_or(m.id in (select unnest(:job_ids))) over (
-      partition by m.token, m.key_hash
+      partition by m.token, m.key_lane
       order by m.event_seq, m.id
       rows between unbounded preceding and 1 preceding) as is_behind
   from (
     select l.token, l.session_id, {jobs_in_row(row => j)},
-      unnest({key_hashes(row => j)}) as key_hash
+      unnest({key_lanes(row => j)}) as key_lane
     from {schema}.lease l
     cross join lateral (
       select *

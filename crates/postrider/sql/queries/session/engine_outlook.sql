@@ -12,6 +12,9 @@ with {watermark_checkpoint},
 
 {due_work(
   sinks => :sinks,
+  is_left_to_others => exists (
+    select from {schema}.stream t
+    where t.subscription_id = s.id and t.session_id <> :session and {has_owner(stream => t)}),
   is_registered => s.sink = 'handler' and (s.name = any(:names) or s.former_names && :names),
   relays => :relays,
   watermark => select seq from watermark,

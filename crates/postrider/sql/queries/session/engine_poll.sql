@@ -67,7 +67,8 @@ select
   exists (select from {schema}.awaited_type) as has_awaited_types,
   current_setting('transaction_read_only')::boolean as is_read_only,
 
-  -- Changes with anything that a worker keeps in memory: sinks, lanes, and the limits of queues.
+  -- Changes with anything that a worker keeps in memory: sinks, lanes, the limits of queues, and
+  -- the owners of streams.
   concat(
     (select r.version from {schema}.routing r),
     array(
@@ -79,7 +80,12 @@ select
       select q.name
       from {schema}.queue q
       where q.running_max is not null or q.paused_at is not null
-      order by q.name)) as settings,
+      order by q.name),
+    array(
+      select (t.subscription_id, t.session_id, t.rank, {is_clear(stream => t)})
+      from {schema}.stream t
+      where {has_owner(stream => t)}
+      order by t.subscription_id)) as settings,
 
   (select sum(pg_stat_get_xact_tuples_returned(i))::bigint from unbounded u, unnest(u.indexes) i)
     as entries_after,

@@ -221,8 +221,9 @@ pub(super) fn filters(subscriptions: &[SubscriptionInfo]) -> Finding {
     if failed.is_empty() {
         return Finding::ok("filters", "no filter has failed");
     }
-    let advice = "find the affected jobs: postrider jobs list --state discarded; correct the \
-                  filter, then retry them";
+    let advice = "correct the filter; the affected jobs are discarded or hold their keys: \
+                  postrider jobs list --state discarded, postrider keys list; a retry delivers \
+                  them unfiltered";
     Finding::warning("filters", short_list(&failed, "; "), advice)
 }
 

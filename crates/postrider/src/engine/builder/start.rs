@@ -119,6 +119,7 @@ impl EngineBuilder {
             host: host(),
             database,
             is_piped,
+            is_single_run: false,
             master_key_ids,
             runs_relay: self.relay.is_some(),
             poll: self.poll,

@@ -89,11 +89,26 @@ impl Slots {
 pub(crate) struct QueueSlots {
     slots: Slots,
     has_limit: AtomicBool,
+    /// Whether a [`Booking`] exists.
+    is_booked: AtomicBool,
+}
+
+/// Keeps the last free slot of a queue from everybody, until its holder drops it and reserves.
+///
+/// The worker and the owner of streams take slots in tasks of their own. Without bookings, the one
+/// whose job has just ended would always get the slot again.
+#[derive(Debug)]
+pub(crate) struct Booking(Arc<QueueSlots>);
+
+impl Drop for Booking {
+    fn drop(&mut self) {
+        self.0.is_booked.store(false, Ordering::Release);
+    }
 }
 
 impl Default for QueueSlots {
     fn default() -> Self {
-        Self { slots: Slots::new(UNLIMITED), has_limit: AtomicBool::new(false) }
+        Self { slots: Slots::new(UNLIMITED), has_limit: false.into(), is_booked: false.into() }
     }
 }
 
@@ -184,6 +199,17 @@ impl ReservedSlots {
         self.count
     }
 
+    /// Takes one of these slots, if any is left.
+    pub(crate) fn split_off_one(&mut self) -> Option<Self> {
+        self.count = self.count.checked_sub(1)?;
+        Some(Self {
+            capacity: Arc::clone(&self.capacity),
+            count: 1,
+            has_gathered: false,
+            permit: None,
+        })
+    }
+
     /// Takes the permit of this slot's first attempt.
     pub(crate) fn take_permit(&mut self) -> Option<OwnedSemaphorePermit> {
         self.permit.take().or_else(|| self.gathered()?.take())
@@ -246,10 +272,18 @@ impl Capacity {
         let most = self.permits.as_ref().map_or(wanted, |permits| permits.gather(wanted));
 
         let got = self.own.take_of(|free| free.min(most));
-        let count = self.queue.slots.take_of(|free| free.min(got));
+        let booked = usize::from(self.queue.is_booked.load(Ordering::Acquire));
+        let count = self.queue.slots.take_of(|free| free.saturating_sub(booked).min(got));
         self.own.release(got - count);
 
         ReservedSlots { capacity: Arc::clone(self), count, has_gathered: most > 0, permit: None }
+    }
+
+    /// Books the next free slot of a limited queue, unless somebody else has.
+    pub(crate) fn book(&self) -> Option<Booking> {
+        let is_limited = self.queue.has_limit.load(Ordering::Acquire);
+        let is_first = is_limited && !self.queue.is_booked.swap(true, Ordering::AcqRel);
+        is_first.then(|| Booking(Arc::clone(&self.queue)))
     }
 
     /// Takes the slot of a claimed job, in exchange for a reservation that is about to be dropped.

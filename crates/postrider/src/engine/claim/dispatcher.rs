@@ -27,17 +27,6 @@ pub(crate) trait Dispatcher: Send + Sync {
     /// Whether a claim may bring several jobs of a key, if the subscription is pipelined. The
     /// dispatcher must then know of each that it has completed, before it starts the next.
     fn may_pipeline(&self) -> bool {
-        true
-    }
-
-    /// Returns the tokens of the leases whose keys the next claim may take too. The dispatcher must
-    /// then keep the order of each key across those leases and the new one.
-    fn leases_to_follow(&self) -> Vec<i64> {
-        Vec::new()
-    }
-
-    /// Whether a key in its own lane may get a further claim's worth, and still leave others room.
-    fn has_room_for_run(&self) -> bool {
         false
     }
 

@@ -82,7 +82,7 @@ impl Handover {
     /// Reserves slots in each queue that `takes_part`, given its capacity and subscriptions.
     fn offer_of(&self, takes_part: impl Fn(&Capacity, &[i32]) -> bool) -> Option<SlotOffer> {
         let worker = self.worker().clone()?;
-        let admitted = worker.leases.admit_fan_out()?;
+        let admitted = worker.leases.admit_starts()?;
 
         let mut reserved = Vec::new();
         let mut subscriptions = Vec::new();

@@ -25,6 +25,12 @@ struct KnownLease {
     unsettled: Arc<AtomicUsize>,
 }
 
+impl KnownLease {
+    fn is_unsettled(&self) -> bool {
+        self.unsettled.load(Ordering::Acquire) > 0
+    }
+}
+
 /// What one session has claimed.
 pub(crate) struct SessionLeases {
     pub(super) store: Store,
@@ -52,6 +58,24 @@ impl SessionLeases {
         })
     }
 
+    pub(crate) fn session(&self) -> Uuid {
+        self.session
+    }
+
+    pub(crate) fn bounds(&self) -> &ScanBounds {
+        &self.bounds
+    }
+
+    /// Notes that the `jobs` of a lease have arrived. Returns the count of those that are
+    /// unsettled.
+    pub(crate) fn receive(&self, token: i64, jobs: usize) -> Arc<AtomicUsize> {
+        let unsettled = Arc::new(AtomicUsize::new(jobs));
+        let mut known = self.known();
+        known.retain(KnownLease::is_unsettled);
+        known.push(KnownLease { token, unsettled: Arc::clone(&unsettled) });
+        unsettled
+    }
+
     /// Gives the jobs of one lease to their dispatchers. `reserved` are the slots set aside for it.
     pub(super) fn hand_out(
         &self,
@@ -60,8 +84,7 @@ impl SessionLeases {
         reserved: Vec<ReservedSlots>,
     ) {
         let Some(token) = jobs.first().map(|job| job.lease.token) else { return };
-        let unsettled = Arc::new(AtomicUsize::new(jobs.len()));
-        self.known().push(KnownLease { token, unsettled: Arc::clone(&unsettled) });
+        let unsettled = self.receive(token, jobs.len());
 
         let slots = reserved.iter().map(ReservedSlots::count).sum();
         let by_subscription = assign_slots(jobs, dispatchers, slots, &unsettled);
@@ -79,9 +102,9 @@ impl SessionLeases {
         self.may_have_lost_claim.store(true, Ordering::Release);
     }
 
-    /// Lets a fan-out start jobs: no recovery begins while the guard lives. Returns `None` if a
-    /// recovery is waiting or under way.
-    pub(super) fn admit_fan_out(&self) -> Option<OwnedRwLockReadGuard<()>> {
+    /// Lets a fan-out or the owner of a stream start jobs: no recovery begins while the guard
+    /// lives. Returns `None` if a recovery is waiting or under way.
+    pub(crate) fn admit_starts(&self) -> Option<OwnedRwLockReadGuard<()>> {
         let is_recovery_waiting = self.is_recovery_waiting.load(Ordering::Acquire);
         Arc::clone(&self.recovery_lock).try_read_owned().ok().filter(|_| !is_recovery_waiting)
     }
@@ -95,7 +118,7 @@ impl SessionLeases {
     /// claiming. During an admitted fan-out, the recovery is left to the next call, because a hung
     /// fan-out must not block claims.
     pub(crate) async fn return_lost(&self) -> Result<(), Error> {
-        self.known().retain(|lease| lease.unsettled.load(Ordering::Acquire) > 0);
+        self.known().retain(KnownLease::is_unsettled);
         if !self.may_have_lost_claim.load(Ordering::Acquire) {
             return Ok(());
         }
@@ -113,7 +136,7 @@ impl SessionLeases {
         Ok(())
     }
 
-    pub(super) fn may_have_lost_claim(&self) -> bool {
+    pub(crate) fn may_have_lost_claim(&self) -> bool {
         self.may_have_lost_claim.load(Ordering::Acquire)
     }
 

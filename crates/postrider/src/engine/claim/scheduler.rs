@@ -15,7 +15,7 @@ use std::time::Duration;
 use postrider_core::BATCH_MAX;
 use tokio::time::Instant;
 
-use super::capacity::{Capacity, Queues, ReservedSlots};
+use super::capacity::{Booking, Capacity, Queues, ReservedSlots};
 use super::claimer::{Claim, claim};
 use super::dispatcher::{Dispatchers, Room};
 use super::leases::SessionLeases;
@@ -52,6 +52,8 @@ pub(crate) struct Scheduler {
     checked_at: Instant,
     /// Whether some subscription had no room in the last round.
     lacks_slots: bool,
+    /// The next slots of the limited queues that had none in the last round.
+    bookings: Vec<Booking>,
 }
 
 /// What subscriptions must have in common to share a claim.
@@ -98,6 +100,8 @@ struct Round<'a> {
     /// In a fleet, unused permits are kept until the round ends. If each claim gave them back,
     /// another database's engine would get them before this one's second claim.
     spare_permits: Vec<ReservedSlots>,
+    /// The capacities whose turn found no slot.
+    without_slots: Vec<Arc<Capacity>>,
 }
 
 impl Scheduler {
@@ -111,12 +115,18 @@ impl Scheduler {
             check_every: poll.min(POLL_MAX) * POLLS_PER_CHECK,
             checked_at: Instant::now(),
             lacks_slots: false,
+            bookings: Vec::new(),
         }
     }
 
     /// The queues from which dispatchers draw their slots.
     pub(crate) fn queues(&mut self) -> &mut Queues {
         &mut self.settings.queues
+    }
+
+    /// Notes the streams that the session owns, which take slots of their queues too.
+    pub(crate) fn set_streams(&mut self, subscriptions: Vec<i32>) {
+        self.settings.streams = subscriptions;
     }
 
     /// Makes the next round reload the settings of subscriptions and queues.
@@ -152,6 +162,7 @@ impl Scheduler {
             self.leases.suspect_lost_claim();
         }
         self.recent.trim();
+        self.bookings.clear();
         self.leases.return_lost().await?;
         self.settings.refresh(&self.leases, dispatchers, is_polled).await?;
 
@@ -165,12 +176,36 @@ impl Scheduler {
         // Without the poll, only a claim shows that the server has become read-only.
         let checks_first =
             is_polled && (claims.len() > 1 || claims.iter().any(|(shape, _)| shape.in_lanes));
-        let mut round = Round { dispatchers, checks_first, idle: None, spare_permits: Vec::new() };
+        let mut round = Round {
+            dispatchers,
+            checks_first,
+            idle: None,
+            spare_permits: Vec::new(),
+            without_slots: Vec::new(),
+        };
         for (shape, shared) in &claims {
             let wait = self.take_turn(*shape, shared, &mut round).await?;
             again_in = again_in.min(wait);
         }
+
+        // Only streams compete with these turns.
+        if !self.settings.streams.is_empty() {
+            self.book_slots(&round);
+        }
         Ok(again_in)
+    }
+
+    /// Books the next slot of each queue in which a turn found none, and the worker has none.
+    fn book_slots(&mut self, round: &Round<'_>) {
+        let capacities = round.dispatchers.values().map(|dispatcher| dispatcher.capacity());
+        let busy = capacities.filter(|capacity| capacity.in_use() > 0);
+        let served: HashSet<usize> = busy.filter_map(|capacity| capacity.bounded_queue()).collect();
+
+        for capacity in &round.without_slots {
+            if capacity.bounded_queue().is_some_and(|queue| !served.contains(&queue)) {
+                self.bookings.extend(capacity.book());
+            }
+        }
     }
 
     /// Reserves slots, claims jobs for them and hands those out. Returns when more may be due.
@@ -193,6 +228,7 @@ impl Scheduler {
             // Older jobs may be waiting, and a handover must not overtake them.
             capacity.set_drained(false);
             self.lacks_slots = true;
+            round.without_slots.push(Arc::clone(capacity));
             return Ok(Duration::MAX);
         }
 
@@ -269,11 +305,6 @@ impl Scheduler {
             request.is_batched = true;
             request.may_pipeline =
                 shared.subscriptions.iter().copied().filter(keeps_order).collect();
-            let leases = request.may_pipeline.iter().map(|id| dispatchers[id].leases_to_follow());
-            request.may_follow = leases.flatten().collect();
-
-            let has_room = |id: &i32| dispatchers[id].has_room_for_run();
-            request.with_room = request.may_pipeline.iter().copied().filter(has_room).collect();
         } else if shape.in_lanes {
             let (jobs_per_lane, lanes) = shared.capacity.prefetch().limits(slots);
             request.depth = jobs_per_lane;

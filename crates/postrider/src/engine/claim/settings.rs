@@ -27,6 +27,8 @@ pub(super) struct LiveSettings {
     pub(super) queues: Queues,
     /// The subscriptions that have lanes, each with whether it is batched.
     pub(super) with_lanes: HashMap<i32, bool>,
+    /// The streams that the session owns.
+    pub(super) streams: Vec<i32>,
     /// When to reload; `None` for at once.
     pub(super) refresh_at: Option<Instant>,
     /// Whether it has neither shares to renew nor jobs to move, so only a change needs a reload.
@@ -112,7 +114,7 @@ impl LiveSettings {
         let sinks = dispatchers.iter().filter(|(_, dispatcher)| {
             !matches!(dispatcher.room(), Room::FreeSlots | Room::OneSlot(_))
         });
-        let sinks: Vec<i32> = sinks.map(|(id, _)| *id).collect();
+        let sinks: Vec<i32> = sinks.map(|(id, _)| id).chain(&self.streams).copied().collect();
         self.has_served_sinks |= !sinks.is_empty();
         let sinks = self.has_served_sinks.then_some(&sinks[..]);
 

@@ -21,7 +21,7 @@ use crate::{Error, JobLease, Recorder, Transaction};
 pub struct Batch {
     pub(super) deliveries: Vec<Delivery>,
     /// For each delivery, a number that it shares with the others of its key, if there can be any.
-    pub(super) runs: Vec<Option<i32>>,
+    pub(super) runs: Vec<Option<i64>>,
     pub(super) recorder: Arc<Recorder>,
     pub(super) context: Arc<CallContext>,
 }

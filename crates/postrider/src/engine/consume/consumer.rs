@@ -50,6 +50,11 @@ pub(crate) trait Consumer: Send + Sync {
         false
     }
 
+    /// Finds out without a job whether the consumer's receiver answers.
+    fn is_reachable(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async { true })
+    }
+
     /// Whether the consumer declares that it completes its jobs in the transaction of their work.
     fn completes_in_transaction(&self) -> bool {
         false
@@ -93,7 +98,7 @@ pub(crate) struct JobInput {
     /// When a fan-out created the job, unless its first attempt was postponed.
     pub(crate) made_at: Option<OffsetDateTime>,
     /// Equal for the jobs of one key, if a call may have several.
-    pub(crate) run: Option<i32>,
+    pub(crate) run: Option<i64>,
     /// Lets a consumer complete the job in its own transaction.
     pub(crate) lease: JobLease,
     /// `None` unless an earlier run has asked for a step.

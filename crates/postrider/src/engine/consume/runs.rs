@@ -1,5 +1,5 @@
 //! The order within a *run*: the consecutive jobs of one key that a pipelined subscription's
-//! consumer has taken together.
+//! handler has taken together.
 //!
 //! A job follows its predecessor as soon as that has completed, although the database does not know
 //! that yet. After any other end, the rest of the run returns to pending unstarted.
@@ -29,8 +29,7 @@ impl Followers {
         Some(job)
     }
 
-    /// Takes the job that follows `job`, for a consumer that keeps the order within a call.
-    pub(super) fn take_after(&mut self, job: &SupervisedJob) -> Option<SupervisedJob> {
+    fn take_after(&mut self, job: &SupervisedJob) -> Option<SupervisedJob> {
         self.by_run.get_mut(&job.result.run()?)?.pop_front()
     }
 

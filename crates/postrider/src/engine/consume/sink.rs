@@ -65,6 +65,10 @@ impl Consumer for SinkConsumer {
         self.sink.takes_runs()
     }
 
+    fn is_reachable(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async { self.sink.check().await.is_ok() })
+    }
+
     fn explain(&self, exit: &CallExit) -> String {
         match exit {
             CallExit::TimedOut(limit) => format!("no response within {} ms", limit.as_millis()),

@@ -13,13 +13,15 @@ use postrider_core::{Invalid, Settings, SinkKind, SinkType, Subscription, Uuid};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
+use super::caller::{Caller, SerialLimits};
 use super::consumer::Consumer;
-use super::serial::{SerialDispatcher, SerialLimits};
+use super::serial::SerialDispatcher;
 use super::sink::SinkConsumer;
 use super::sql::SqlConsumer;
+use super::stream::Owner;
 use super::supervisor::SupervisorContext;
 use crate::Error;
-use crate::engine::claim::{Dispatchers, QueueSlots, Queues};
+use crate::engine::claim::{Dispatchers, Queues};
 use crate::store::Store;
 
 /// The retry delay for a sink that failed to open. A missing file may have appeared by then.
@@ -30,6 +32,7 @@ pub(crate) struct Sinks {
     store: Store,
     session: Uuid,
     context: SupervisorContext,
+    owner: Arc<Owner>,
     types: Vec<SinkType>,
     /// The connections that SQL functions may hold at once: those that the pool check left spare.
     connections: Arc<Semaphore>,
@@ -49,7 +52,9 @@ struct OpenSink {
     kind: SinkKind,
     settings: Settings,
     tenant: Option<String>,
-    dispatcher: SerialDispatcher,
+    caller: Arc<Caller>,
+    /// `None` for a stream.
+    dispatcher: Option<SerialDispatcher>,
 }
 
 impl OpenSink {
@@ -58,6 +63,7 @@ impl OpenSink {
         self.kind == declared.sink
             && self.settings == declared.settings
             && self.tenant == declared.tenant
+            && self.dispatcher.is_none() == declared.is_pipelined()
     }
 }
 
@@ -66,6 +72,7 @@ impl Sinks {
         store: Store,
         session: Uuid,
         context: SupervisorContext,
+        owner: Arc<Owner>,
         types: Vec<SinkType>,
         connections: usize,
     ) -> Self {
@@ -73,6 +80,7 @@ impl Sinks {
             store,
             session,
             context,
+            owner,
             types,
             connections: Arc::new(Semaphore::new(connections)),
             open: HashMap::new(),
@@ -96,6 +104,11 @@ impl Sinks {
         queues: &mut Queues,
         every: Duration,
     ) -> Result<bool, Error> {
+        // A stream takes slots of its queue only while this session owns it.
+        if self.owner.take_new_owners() {
+            self.retry_at = Some(Instant::now());
+        }
+
         let must_retry = self.until_retry().is_zero();
         let is_recent = self.checked_at.is_some_and(|at| at.elapsed() < every);
         if self.types.is_empty() || is_recent && !must_retry {
@@ -132,18 +145,10 @@ impl Sinks {
         for (id, declared) in stored.into_iter().map(|stored| (stored.id, stored.declared)) {
             let sink_type = self.types.iter().find(|sink_type| sink_type.kind == declared.sink);
             let Some(sink_type) = sink_type else { continue };
-            let kind = sink_type.kind;
-            let queue = queues.of(&declared.policy.queue);
 
-            let opened = match open_before.remove(&id) {
-                Some(mut sink) if sink.suits(&declared) => {
-                    sink.dispatcher.move_to(queue);
-                    Ok(sink.dispatcher)
-                }
-                _ => self.open_sink(sink_type, &declared, queue),
-            };
-            let dispatcher = match opened {
-                Ok(dispatcher) => dispatcher,
+            let kept = open_before.remove(&id).filter(|sink| sink.suits(&declared));
+            let mut sink = match kept.map_or_else(|| self.open_sink(sink_type, &declared), Ok) {
+                Ok(sink) => sink,
                 Err(error) => {
                     let subscription = declared.name;
                     tracing::warn!(subscription, %error, "cannot open the sink; jobs wait");
@@ -152,11 +157,22 @@ impl Sinks {
                 }
             };
 
-            let handler = dispatchers.insert(id, Arc::new(dispatcher.clone()));
+            let caller = Arc::clone(&sink.caller);
+            let mut queue = || queues.of(&declared.policy.queue);
+            let handler = if declared.is_pipelined() {
+                self.owner.serve(id, caller, queue);
+                dispatchers.remove(&id)
+            } else {
+                let dispatcher =
+                    sink.dispatcher.get_or_insert_with(|| SerialDispatcher::start(caller, queue()));
+                dispatcher.move_to(queue());
+                dispatchers.insert(id, Arc::new(dispatcher.clone()))
+            };
             self.displaced.extend(handler.map(|handler| (id, handler)));
-            let Subscription { settings, tenant, .. } = declared;
-            self.open.insert(id, OpenSink { kind, settings, tenant, dispatcher });
+            self.open.insert(id, sink);
         }
+        self.owner
+            .close_others(|id| self.open.get(&id).is_some_and(|sink| sink.dispatcher.is_none()));
 
         if self.types.iter().any(|sink_type| matches!(sink_type.kind, SinkKind::Custom(_))) {
             let open: Vec<i32> = self.open.keys().copied().collect();
@@ -165,13 +181,12 @@ impl Sinks {
         Ok(is_all_open)
     }
 
-    /// Opens a subscription's sink, and starts the dispatcher that feeds it.
+    /// Opens a subscription's sink.
     fn open_sink(
         &self,
         sink_type: &SinkType,
         declared: &Subscription,
-        queue: Arc<QueueSlots>,
-    ) -> Result<SerialDispatcher, Invalid> {
+    ) -> Result<OpenSink, Invalid> {
         let sink = sink_type.open(&declared.settings)?;
         let per_claim = sink_type.batch_max;
 
@@ -189,6 +204,12 @@ impl Sinks {
             }),
         };
 
-        Ok(SerialDispatcher::start(&declared.name, consumer, limits, queue, self.context.clone()))
+        Ok(OpenSink {
+            kind: sink_type.kind,
+            settings: declared.settings.clone(),
+            tenant: declared.tenant.clone(),
+            caller: Caller::new(&declared.name, consumer, limits, self.context.clone()),
+            dispatcher: None,
+        })
     }
 }

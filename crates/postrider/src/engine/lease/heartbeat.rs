@@ -25,6 +25,7 @@ use uuid::Uuid;
 use super::connectivity::Connectivity;
 use super::status::{SessionStatus, Status};
 use crate::Error;
+use crate::engine::loops::Loop;
 use crate::engine::signals::{Part, Signals};
 use crate::store::{Renewed, Store};
 
@@ -150,7 +151,7 @@ impl Heartbeat {
         self.status.renew(expires_at, renewed.cancelled);
         if was_expired && !self.status.read(Status::is_expired) {
             tracing::info!("the lease was renewed; resuming jobs");
-            self.signals.wakes.work.notify_one();
+            self.signals.wakes.wake(Loop::Worker);
         }
     }
 }

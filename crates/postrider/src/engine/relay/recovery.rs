@@ -377,7 +377,7 @@ mod tests {
 
         let store = test.store.clone();
         let database = test.database.clone();
-        Relay::new(store, config, Arc::default(), Arc::default(), database)
+        Relay::new(store, config, Arc::default(), Arc::default(), Default::default(), database)
     }
 
     #[tokio::test]

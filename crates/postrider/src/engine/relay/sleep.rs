@@ -22,6 +22,10 @@ const WAKE_LOCK_AGAIN: Duration = Duration::from_millis(50);
 /// How often the workers are meanwhile told to look for the jobs of other silent writers.
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(250);
 
+/// How often the owner of a stream looks for events if no notification reaches it. Its users expect
+/// the latency of a broker, and only one engine pays for this.
+const STREAM_SCAN_EVERY: Duration = Duration::from_millis(50);
+
 /// The bounds of the time within which a notification comes *soon*. Between them it is twice the
 /// time of a commit, because writers that queue for slow commits cannot notify any faster.
 const SOON_MIN: Duration = Duration::from_millis(10);
@@ -67,6 +71,9 @@ impl Relay {
                 let mut wait = self.sleep_max(began);
                 if !wakes.is_listening() {
                     wait = wait.min(self.pace.sleep_max_unnotified());
+                    if self.owner().is_some_and(|owner| !owner.owned().is_empty()) {
+                        wait = wait.min(STREAM_SCAN_EVERY);
+                    }
                 }
                 let _ = timeout(wait, wakes.relay.notified()).await;
                 return Woken::ForScan;

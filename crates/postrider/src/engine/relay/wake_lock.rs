@@ -92,6 +92,7 @@ impl WakeLock {
         }
 
         self.signals.wakes.set_has_leader(true);
+        self.signals.wakes.set_is_leader(true);
         let connection = self.connection.upgrade().ok_or_else(gone)?;
         in_time(connection.client.batch_execute(SETTINGS)).await?;
 
@@ -192,6 +193,7 @@ impl WakeLock {
 
         self.prepared.clear();
         self.is_leader = false;
+        self.signals.wakes.set_is_leader(false);
         self.is_acquired = false;
     }
 

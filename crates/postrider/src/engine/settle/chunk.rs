@@ -138,7 +138,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_chunk_does_not_wait_while_it_holds_up_other_jobs() {
-        let lane = InLane { id: 1, on_failure: None, run: None };
+        let lane = InLane::new(1, None);
         assert_eq!(gathered(claim(2, false, None)).await, (1, 0));
         assert_eq!(gathered(claim(2, true, Some(lane))).await, (1, 0));
     }

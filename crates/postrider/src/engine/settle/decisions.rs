@@ -46,7 +46,9 @@ pub(crate) struct Decisions {
 impl Decisions {
     /// Adds a job that frees its slot in its lane, if it has one.
     pub(crate) fn add(&mut self, result: &AttemptResult, outage: Outage) {
-        self.lanes.extend(result.terms.lane.map(|lane| lane.id));
+        // A failure may have to hold a key, also if its lane does not list the job.
+        let lane = result.terms.lane.filter(|lane| lane.is_listed || !result.end.is_done());
+        self.lanes.extend(lane.map(|lane| lane.id));
         self.add_without_freeing_lane(result, outage);
     }
 

@@ -96,9 +96,9 @@ pub(crate) struct ClaimTerms {
     pub(crate) is_batched: bool,
 }
 
-/// Names the jobs of one key among those that a consumer has taken, by the key's hash.
+/// Names the jobs of one key among those that a consumer has taken, by the id of the key's lane.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct RunId(i32);
+pub(crate) struct RunId(i64);
 
 /// An attempt, with all that is needed to settle its job.
 #[derive(Debug)]

@@ -159,7 +159,7 @@ mod tests {
                 timeout: DAY,
                 first_name: None,
             }),
-            lane: order.map(|order| InLane { id: 1, on_failure: Some(order), run: None }),
+            lane: order.map(|order| InLane::new(1, Some(order))),
             is_batched: false,
         };
         match next(&AttemptResult::new(JobLease { job_id: 1, token: 1 }, terms, end), outage, 0.0) {

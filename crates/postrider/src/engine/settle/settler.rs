@@ -19,7 +19,8 @@ use super::end::{AttemptEnd, AttemptResult, SlotAction};
 use super::rule::Outage;
 use super::write::write;
 use crate::engine::signals::{Part, Signals};
-use crate::store::Store;
+use crate::model::attempt::AttemptOutcome;
+use crate::store::{CountedAttempt, Store};
 use crate::{Error, ErrorKind};
 
 /// The bounds of the backoff after a failed write.
@@ -63,7 +64,45 @@ impl Settler {
             };
             self.settle(attempts).await;
         }
+        self.finish().await;
+    }
 
+    /// Settles attempts at once, for a caller that does not [`Settler::run`]. The deferred outcomes
+    /// go first if their next try is due.
+    pub(crate) async fn settle_with_deferred(&mut self, attempts: Vec<AttemptResult>) {
+        if !self.deferred.is_empty() && self.retry_deferred_at <= Instant::now() {
+            let deferred = std::mem::take(&mut self.deferred);
+            self.settle(deferred).await;
+        }
+        if !attempts.is_empty() {
+            self.settle(attempts).await;
+        }
+    }
+
+    /// When the outcomes that the database has rejected are tried again, if there are any.
+    pub(crate) fn retry_at(&self) -> Option<tokio::time::Instant> {
+        (!self.deferred.is_empty()).then(|| self.retry_deferred_at.into())
+    }
+
+    /// Counts attempts whose jobs a fan-out has completed, and frees what they used.
+    pub(crate) fn note_completed(&mut self, attempts: Vec<AttemptResult>) {
+        if attempts.is_empty() {
+            return;
+        }
+
+        self.store.count_attempts(attempts.iter().map(|attempt| CountedAttempt {
+            subscription_id: attempt.terms.subscription_id,
+            outcome: AttemptOutcome::Completed,
+            took: attempt.took,
+        }));
+        for count in attempts.iter().filter_map(|attempt| attempt.resources.unsettled.as_ref()) {
+            count.fetch_sub(1, Ordering::AcqRel);
+        }
+        self.release_slots(attempts, &UnsettledJobs::default(), false);
+    }
+
+    /// Makes the last try for the deferred outcomes.
+    pub(crate) async fn finish(&mut self) {
         if !self.deferred.is_empty() {
             let attempts = std::mem::take(&mut self.deferred);
             self.settle(attempts).await;

@@ -42,6 +42,11 @@ impl Unreached {
         Self { error, wait_min, wait_max: Duration::MAX }
     }
 
+    /// Whether the whole broker is out of reach, and not only the job's destination.
+    pub(crate) fn is_outage(&self) -> bool {
+        self.wait_max == OUTAGE_WAIT_MAX
+    }
+
     /// The next delay for a job that has been unreached for `so_far`: the backoff step that the
     /// policy would have reached by now, counting from `attempt`. `None` means permanent failure.
     pub(crate) fn wait(

@@ -24,6 +24,10 @@ pub(crate) struct Wakes {
     pub(crate) work: Notify,
     /// Wakes a worker that has run out of slots.
     pub(crate) slots: Notify,
+    /// Tells the owner of streams that jobs may be due.
+    pub(crate) streams: Notify,
+    /// Tells that owner that a sink has finished jobs.
+    pub(crate) stream_ends: Notify,
     /// Wakes the pulls that wait in this process.
     pub(crate) pulls: watch::Sender<()>,
 
@@ -49,6 +53,8 @@ pub(crate) struct Wakes {
     is_polled: AtomicBool,
     /// Whether some relay was the leader at that poll.
     has_leader: AtomicBool,
+    /// Whether this process's relay is the leader.
+    is_leader: AtomicBool,
     /// Whether jobs could wait for events at that poll.
     has_awaited_types: AtomicBool,
     /// How long the last two renewals of the lease took.
@@ -61,7 +67,7 @@ impl Wakes {
         let signal = match one {
             Loop::Relay => &self.relay,
             Loop::Endpoints => &self.endpoints,
-            Loop::Worker => &self.work,
+            Loop::Worker => return self.worker_and_streams(),
             Loop::Rescue => &self.rescue,
             Loop::Waits => &self.waits,
             Loop::Periodic => &self.periodic,
@@ -74,8 +80,13 @@ impl Wakes {
 
     /// Signals that jobs may be due.
     pub(crate) fn due(&self) {
-        self.work.notify_one();
+        self.worker_and_streams();
         self.pulls.send_replace(());
+    }
+
+    fn worker_and_streams(&self) {
+        self.work.notify_one();
+        self.streams.notify_one();
     }
 
     /// Signals that some process committed a fan-out.
@@ -197,6 +208,17 @@ impl Wakes {
         if !has_leader && self.is_listening() {
             self.relay.notify_one();
         }
+    }
+
+    /// Notes whether this process's relay leads, which changes its bids for streams.
+    pub(crate) fn set_is_leader(&self, is_leader: bool) {
+        if self.is_leader.swap(is_leader, Ordering::AcqRel) != is_leader {
+            self.streams.notify_one();
+        }
+    }
+
+    pub(crate) fn is_leader(&self) -> bool {
+        self.is_leader.load(Ordering::Acquire)
     }
 
     /// Whether this process hears of new jobs, from their writers or from the leader.

@@ -113,9 +113,8 @@ async fn beside_an_old_snapshot_claims_raise_the_floor_and_read_no_row_below_it(
         "select pg_stat_get_xact_tuples_returned('postrider.job_place_in_lane'::regclass)";
     fixture.sql("begin; set local enable_seqscan = off; set local jit = off").await;
     for scan in [
-        "fitting_rows(postrider.shared_lane(1), 1, 2, 0, now())",
-        "first_rows(postrider.shared_lane(1), 2)",
-        "shared_lane_head(1)",
+        "lock_head(postrider.shared_lane(1), 2, false, now())",
+        "first_pending_place(postrider.shared_lane(1))",
     ] {
         let before = fixture.count(entries).await;
         fixture.sql(&format!("select postrider.{scan}")).await;

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use postrider::admin::{KeyRef, PullRequest, Pulled, Release};
-use postrider::{Batch, Delivery, ErrorKind, OnFailure, Outcome, Settings, SinkKind, Subscription};
+use postrider::{Batch, Delivery, OnFailure, Outcome, Settings, SinkKind, Subscription};
 use postrider_testkit::wait_until;
 
 use super::{batched, declared, fan_out};
@@ -122,9 +122,6 @@ async fn events_that_fail_side_by_side_each_park_their_key_and_are_retried_first
                 [2, 1][at],
             )
             .await;
-        let unbatched = eager("s", &["a.b"], 1).in_order(OnFailure::Park);
-        let refused = admin.declare_subscriptions(&[unbatched]).await.unwrap_err();
-        assert_eq!(refused.kind(), ErrorKind::Invalid, "{refused}");
         IS_MENDED[at].store(true, Ordering::SeqCst);
         admin
             .release_key(KeyRef { subscription: "s", tenant: "", key }, Release::Retry)
@@ -280,13 +277,9 @@ async fn a_claim_reads_as_much_of_a_large_backlog_as_of_a_small_one() {
             "select pg_stat_get_xact_tuples_returned('postrider.job_place_in_lane'::regclass)";
         fixture.sql("begin; set local enable_seqscan = off; set local jit = off").await;
         let before = fixture.count(entries).await;
-        for choice in [
-            "choose_whole_rows(1, '{}', 10, 0, false, false, now())",
-            "choose_in_shared_lane(1, '{}', 10, 0, false, now())",
-        ] {
-            let claim = format!("select cardinality(job_ids)::bigint from postrider.{choice}");
-            assert_eq!(fixture.count(&claim).await, 10);
-        }
+        let claim = "select cardinality(job_ids)::bigint
+            from postrider.choose_by_key(1, '{}', 10, 0, false, null, now())";
+        assert_eq!(fixture.count(claim).await, 10);
         rows_read.push(fixture.count(entries).await - before);
         fixture.sql("rollback").await;
     }

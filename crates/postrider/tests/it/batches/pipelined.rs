@@ -1,6 +1,6 @@
 //! Pipelined subscriptions: a key's run travels under one lease, and nothing overtakes a refusal.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use postrider::admin::{KeyRef, PullRequest, ReceiptStatus, Refusal, Release};
@@ -16,7 +16,7 @@ use crate::fixture::{Fixture, PATIENCE};
 use crate::gate::Gate;
 use crate::support::{Seen, eager};
 
-fn pipelined(on_failure: OnFailure, max_attempts: i32) -> Subscription {
+pub(super) fn pipelined(on_failure: OnFailure, max_attempts: i32) -> Subscription {
     eager("s", &["a.b"], max_attempts).in_order(on_failure).pipelined()
 }
 
@@ -37,8 +37,11 @@ pub(super) async fn backlog(subscription: &Subscription, keys: &[&str], count: u
 pub(super) struct Broker {
     takes_runs: bool,
     refusing: Mutex<Vec<String>>,
+    /// The key whose destination does not exist.
+    pub(super) missing: Mutex<Option<&'static str>>,
+    pub(super) is_down: AtomicBool,
     /// Each call passes this gate, if there is one.
-    pub(super) gate: Option<Gate>,
+    gate: Option<Gate>,
     /// The subjects of each call.
     calls: Mutex<Vec<Vec<String>>>,
 }
@@ -58,10 +61,26 @@ impl Broker {
         Arc::new(Self { gate: Some(Gate::closed()), ..Self::new(refused, takes_runs) })
     }
 
+    pub(super) fn gate(&self) -> &Gate {
+        self.gate.as_ref().unwrap()
+    }
+
+    pub(super) fn calls(&self) -> usize {
+        self.calls.lock().unwrap().len()
+    }
+
     pub(super) async fn wait_for_calls(&self, count: usize) {
         wait_until("the broker is called", PATIENCE, async || {
-            let calls = self.calls.lock().unwrap().len();
+            let calls = self.calls();
             (calls >= count).then_some(()).ok_or(format!("{calls} of {count} calls"))
+        })
+        .await;
+    }
+
+    pub(super) async fn wait_for_event(&self, key: &str, number: usize) {
+        wait_until("the broker gets the event", PATIENCE, async || {
+            let last = self.sent(key).pop();
+            (last == Some(number)).then_some(()).ok_or(format!("the last was {last:?}"))
         })
         .await;
     }
@@ -82,9 +101,20 @@ impl Broker {
 
 impl Sink for Broker {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
+        if self.is_down.load(Ordering::Relaxed) {
+            answers.unreachable_all("is down");
+            return Box::pin(async {});
+        }
+
         let subjects = Vec::from_iter(batch.iter().map(|outgoing| outgoing.event.subject.clone()));
+        let missing = *self.missing.lock().unwrap();
         let mut refusing = self.refusing.lock().unwrap();
         for (index, subject) in subjects.iter().enumerate() {
+            if let Some(key) = missing.filter(|key| *key == batch[index].event.key) {
+                answers.unreachable(index, format!("the topic `{key}` does not exist"));
+                continue;
+            }
+
             let is_refused = refusing.extract_if(.., |refused| refused == subject).count() > 0;
             let refusal = Outcome::Discard("refused".into());
             answers.set(index, if is_refused { refusal } else { Outcome::Done(None) });

@@ -72,8 +72,10 @@ async fn begin_fan_out(relay: &Client, above: i64, events_max: i32) {
     // The real routing lock comes with a timeout, which a busy machine could reach.
     relay.batch_execute("begin; set local postrider.routing = 'shared'").await.unwrap();
 
-    let arguments = format!("above => {above}, events_max => {events_max}");
-    Statement::named("fanout_plain").query_one(relay, &arguments).await;
+    let arguments = format!(
+        "above => {above}, checkpoint => null, events_max => {events_max}, session => null"
+    );
+    Statement::named("fanout_owed").query_one(relay, &arguments).await;
 }
 
 async fn fan_out(relay: &Client, above: i64, events_max: i32) {

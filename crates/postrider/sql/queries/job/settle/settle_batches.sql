@@ -8,23 +8,22 @@
 --   :session  uuid        the session that ran them
 --
 -- Indexes: job_pkey, lease_pkey. One row for each batch, with whether its lease was deleted. No row
--- at all if any batch was split or has a stale token: it may have earlier jobs of a key than
--- another, and a crash must not leave those to be repeated alone.
+-- at all if any batch is locked, was split or has a stale token: it may have earlier jobs of a key
+-- than another, and a crash must not leave those to be repeated alone.
 -- Frequent: keeps its plan behind a pooler.
 with
--- Locks the batches that are unchanged and still leased, in id order as a split does, to avoid
--- deadlocks.
+-- Locks the batches that are unchanged and still leased. It waits for none, because it may be part
+-- of a fan-out.
 whole as materialized (
   select j.id
   from (
     select unnest((select :ids)) as id, unnest((select :tokens)) as token,
-      unnest((select :sizes)) as size
-    order by 1) w
+      unnest((select :sizes)) as size) w
   cross join lateral (
     select j.id
     from {schema}.job j
     where j.id = w.id and j.lease_token = w.token and coalesce(j.batch_size, 1) = w.size
-    for update) j
+    for update skip locked) j
   -- Checks that the lease is this session's, because after a restore or a failover that lost
   -- records, another session may get the same id and token.
   where (select l.session_id from {schema}.lease l where l.token = w.token) = :session

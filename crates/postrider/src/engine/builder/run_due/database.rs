@@ -98,7 +98,9 @@ impl RunEnd {
     }
 }
 
-pub(super) async fn run(parts: EngineParts, cutoff: &Cutoff) -> Result<RunEnd, Error> {
+pub(super) async fn run(mut parts: EngineParts, cutoff: &Cutoff) -> Result<RunEnd, Error> {
+    parts.config.is_single_run = true;
+
     // The start is not cut off, because the next run would take its open session for a crash.
     let engine = lifecycle::start(parts.clone()).boxed().await?;
     let work = Work::of(engine.observer(), &parts);

@@ -1,16 +1,16 @@
-//! A sink's claim follows its earlier leases: a key's run goes on from one to the next.
+//! Streams: a key's run goes on from one lease to the next, in the memory of the owner.
 
 use std::sync::Arc;
 
 use postrider::admin::{Erasure, KeyRef, Release};
-use postrider::{Handle, OnFailure, Settings, SinkKind};
+use postrider::{Engine, Handle, OnFailure, Settings, SinkKind};
 use postrider_testkit::wait_until;
 
 use super::order::{mixed, record};
 use super::pipelined::{Broker, backlog, to_broker};
 use super::{exceptions, fan_out};
 use crate::fixture::{Fixture, PATIENCE};
-use crate::gate::Gate;
+use crate::statement_log::StatementLog;
 use crate::support::eager;
 
 const RUNNING: &str = "select count(*) from each_job where state = 'running'";
@@ -24,7 +24,7 @@ async fn with_two_leases(broker: &Arc<Broker>, leases: [&str; 2]) -> (Fixture, H
     record(&fixture, first).await;
     fan_out(&fixture).await;
     let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
-    gate_of(broker).wait_for(1).await;
+    broker.gate().wait_for(1).await;
 
     record(&fixture, second).await;
     fixture.wait_count(RUNNING, count(leases)).await;
@@ -32,9 +32,9 @@ async fn with_two_leases(broker: &Arc<Broker>, leases: [&str; 2]) -> (Fixture, H
     (fixture, engine)
 }
 
-/// Starts an engine whose broker hangs in its first call, with two full leases of the key `a` from
-/// its own lane. That lane has 1,600 jobs.
-async fn with_two_leases_apart(broker: &Arc<Broker>) -> (Fixture, Handle) {
+/// Starts an engine whose broker hangs in its first call, with 1,000 jobs of the key `a` from its
+/// own lane. That lane has 1,600.
+async fn with_a_run_apart(broker: &Arc<Broker>) -> (Fixture, Handle) {
     let fixture = backlog(&to_broker(OnFailure::Block), &["a"], 1600).await;
     let admin = fixture.admin().await;
     let key = KeyRef { subscription: "s", tenant: "", key: "a" };
@@ -54,10 +54,6 @@ fn count(leases: [&str; 2]) -> i64 {
     leases.iter().flat_map(|subjects| subjects.split(' ')).map(|_| 1).sum()
 }
 
-fn gate_of(broker: &Broker) -> &Gate {
-    broker.gate.as_ref().unwrap()
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_later_lease_overtakes_no_refusal_whether_it_was_in_the_line_or_on_its_way() {
     for (refused, takes_runs, sent) in [
@@ -68,7 +64,7 @@ async fn a_later_lease_overtakes_no_refusal_whether_it_was_in_the_line_or_on_its
     ] {
         let broker = Broker::hanging(&[refused], takes_runs);
         let (fixture, engine) = with_two_leases(&broker, ["a:1 b:1 a:2", "a:3 b:2 a:4"]).await;
-        gate_of(&broker).open();
+        broker.gate().open();
         fixture.wait_finished().await;
         engine.shutdown().await;
 
@@ -86,11 +82,11 @@ async fn a_later_lease_is_not_settled_before_the_earlier_jobs_of_its_keys() {
     // Ends gather for 100 ms. So those of the first call are settled at once, and the next wait.
     let aged = "select count(*) from postrider.lease where now() - claimed_at > '100 ms'";
     fixture.wait_count(aged, 2).await;
-    gate_of(&broker).let_pass(3);
+    broker.gate().let_pass(3);
     broker.wait_for_calls(4).await;
     fixture.wait_count(&format!("{RUNNING} and subject = 'a:1'"), 0).await;
 
-    gate_of(&broker).open();
+    broker.gate().open();
     fixture.wait_finished().await;
     engine.shutdown().await;
 
@@ -102,37 +98,6 @@ async fn a_later_lease_is_not_settled_before_the_earlier_jobs_of_its_keys() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_is_set_apart_after_many_slow_calls_but_not_after_one_stall() {
-    for (slow_calls, age, lane) in [(1, "300 ms", "shared"), (10, "25 ms", "own")] {
-        let broker = Broker::hanging(&[], false);
-        let run = Vec::from_iter((1..=12).map(|n| format!("a:{n}"))).join(" ");
-        let (fixture, engine) = with_two_leases(&broker, [&run, "b:1"]).await;
-
-        for call in 1..=slow_calls {
-            let began = fixture.texts("select now()::text").await.remove(0);
-            let is_slow = format!("select count(*) where now() - '{began}' > interval '{age}'");
-            fixture.wait_count(&is_slow, 1).await;
-            gate_of(&broker).let_pass(1);
-            broker.wait_for_calls(call + 1).await;
-        }
-
-        record(&fixture, ["a:13".into()]).await;
-        let is_in_lane = format!(
-            "select count(*) from postrider.job
-             where event_seq = 14 and '{lane}' = case
-               when lane_id <> postrider.shared_lane(subscription_id) then 'own'
-               when state = 'running' then 'shared' end"
-        );
-        fixture.wait_count(&is_in_lane, 1).await;
-
-        gate_of(&broker).open();
-        fixture.wait_finished().await;
-        engine.shutdown().await;
-        assert_eq!(broker.sent("a"), Vec::from_iter(1..=13));
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_run_goes_on_beside_a_key_that_is_set_apart() {
     let broker = Broker::hanging(&["a:1"], false);
     let (fixture, engine) = with_two_leases(&broker, ["a:1", "b:1"]).await;
@@ -141,7 +106,7 @@ async fn a_run_goes_on_beside_a_key_that_is_set_apart() {
 
     record(&fixture, ["p:1".into(), "a:2".into()]).await;
     fixture.wait_count(&format!("{RUNNING} and subject = 'a:2'"), 1).await;
-    gate_of(&broker).open();
+    broker.gate().open();
     fixture.wait_count("select count(*) from postrider.job", 1).await;
     engine.shutdown().await;
 
@@ -150,10 +115,10 @@ async fn a_run_goes_on_beside_a_key_that_is_set_apart() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_run_goes_on_in_its_own_lane_and_overtakes_no_refusal() {
-    for refused in [1, 500, 501, 1000] {
+    for refused in [1, 500, 1000, 1001] {
         let broker = Broker::hanging(&[&format!("a:{refused}")], false);
-        let (fixture, engine) = with_two_leases_apart(&broker).await;
-        gate_of(&broker).open();
+        let (fixture, engine) = with_a_run_apart(&broker).await;
+        broker.gate().open();
         fixture.wait_finished().await;
         engine.shutdown().await;
 
@@ -163,60 +128,27 @@ async fn a_run_goes_on_in_its_own_lane_and_overtakes_no_refusal() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_claim_in_an_own_lane_follows_offered_leases_if_there_is_room_and_no_earlier_crash() {
-    let broker = Broker::hanging(&[], false);
-    let (fixture, engine) = with_two_leases_apart(&broker).await;
-
-    for (offered, has_room, error, follows) in [
-        (2, true, "null", 1),
-        (1, true, "null", 0),
-        (2, false, "null", 0),
-        (2, true, "'attempt 1 of 3 died with its process (a)'", 0),
-    ] {
-        fixture
-            .sql(&format!(
-                "begin; select postrider.keep_batches_whole(true);
-                 select pg_advisory_xact_lock(hashtextextended('postrider.claims', 1));
-                 update postrider.job set last_error = {error} where state = 'pending';
-                 update postrider.lane set is_full = false, served_at = now(), next_due_at = now()"
-            ))
-            .await;
-        let claim = format!(
-            "select count(lease_token) from postrider.claim_batches(
-               (select session_id from postrider.lease limit 1), 1, 500, 0, true, true, 'epoch',
-               now(), array(select token from postrider.lease order by 1 limit {offered}),
-               {has_room})"
-        );
-        assert_eq!(fixture.count(&claim).await, follows, "{offered} {has_room} {error}");
-        fixture.sql("rollback").await;
-    }
-
-    gate_of(&broker).open();
-    engine.shutdown().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_run_in_its_own_lane_leaves_room_for_other_keys() {
     let broker = Broker::hanging(&[], false);
-    let (fixture, engine) = with_two_leases_apart(&broker).await;
+    let (fixture, engine) = with_a_run_apart(&broker).await;
 
     // Ends gather for 100 ms. So the first call is settled at once, which gives the lane a turn.
     let aged = "select count(*) from postrider.lease where now() - claimed_at > '200 ms'";
-    fixture.wait_count(aged, 2).await;
-    gate_of(&broker).let_pass(1);
+    fixture.wait_count(aged, 1).await;
+    broker.gate().let_pass(1);
     record(&fixture, ["b:1".into()]).await;
 
     // The line takes in new claims between calls. These calls finish no lease.
     wait_until("the other key is claimed", PATIENCE, async || {
         let is_claimed = !broker.sent("b").is_empty()
             || fixture.count(&format!("{RUNNING} and subject = 'b:1'")).await == 1;
-        gate_of(&broker).let_pass(usize::from(!is_claimed && broker.sent("a").len() < 200));
+        broker.gate().let_pass(usize::from(!is_claimed && broker.sent("a").len() < 200));
         is_claimed.then_some(()).ok_or("it waits".to_owned())
     })
     .await;
     assert_eq!(fixture.count(&format!("{RUNNING} and subject = 'a:1001'")).await, 0);
 
-    gate_of(&broker).open();
+    broker.gate().open();
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(broker.sent("a"), Vec::from_iter(1..=1600));
@@ -232,7 +164,7 @@ async fn an_erasure_takes_a_job_out_of_a_later_lease_and_its_key_goes_on() {
     let (erased, ()) = tokio::join!(admin.erase(&erasure, PATIENCE), async {
         let asked = "select count(*) from postrider.job where cancel_requested_at is not null";
         fixture.wait_count(asked, 1).await;
-        gate_of(&broker).open();
+        broker.gate().open();
     });
     assert_eq!(erased.unwrap().counts.cancelled_jobs, 1);
     fixture.wait_finished().await;
@@ -249,12 +181,12 @@ async fn a_lease_from_before_pipelining_is_not_followed() {
     let fixture = backlog(&strict.sink(SinkKind::Mqtt, Settings::default()), &["a"], 1).await;
     let broker = Broker::hanging(&["a:1"], false);
     let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
-    gate_of(&broker).wait_for(1).await;
+    broker.gate().wait_for(1).await;
 
     fixture.sql("update postrider.subscription set is_pipelined = true where name = 's'").await;
     record(&fixture, ["a:2".into(), "b:1".into()]).await;
     fixture.wait_count(&format!("{RUNNING} and subject = 'b:1'"), 1).await;
-    gate_of(&broker).open();
+    broker.gate().open();
     fixture.wait_finished().await;
     engine.shutdown().await;
 
@@ -277,7 +209,7 @@ async fn a_crash_costs_no_attempt_of_a_job_that_waited_behind_an_earlier_lease()
 
     let jobs = "select format('%s %s %s', subject, state, attempt) from each_job order by subject";
     assert_eq!(fixture.texts(jobs).await, ["a:1 pending 0", "a:2 pending 0", "b:1 pending 0"]);
-    gate_of(&broker).open();
+    broker.gate().open();
     engine.shutdown().await;
     rescuer.shutdown().await;
 }
@@ -303,4 +235,39 @@ async fn skewed_keys_keep_their_order_through_many_leases_and_refusals() {
         }
         assert_eq!(broker.sent(&key), expected, "{key}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_backlog_the_fan_outs_hand_their_jobs_over_again_and_nothing_is_claimed() {
+    let fixture = backlog(&to_broker(OnFailure::Block), &["a", "b", "c"], 1000).await;
+    let log = StatementLog::new(&fixture);
+    let broker = Broker::refusing(&[], true);
+    let engine = Engine::builder(log.database.clone()).sink(broker.sink_type());
+    let engine = engine.start().await.unwrap();
+
+    // A poll or a late outcome may add statements, so this waits for undisturbed rounds.
+    let mut number = 1000;
+    wait_until("two rounds are only fan-outs", PATIENCE, async || {
+        log.take();
+        for _ in 0..2 {
+            number += 1;
+            record(&fixture, [format!("a:{number}"), format!("b:{number}")]).await;
+            broker.wait_for_event("b", number).await;
+        }
+
+        let mut sent = log.take();
+        let is_of_round = |name: &String| {
+            ["fanout_", "stream_", "claim_", "lease_", "lanes_", "settle_"]
+                .iter()
+                .any(|prefix| name.starts_with(prefix))
+        };
+        sent.retain(|name| is_of_round(name) && name != "settle_batches");
+
+        let round = ["fanout_owed", "stream_jobs", "stream_events"];
+        (sent == round.repeat(2)).then_some(()).ok_or(format!("{sent:?}"))
+    })
+    .await;
+
+    engine.shutdown().await;
+    assert_eq!(broker.sent("a"), Vec::from_iter(1..=number));
 }

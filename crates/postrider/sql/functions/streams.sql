@@ -1,0 +1,173 @@
+-- A *stream* is a pipelined subscription to a sink. One session, its *owner*, runs all of its jobs,
+-- and keeps the order of each key in memory. `src/engine/consume/stream.rs` explains that side.
+--
+-- A row of `stream` names the owner. An engine with a higher `rank` may take the stream at any
+-- time, and any engine may once the owner's session has ended, or the owner has released it by
+-- clearing the rank. The new owner starts nothing until the stream is *cleared*: it has seen that
+-- no job is running. So it waits for its predecessor's last outcomes, or for the rescue. A
+-- clearance holds only on the server that it was `cleared_on`, because a failover may bring back
+-- running jobs that have ended.
+--
+-- Whoever starts a job holds `lock_claims`, and reads the row after taking it.
+--
+-- The running rows of a stream's shared lane are not listed in `lane.running`, so that a healthy
+-- round writes no row of `lane`.
+
+-- Returns whether a job of a subscription is running. It reads all leases, so it is not for claims.
+create or replace function {schema}.has_running_jobs(subscription integer) returns boolean
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
+begin
+  return exists (
+    select from {schema}.lease l
+    cross join lateral (
+      select from {schema}.job j
+      where j.id = any(l.job_ids) and j.lease_token = l.token
+        and (j.subscription_id = subscription) is true
+      limit 1) j
+    where l.lane_ids is not null);
+end
+$$;
+
+-- Makes a session the owner of a stream if it may be, and stores its rank. Returns the stream as it
+-- is afterwards.
+create or replace function {schema}.bid_for_stream(
+  session uuid, subscription integer, offered_rank smallint) returns {schema}.stream
+  language plpgsql as $$
+declare
+  t {schema}.stream;
+begin
+  insert into {schema}.stream as s (subscription_id, session_id, rank)
+    select subscription, session, offered_rank
+    where exists (select from {schema}.session o where o.id = session and o.ended_at is null)
+      -- An engine that stands by writes nothing, not even the lock of a conflict.
+      and not exists (
+        select from {schema}.stream s
+        where s.subscription_id = subscription and {has_owner(stream => s)}
+          and (s.rank = offered_rank or s.rank > offered_rank and s.session_id <> session))
+  on conflict (subscription_id) do update
+    set session_id = session, rank = offered_rank,
+      cleared_on = case when s.session_id = session then s.cleared_on end
+    where s.session_id = session or s.rank < offered_rank or not {has_owner(stream => s)};
+
+  select * into t from {schema}.stream s where s.subscription_id = subscription;
+  if t.session_id = session and not {is_clear(stream => t)} then
+    -- The lock shows that no claim of an earlier owner is still under way.
+    if {schema}.lock_claims(subscription) then
+      update {schema}.stream s set cleared_on = {this_server}
+      where s.subscription_id = subscription and s.session_id = session
+        and not {schema}.has_running_jobs(subscription)
+      returning s.cleared_on into t.cleared_on;
+    end if;
+  end if;
+  return t;
+end
+$$;
+
+-- Returns whether a subscription's jobs are left to the owner of a stream, or to its successor.
+-- Forgets an owner that has gone and left nothing running. The caller holds `lock_claims`.
+create or replace function {schema}.is_left_to_owner(subscription integer) returns boolean
+  language plpgsql as $$
+begin
+  if not exists (select from {schema}.stream s where s.subscription_id = subscription) then
+    return false;
+  end if;
+
+  delete from {schema}.stream s
+  where s.subscription_id = subscription
+    and case when {has_owner(stream => s)} then false
+      else not {schema}.has_running_jobs(subscription) end;
+  return not found;
+end
+$$;
+
+-- Returns whether a session may start jobs of a stream. The caller holds `lock_claims`.
+--
+-- `last_token` is the latest lease that the session has received. A later one has lost its
+-- response, and has jobs that new ones would overtake. Each lease of a stream lists the shared
+-- lane.
+create or replace function {schema}.may_lease_stream(
+  session uuid, subscription integer, last_token bigint) returns boolean
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
+begin
+  return exists (
+    select from {schema}.stream t
+    where t.subscription_id = subscription and t.session_id = session
+      and {is_clear(stream => t)} and {has_owner(stream => t)}
+      and (
+        select {is_stream(subscription => s)} and s.lanes_change_up_to is null
+          and s.paused_at is null and s.deleted_at is null
+          and (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is null
+        from {schema}.subscription s where s.id = subscription)
+      and not exists (
+        {stream_leases(session => session, subscription => subscription, after => last_token)}));
+end
+$$;
+
+-- Leases the new jobs of a fan-out to the owner of their stream, unless an earlier job of one of
+-- their keys may be waiting. Returns the lease, or null. The owner wants no jobs of the keys whose
+-- lanes are in `keys_away`.
+create or replace function {schema}.lease_to_owner(
+  session uuid, subscription integer, last_token bigint, keys_away bigint[],
+  ids bigint[], key_lanes bigint[], at timestamptz) returns bigint
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
+#variable_conflict use_variable
+declare
+  lane constant bigint := {schema}.shared_lane(subscription);
+  token bigint;
+begin
+  if not {schema}.lock_claims(subscription) or keys_away && key_lanes then
+    return null;
+  end if;
+  if not {schema}.may_lease_stream(session, subscription, last_token)
+      or {schema}.first_pending_place(lane) is not null
+      or {schema}.keys_apart(subscription, key_lanes, false, at) <> '{}' then
+    return null;
+  end if;
+
+  insert into {schema}.lease as l (session_id, job_ids, claimed_at, lane_ids)
+    values (session, ids, now(), array[lane])
+    returning l.token into token;
+
+  -- Tokens follow the server's clock. After that was set back, the owner would not find this one.
+  if token <= last_token then
+    delete from {schema}.lease l where l.token = token;
+    return null;
+  end if;
+  return token;
+end
+$$;
+
+-- Returns the events of the leases that an owner has not received yet, each once.
+create or replace function {schema}.stream_events(
+  session uuid, subscriptions integer[], last_tokens bigint[]) returns setof {schema}.event
+  language plpgsql set plan_cache_mode = force_generic_plan as $$
+declare
+  seqs bigint[];
+  times timestamptz[];
+  first_at timestamptz;
+  last_at timestamptz;
+begin
+  select array_agg(m.seq), array_agg(m.at), min(m.at), max(m.at) into seqs, times, first_at, last_at
+  from (
+    select distinct on (1) unnest(coalesce((j.batch).seqs, array[j.event_seq])) as seq,
+      unnest(coalesce((j.batch).times, array[j.event_occurred_at])) as at
+    from ({stream_rows(session => session, subscriptions => subscriptions, after => last_tokens)}) j
+    order by 1) m;
+
+  if seqs is not null then
+    return query
+      {events_in(seqs => seqs, times => times, first_at => first_at, last_at => last_at)};
+  end if;
+end
+$$;
+
+-- Calls the shared lane of a job that is pending again. A settle or a rescue would not find it in
+-- `lane.running` if it ran in a stream. This is a trigger, so that it also follows the rescue of an
+-- older engine.
+create or replace function {schema}.call_shared_lane() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  {call_lanes(jobs => (select new.subscription_id, new.lane_id), due_at => now())};
+  return null;
+end
+$$;

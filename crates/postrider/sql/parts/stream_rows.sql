@@ -1,0 +1,16 @@
+-- Finds the rows of `job` that are leased to the owner of some streams, and that it has not
+-- received.
+--
+-- Takes:
+--   {session}
+--   {subscriptions}  an integer[]
+--   {after}          a bigint[] with the token of the latest lease that it has received of each
+--
+-- Gives a query for rows of `job`. Indexes: lease_pkey, job_pkey.
+select j.*
+from (select unnest({subscriptions}) as id, unnest({after}) as token) w
+cross join lateral (
+  {stream_leases(session => {session}, subscription => w.id, after => w.token)}
+  offset 0) l
+cross join lateral (
+  select * from {schema}.job j where j.id = any(l.job_ids) and j.lease_token = l.token offset 0) j
