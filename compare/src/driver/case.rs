@@ -1,4 +1,5 @@
-//! The cases of the workload `kafka`: how keys are spread, and how the relay reaches the database.
+//! The cases of the workload `kafka`: how keys are spread, how the relay reaches the database, and
+//! how many engines and sinks there are.
 
 use std::fmt;
 
@@ -6,10 +7,9 @@ use clap::ValueEnum;
 
 use crate::systems::System;
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Keys {
     /// Each event has its own key
-    #[default]
     Distinct,
     /// Three events in a row share a key
     Triples,
@@ -19,10 +19,9 @@ pub enum Keys {
     One,
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Link {
     /// The loopback interface
-    #[default]
     Direct,
     /// Each round trip takes 2 ms longer
     Far,
@@ -31,27 +30,55 @@ pub enum Link {
 }
 
 /// All other workloads have only the default case.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Case {
     pub link: Link,
     pub keys: Keys,
+    /// The number of topics that get each event.
+    pub sinks: u8,
+    /// The number of Postrider's engines. The other relays have one in any case.
+    pub engines: u8,
 }
 
 impl Case {
-    /// Returns each of the `keys` on each of the `links`.
-    pub fn all(keys: &[Keys], links: &[Link]) -> Vec<Self> {
-        links.iter().flat_map(|&link| keys.iter().map(move |&keys| Self { link, keys })).collect()
+    pub const DEFAULT: Self =
+        Self { link: Link::Direct, keys: Keys::Distinct, sinks: 1, engines: 1 };
+
+    /// Returns all combinations.
+    pub fn all(keys: &[Keys], links: &[Link], sinks: &[u8], engines: &[u8]) -> Vec<Self> {
+        let mut cases = Vec::new();
+        for &link in links {
+            for &keys in keys {
+                for &sinks in sinks {
+                    cases.extend(engines.iter().map(|&engines| Self {
+                        link,
+                        keys,
+                        sinks,
+                        engines,
+                    }));
+                }
+            }
+        }
+        cases
     }
 
-    /// Whether the system takes part. Debezium needs a replication connection of its own.
+    /// Whether the system takes part. Debezium needs a replication connection of its own, and
+    /// routes each event to one topic.
     pub fn suits(self, system: &System) -> bool {
-        self.link != Link::Pooler || system.name != "debezium"
+        self.link != Link::Pooler && self.sinks == 1 || system.name != "debezium"
     }
 }
 
 impl fmt::Display for Case {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", name_of(&self.link), name_of(&self.keys))
+        write!(f, "{} {}", name_of(&self.link), name_of(&self.keys))?;
+        if self.sinks > 1 {
+            write!(f, " to {} sinks", self.sinks)?;
+        }
+        if self.engines > 1 {
+            write!(f, " with {} engines", self.engines)?;
+        }
+        Ok(())
     }
 }
 

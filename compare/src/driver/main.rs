@@ -50,6 +50,14 @@ struct Options {
     /// How the relay reaches the database in `kafka`
     #[arg(long, value_delimiter = ',', default_value = "direct")]
     links: Vec<Link>,
+    /// The numbers of topics that get each event in `kafka`
+    #[arg(long, value_delimiter = ',', default_value = "1")]
+    #[arg(value_parser = clap::value_parser!(u8).range(1..=10))]
+    sinks: Vec<u8>,
+    /// The numbers of Postrider's engines in `kafka`
+    #[arg(long, value_delimiter = ',', default_value = "1")]
+    #[arg(value_parser = clap::value_parser!(u8).range(1..=5))]
+    engines: Vec<u8>,
     /// How often to run everything
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
@@ -81,8 +89,8 @@ impl Options {
     /// Returns the chosen workloads, `kafka` once for each of its cases.
     fn runs(&self) -> Vec<(Workload, Case)> {
         let cases = |workload| match workload {
-            Workload::Kafka => Case::all(&self.keys, &self.links),
-            _ => vec![Case::default()],
+            Workload::Kafka => Case::all(&self.keys, &self.links, &self.sinks, &self.engines),
+            _ => vec![Case::DEFAULT],
         };
         let with_cases = |&workload| cases(workload).into_iter().map(move |case| (workload, case));
         self.workloads.iter().flat_map(with_cases).collect()

@@ -291,7 +291,9 @@ mod tests {
             ("debezium", &[4.0]),
             ("hand-written-relay", &[8.0]),
         ];
-        let backlog = |link| Metric::Kafka(Case { link, keys: Keys::Zipf }, Figure::BacklogRate);
+        let backlog = |link| {
+            Metric::Kafka(Case { link, keys: Keys::Zipf, ..Case::DEFAULT }, Figure::BacklogRate)
+        };
         let mut results = results(backlog(Link::Direct), &systems);
         results.add(results.systems[0].0, vec![backlog(Link::Far).sample(3.0)]);
 

@@ -77,6 +77,8 @@ impl<'a> EndToEnd<'a> {
     ) -> Result<Self> {
         run.producer.ask(&format!("keys {}", name_of(&case.keys))).await?;
         run.producer.ask(&format!("link {} {url}", name_of(&case.link))).await?;
+        run.producer.ask(&format!("sinks {}", case.sinks)).await?;
+        run.producer.ask(&format!("engines {}", case.engines)).await?;
         Self::start(run, size).await
     }
 

@@ -8,11 +8,11 @@ use sqlx::PgConnection;
 
 use super::end_to_end::EndToEnd;
 use super::{Run, Size};
-use crate::case::{Case, Keys, Link};
+use crate::case::{Case, Keys};
 use crate::metric::{Gauge, Metric, Sample, Stage};
 use crate::processor::megabytes_of_children;
 
-const CASE: Case = Case { link: Link::Direct, keys: Keys::Zipf };
+const CASE: Case = Case { keys: Keys::Zipf, engines: 2, ..Case::DEFAULT };
 const EVENTS_PER_TRANSACTION: u32 = 50;
 /// The time that one reading of the gauges covers.
 const WINDOW: Duration = Duration::from_secs(20);

@@ -6,10 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** What a Kafka consumer notes of the orders: their sequence, or how long they took. */
+/** What Kafka's consumers note of the orders: their sequence, or how long they took. */
 final class Arrivals {
 
-	private final Map<String, Long> lastIdOfKey = new HashMap<>();
+	private final Map<List<String>, Long> lastIdOfKey = new HashMap<>();
+
+	/** How many topics have each order that some still lack. */
+	private final Map<Long, Integer> copies = new HashMap<>();
 
 	private final Map<Long, Long> sentAt = new HashMap<>();
 
@@ -33,18 +36,25 @@ final class Arrivals {
 		this.milliseconds.clear();
 	}
 
-	synchronized void note(String key, Order order) {
+	/** Notes an order in one of several topics, and returns whether all have it now. */
+	synchronized boolean note(String topic, int topics, String key, Order order) {
 		if (this.expectsSequence) {
-			Long last = this.lastIdOfKey.put(key, order.id());
+			Long last = this.lastIdOfKey.put(List.of(topic, key), order.id());
 			if (last != null && last >= order.id()) {
 				throw new IllegalStateException("order %d of key %s came after %d".formatted(order.id(), key, last));
 			}
 		}
 
+		if (this.copies.merge(order.id(), 1, Integer::sum) < topics) {
+			return false;
+		}
+		this.copies.remove(order.id());
+
 		Long sent = this.sentAt.remove(order.id());
 		if (sent != null) {
 			this.milliseconds.add(millisecondsSince(sent));
 		}
+		return true;
 	}
 
 	/**

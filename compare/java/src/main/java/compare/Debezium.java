@@ -51,7 +51,8 @@ final class Debezium extends KafkaAdapter {
 	}
 
 	@Override
-	void relay(Link link, Topic topic) throws Exception {
+	void relay(Link link, List<Topic> topics, int engines) throws Exception {
+		Topic topic = topics.get(0);
 		var producer = topic.producer();
 		var engine = DebeziumEngine.create(SimpleString.class, SimpleString.class, Json.class)
 			.using(settings(Database.at(link.url()), topic))

@@ -1,5 +1,6 @@
 package compare;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -62,7 +63,7 @@ final class HandWrittenRelay extends KafkaAdapter {
 	}
 
 	@Override
-	void relay(Link link, Topic topic) {
+	void relay(Link link, List<Topic> topics, int engines) {
 		var connection = Database.at(link.url()).pool(1);
 		if (link.isPooled()) {
 			connection.addDataSourceProperty("prepareThreshold", 0);
@@ -70,12 +71,12 @@ final class HandWrittenRelay extends KafkaAdapter {
 
 		var transactions = new TransactionTemplate(new JdbcTransactionManager(connection));
 		var jdbc = new JdbcTemplate(connection);
-		var producer = topic.producer();
+		var producer = topics.get(0).producer();
 
 		new Thread(() -> {
 			while (true) {
 				if (Objects
-					.requireNonNull(transactions.execute((status) -> sendOldest(jdbc, producer, topic))) < BATCH) {
+					.requireNonNull(transactions.execute((status) -> sendOldest(jdbc, producer, topics))) < BATCH) {
 					rest();
 				}
 			}
@@ -83,15 +84,19 @@ final class HandWrittenRelay extends KafkaAdapter {
 	}
 
 	/** Sends and marks the oldest rows, and returns their number. */
-	private static int sendOldest(JdbcTemplate jdbc, KafkaProducer<String, String> producer, Topic topic) {
+	private static int sendOldest(JdbcTemplate jdbc, KafkaProducer<String, String> producer, List<Topic> topics) {
 		List<Row> rows = jdbc.query(LOCK, (row, nth) -> {
-			var message = new ProducerRecord<>(topic.name(), row.getString("key"), row.getString("payload"));
-			message.headers().add("id", row.getBytes("id"));
-			return new Row(row.getLong("position"), message);
+			List<ProducerRecord<String, String>> messages = new ArrayList<>();
+			for (Topic topic : topics) {
+				var message = new ProducerRecord<>(topic.name(), row.getString("key"), row.getString("payload"));
+				message.headers().add("id", row.getBytes("id"));
+				messages.add(message);
+			}
+			return new Row(row.getLong("position"), messages);
 		});
 
 		if (!rows.isEmpty()) {
-			Topic.sendAll(producer, rows.stream().map(Row::message).toList());
+			Topic.sendAll(producer, rows.stream().flatMap((row) -> row.messages().stream()).toList());
 			jdbc.update(MARK, (Object) rows.stream().mapToLong(Row::position).toArray());
 		}
 		return rows.size();
@@ -101,7 +106,7 @@ final class HandWrittenRelay extends KafkaAdapter {
 		LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(REST_MILLISECONDS));
 	}
 
-	private record Row(long position, ProducerRecord<String, String> message) {
+	private record Row(long position, List<ProducerRecord<String, String>> messages) {
 	}
 
 }

@@ -1,5 +1,6 @@
 package compare;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ExecutorService;
@@ -21,8 +22,15 @@ abstract class KafkaAdapter extends Adapter {
 
 	private Link link = new Link(false, Database.urlFromEnvironment());
 
-	/** Starts the relay in the background. It must reach the database over the link. */
-	abstract void relay(Link link, Topic topic) throws Exception;
+	private int engines = 1;
+
+	private int sinks = 1;
+
+	/**
+	 * Starts the relay in the background, with that many engines if it can have several.
+	 * It must reach the database over the link, and send each event to all topics.
+	 */
+	abstract void relay(Link link, List<Topic> topics, int engines) throws Exception;
 
 	/** Whether the relay promises the order of each key. */
 	boolean keepsOrder() {
@@ -35,10 +43,18 @@ abstract class KafkaAdapter extends Adapter {
 
 	@Override
 	final void work() throws Exception {
-		relay(this.link, Topic.createAndConsume((key, order) -> {
-			this.arrivals.note(key, order);
-			handle(order);
-		}));
+		List<Topic> topics = new ArrayList<>();
+		int count = this.sinks;
+		while (topics.size() < count) {
+			Topic topic = Topic.create();
+			topic.startConsumer((key, order) -> {
+				if (this.arrivals.note(topic.name(), count, key, order)) {
+					handle(order);
+				}
+			});
+			topics.add(topic);
+		}
+		relay(this.link, topics, this.engines);
 	}
 
 	@Override
@@ -55,6 +71,8 @@ abstract class KafkaAdapter extends Adapter {
 		switch (words[0]) {
 			case "keys" -> this.keys = Keys.valueOf(words[1].toUpperCase(Locale.ROOT));
 			case "link" -> this.link = new Link(words[1].equals("pooler"), words[2]);
+			case "engines" -> this.engines = Integer.parseInt(words[1]);
+			case "sinks" -> this.sinks = Integer.parseInt(words[1]);
 			case "backlog" -> commitAtOnce(Integer.parseInt(words[1]));
 			case "steady" ->
 				commitSteadily(Integer.parseInt(words[1]), Integer.parseInt(words[2]), Integer.parseInt(words[3]));

@@ -54,16 +54,20 @@ final class PostriderKafka extends KafkaAdapter {
 	}
 
 	@Override
-	void relay(Link link, Topic topic) throws Exception {
-		subscribe(topic);
+	void relay(Link link, List<Topic> topics, int engines) throws Exception {
+		for (Topic topic : topics) {
+			subscribe(topic);
+		}
 
 		Postrider overLink = Postrider.builder().program(Program.create().database(link.url())).build();
-		overLink.worker().type(PLACED).sinks(true).start();
+		for (int started = 0; started < engines; started++) {
+			overLink.worker().type(PLACED).sinks(true).start();
+		}
 	}
 
 	private void subscribe(Topic topic) throws IOException, InterruptedException {
-		List<String> command = new ArrayList<>(List.of(Program.create().locate(), "subscriptions", "create", "out"));
-		Collections.addAll(command, "--type=order.placed", "--sink=kafka", "--set=debezium=plain");
+		List<String> command = new ArrayList<>(List.of(Program.create().locate(), "subscriptions", "create"));
+		Collections.addAll(command, topic.name(), "--type=order.placed", "--sink=kafka", "--set=debezium=plain");
 		Collections.addAll(command, "--set=url=kafka://" + topic.servers(), "--set=topic=" + topic.name());
 		command.add(this.isOrdered ? "--pipelined" : "--batch=500");
 

@@ -26,16 +26,18 @@ record Topic(String servers, String name) {
 
 	private static final int PARTITIONS = 3;
 
-	/** Creates the topic on the broker of {@code KAFKA_URL}, and starts the consumer. */
-	static Topic createAndConsume(BiConsumer<String, Order> handler) throws ExecutionException, InterruptedException {
+	/** Creates the topic on the broker of {@code KAFKA_URL}. */
+	static Topic create() throws ExecutionException, InterruptedException {
 		URI url = URI.create(Objects.requireNonNull(System.getenv("KAFKA_URL"), "KAFKA_URL is not set"));
 		Topic topic = new Topic(url.getAuthority(), "orders-" + UUID.randomUUID());
 		try (Admin admin = Admin.create(Map.of("bootstrap.servers", topic.servers))) {
 			admin.createTopics(List.of(new NewTopic(topic.name, PARTITIONS, (short) 1))).all().get();
 		}
-
-		new Thread(() -> topic.consume(handler), "consumer").start();
 		return topic;
+	}
+
+	void startConsumer(BiConsumer<String, Order> handler) {
+		new Thread(() -> consume(handler), "consumer").start();
 	}
 
 	KafkaProducer<String, String> producer() {
