@@ -252,6 +252,7 @@ impl Relay {
         let until = Instant::now() + SCAN_MAX;
         let mut more = self.may_be_owed().await?;
         while more && Instant::now() < until && !*stop.borrow() {
+            self.lead_if_nobody_does().await;
             self.keep_pace().await;
             more = !self.leaves_events_to_owner().await? && self.pass().await? > 0;
             if more {
@@ -261,6 +262,14 @@ impl Relay {
 
         self.retry_if_due(stop).await?;
         Ok(more)
+    }
+
+    /// Tries for leadership in a backlog. Otherwise an engine that stands by would get it, and take
+    /// the streams over in the middle of that backlog.
+    async fn lead_if_nobody_does(&mut self) {
+        if !self.signals.wakes.has_leader() {
+            self.wake_lock.try_lead().await;
+        }
     }
 
     /// Whether the engine that owns this one's streams is fanning out. A second relay would only

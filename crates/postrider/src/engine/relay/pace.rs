@@ -12,7 +12,8 @@ use tokio::time::Instant;
 const INTERVAL_MIN: Duration = Duration::from_millis(10);
 /// The interval under a steady load.
 pub(super) const GATHER: Duration = Duration::from_millis(20);
-/// On a busy server the interval grows to four times the duration of a pass, up to this limit.
+/// On a busy server the interval grows to four times the duration of a pass, up to this limit. It
+/// grows half as much if the load is not steady, because few events would share the next pass.
 const INTERVAL_MAX: Duration = Duration::from_millis(40);
 /// A load is steady while each interval brings this many events or jobs. Fewer may be a chain, in
 /// which each waits for the last, so that gathering would only slow it down.
@@ -25,6 +26,8 @@ const EXPECTED_FOR: Duration = Duration::from_secs(1);
 pub(super) struct Pace {
     /// The earliest start of the next pass, after one that was not full.
     rests_until: Option<Instant>,
+    /// How long the last pass took.
+    took: Duration,
     /// When a pass last found a steady load.
     steady_at: Option<Instant>,
     /// The newest job id at the last look, plus the jobs of this relay's fan-outs since then.
@@ -39,8 +42,12 @@ impl Pace {
             self.steady_at = Some(Instant::now());
         }
 
-        let shortest = if is_steady { GATHER } else { INTERVAL_MIN };
-        let interval = (started.elapsed() * 4).clamp(shortest, INTERVAL_MAX);
+        // One slow pass has delayed its events enough, and does not show a busy server.
+        let took_before = std::mem::replace(&mut self.took, started.elapsed());
+        let took = self.took.min(took_before);
+
+        let (shortest, passes) = if is_steady { (GATHER, 4) } else { (INTERVAL_MIN, 2) };
+        let interval = (took * passes).clamp(shortest, INTERVAL_MAX);
         self.rests_until = (found > 0 && !is_full).then_some(started + interval);
     }
 
@@ -82,20 +89,25 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_steady_load_gathers_for_longer_than_a_chain_and_a_backlog_not_at_all() {
-        let interval_ms = async |took_ms, found, is_full| {
+        let interval_ms = async |took_ms: [u64; 2], found, is_full| {
             let mut pace = Pace::default();
-            let started = Instant::now();
-            advance(Duration::from_millis(took_ms)).await;
-            pace.note_pass(started, found, is_full);
+            let mut started = Instant::now();
+            for took_ms in took_ms {
+                started = Instant::now();
+                advance(Duration::from_millis(took_ms)).await;
+                pace.note_pass(started, found, is_full);
+            }
             pace.take_rest().map(|until| (until - started).as_millis())
         };
 
-        assert_eq!(interval_ms(1, 0, false).await, None);
-        assert_eq!(interval_ms(1, 2, false).await, Some(10));
-        assert_eq!(interval_ms(1, 3, false).await, Some(20));
-        assert_eq!(interval_ms(7, 3, false).await, Some(28));
-        assert_eq!(interval_ms(90, 3, false).await, Some(40));
-        assert_eq!(interval_ms(1, 200, true).await, None);
+        assert_eq!(interval_ms([1, 1], 0, false).await, None);
+        assert_eq!(interval_ms([1, 1], 2, false).await, Some(10));
+        assert_eq!(interval_ms([7, 7], 2, false).await, Some(14));
+        assert_eq!(interval_ms([1, 1], 3, false).await, Some(20));
+        assert_eq!(interval_ms([7, 7], 3, false).await, Some(28));
+        assert_eq!(interval_ms([1, 90], 3, false).await, Some(20));
+        assert_eq!(interval_ms([90, 90], 3, false).await, Some(40));
+        assert_eq!(interval_ms([1, 1], 200, true).await, None);
     }
 
     #[tokio::test(start_paused = true)]

@@ -98,7 +98,8 @@ impl Settler {
         for count in attempts.iter().filter_map(|attempt| attempt.resources.unsettled.as_ref()) {
             count.fetch_sub(1, Ordering::AcqRel);
         }
-        self.release_slots(attempts, &UnsettledJobs::default(), false);
+        // Such a round wakes the worker itself, if that may wait for the slots.
+        self.release_slots(attempts, &UnsettledJobs::default());
     }
 
     /// Makes the last try for the deferred outcomes.
@@ -129,7 +130,13 @@ impl Settler {
             UnsettledJobs { stale, refused: Vec::new() }
         };
 
-        self.release_slots(attempts, &unsettled, lanes_expect_job);
+        // A job that did not complete may be due again.
+        let may_be_due = lanes_expect_job || attempts.iter().any(|attempt| !attempt.end.is_done());
+        if self.release_slots(attempts, &unsettled) {
+            let wakes = &self.signals.wakes;
+            let wake = if may_be_due { &wakes.work } else { &wakes.slots };
+            wake.notify_one();
+        }
     }
 
     /// Decides the next states, in two parts that are written in order. Jobs that free a slot of a
@@ -241,17 +248,9 @@ impl Settler {
         unsettled
     }
 
-    /// Releases or passes on the slots of a chunk's jobs, and wakes whoever waits for them. A job
+    /// Releases or passes on the slots of a chunk's jobs, and returns whether any is free now. A job
     /// whose outcome was rejected keeps its slot, and is deferred.
-    fn release_slots(
-        &mut self,
-        attempts: Vec<AttemptResult>,
-        unsettled: &UnsettledJobs,
-        lanes_expect_job: bool,
-    ) {
-        // A job that did not complete may be due again.
-        let may_be_due = lanes_expect_job || attempts.iter().any(|attempt| !attempt.end.is_done());
-
+    fn release_slots(&mut self, attempts: Vec<AttemptResult>, unsettled: &UnsettledJobs) -> bool {
         let mut has_freed = false;
         for mut attempt in attempts {
             // An isolated job does not wait for a deferred outcome, which may be rejected for long.
@@ -276,11 +275,7 @@ impl Settler {
 
         self.signals.wakes.settled();
         self.store.followers.note_news();
-        if has_freed && may_be_due {
-            self.signals.wakes.work.notify_one();
-        } else if has_freed {
-            self.signals.wakes.slots.notify_one();
-        }
+        has_freed
     }
 
     /// Determines for each attempt whether an outage affected it, and for how long.

@@ -221,9 +221,13 @@ impl Wakes {
         self.is_leader.load(Ordering::Acquire)
     }
 
+    pub(crate) fn has_leader(&self) -> bool {
+        self.has_leader.load(Ordering::Acquire)
+    }
+
     /// Whether this process hears of new jobs, from their writers or from the leader.
     pub(crate) fn are_jobs_announced(&self) -> bool {
-        self.is_listening() && self.has_leader.load(Ordering::Acquire)
+        self.is_listening() && self.has_leader()
     }
 
     /// Notes whether jobs can wait for events. Their loop is woken when that changes.
