@@ -17,6 +17,7 @@ mod oauth;
 mod partitions;
 mod record_key;
 mod records;
+mod replicas;
 mod runs;
 pub(crate) mod server;
 mod sink;

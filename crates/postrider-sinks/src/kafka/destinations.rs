@@ -2,9 +2,9 @@
 //!
 //! The producer holds a record for such a destination for seconds, and the whole sink waits with
 //! it. So a topic that has had a fault is looked up before each batch, until it is well again.
-//! Only its name is remembered, so no event is refused for a fault that has ended.
+//! Only its name is remembered, so no event is refused once a leader or a replica is back.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -16,6 +16,7 @@ use rdkafka::producer::Producer as _;
 use super::clients::Clients;
 use super::partitions::partition_of;
 use super::records::KafkaClient;
+use super::replicas::Minimums;
 
 /// The timeout for all lookups of a batch.
 const LOOKUP_MAX: Duration = Duration::from_secs(2);
@@ -28,12 +29,32 @@ const SUSPECTS_MAX: usize = 10_000;
 pub(super) enum Fault {
     Missing,
     Denied,
-    Leaderless {
+    Partitions {
         /// The number of partitions of the topic.
         count: i32,
-        /// The partitions without a leader.
-        partitions: Vec<i32>,
+        /// What each of those lacks that take no records.
+        lacks: BTreeMap<i32, Lack>,
     },
+}
+
+/// What a partition lacks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lack {
+    Leader,
+    Replicas { in_sync: usize, needed: usize },
+}
+
+/// What the cluster says about a topic.
+enum Found {
+    Fault(Fault),
+    Partitions(Vec<Partition>),
+}
+
+struct Partition {
+    id: i32,
+    has_leader: bool,
+    /// The number of replicas that are in sync, unless all are.
+    only_in_sync: Option<usize>,
 }
 
 /// The topics of a sink that have had a fault.
@@ -42,38 +63,80 @@ pub(super) struct Destinations {
     /// connect on first use.
     clients: Clients,
     suspects: Mutex<HashSet<String>>,
+    minimums: Minimums,
+}
+
+impl Found {
+    fn of(topic: &MetadataTopic) -> Self {
+        let partition = |found: &MetadataPartition| Partition {
+            id: found.id(),
+            has_leader: found.leader() >= 0,
+            only_in_sync: Some(found.isr().len()).filter(|count| *count < found.replicas().len()),
+        };
+
+        match topic.error().map(RDKafkaErrorCode::from) {
+            Some(RDKafkaErrorCode::UnknownTopicOrPartition) => Self::Fault(Fault::Missing),
+            Some(RDKafkaErrorCode::TopicAuthorizationFailed) => Self::Fault(Fault::Denied),
+            Some(_) => Self::Partitions(Vec::new()),
+            None => Self::Partitions(topic.partitions().iter().map(partition).collect()),
+        }
+    }
+
+    /// Whether the topic's fault depends on how many replicas it needs.
+    fn lacks_replica(&self) -> bool {
+        let lacks_one = |it: &Partition| it.has_leader && it.only_in_sync.is_some();
+        matches!(self, Self::Partitions(partitions) if partitions.iter().any(lacks_one))
+    }
+
+    /// Returns the fault of a topic that needs this many replicas in sync.
+    fn fault(self, needed: usize) -> Option<Fault> {
+        let partitions = match self {
+            Self::Fault(fault) => return Some(fault),
+            Self::Partitions(partitions) => partitions,
+        };
+
+        let lack_of = |partition: &Partition| match partition.only_in_sync {
+            _ if !partition.has_leader => Some(Lack::Leader),
+            Some(in_sync) if in_sync < needed => Some(Lack::Replicas { in_sync, needed }),
+            _ => None,
+        };
+        let lacks = partitions.iter().filter_map(|it| Some((it.id, lack_of(it)?)));
+        let lacks = BTreeMap::from_iter(lacks);
+
+        let count = partitions.len().try_into().ok()?;
+        (!lacks.is_empty()).then_some(Fault::Partitions { count, lacks })
+    }
+}
+
+impl Lack {
+    fn error_for(self, topic: &str, partition: i32) -> String {
+        let lack = match self {
+            Self::Leader => "has no leader".to_owned(),
+            Self::Replicas { in_sync, needed } => {
+                format!("has {in_sync} of the {needed} replicas in sync that it needs")
+            }
+        };
+        format!("partition {partition} of the topic `{topic}` {lack}")
+    }
 }
 
 impl Fault {
-    fn of(topic: &MetadataTopic) -> Option<Self> {
-        match topic.error().map(RDKafkaErrorCode::from) {
-            Some(RDKafkaErrorCode::UnknownTopicOrPartition) => return Some(Self::Missing),
-            Some(RDKafkaErrorCode::TopicAuthorizationFailed) => return Some(Self::Denied),
-            Some(_) => return None,
-            None => {}
-        }
-
-        let count = topic.partitions().len().try_into().ok()?;
-        let leaderless = topic.partitions().iter().filter(|partition| partition.leader() < 0);
-        let partitions: Vec<i32> = leaderless.map(MetadataPartition::id).collect();
-        (!partitions.is_empty()).then_some(Self::Leaderless { count, partitions })
-    }
-
     /// Returns the error for a record with this key, unless the fault spares its partition.
     pub(super) fn error_for(&self, topic: &str, key: Option<&[u8]>) -> Option<String> {
         match (self, key) {
             (Self::Missing, _) => Some(missing(topic)),
             (Self::Denied, _) => Some(denied(topic)),
-            (Self::Leaderless { count, partitions }, Some(key)) => {
+            (Self::Partitions { count, lacks }, Some(key)) => {
                 let partition = partition_of(key, *count);
-                let error =
-                    || format!("partition {partition} of the topic `{topic}` has no leader");
-                partitions.contains(&partition).then(error)
+                Some(lacks.get(&partition)?.error_for(topic, partition))
             }
-            // A record without a key goes to any partition that has a leader.
-            (Self::Leaderless { count, partitions }, None) => {
-                let error = || format!("no partition of the topic `{topic}` has a leader");
-                (i32::try_from(partitions.len()) == Ok(*count)).then(error)
+            // A record without a key goes to any partition that has a leader, whatever else that lacks.
+            (Self::Partitions { count, lacks }, None) => {
+                match lacks.iter().find(|(_, lack)| **lack != Lack::Leader) {
+                    Some((partition, lack)) => Some(lack.error_for(topic, *partition)),
+                    None => (i32::try_from(lacks.len()) == Ok(*count))
+                        .then(|| format!("no partition of the topic `{topic}` has a leader")),
+                }
             }
         }
     }
@@ -81,7 +144,7 @@ impl Fault {
 
 impl Destinations {
     pub(super) fn new(clients: Clients) -> Self {
-        Self { clients, suspects: Mutex::default() }
+        Self { clients, suspects: Mutex::default(), minimums: Minimums::default() }
     }
 
     pub(super) fn has_suspects(&self) -> bool {
@@ -114,8 +177,14 @@ impl Destinations {
                 return self.clients.discard(&kafka);
             }
 
-            while let Some(Some((topic, fault))) = lookups.next().await {
-                if let Some(fault) = fault {
+            while let Some(Some((topic, found))) = lookups.next().await {
+                let needed = if found.lacks_replica() {
+                    self.minimums.of(&topic, &self.clients).await
+                } else {
+                    None
+                };
+
+                if let Some(fault) = found.fault(needed.unwrap_or(0)) {
                     self.suspect(topic.clone());
                     faults.insert(topic, fault);
                 } else {
@@ -133,12 +202,12 @@ impl Destinations {
     }
 }
 
-/// Returns the topic with its fault if it has one, or `None` if the cluster does not answer.
-async fn look_up(kafka: Arc<KafkaClient>, topic: String) -> Option<(String, Option<Fault>)> {
+/// Returns the topic with what the cluster says about it, or `None` if that does not answer.
+async fn look_up(kafka: Arc<KafkaClient>, topic: String) -> Option<(String, Found)> {
     let fetch = move || {
         let found = kafka.client().fetch_metadata(Some(&topic), LOOKUP_MAX).ok()?;
-        let fault = Fault::of(found.topics().iter().find(|found| found.name() == topic)?);
-        Some((topic, fault))
+        let found = Found::of(found.topics().iter().find(|found| found.name() == topic)?);
+        Some((topic, found))
     };
     tokio::task::spawn_blocking(fetch).await.ok().flatten()
 }

@@ -25,6 +25,8 @@ use super::answer;
 pub(super) const LOOKUP_MAX: Duration = Duration::from_secs(2);
 /// How long an acknowledgement is awaited before the lookup, and at least how long after it.
 const PATIENCE: Duration = Duration::from_millis(500);
+/// The same for a subject that was silent before, because the batch's other events wait as long.
+const PATIENCE_SHORT: Duration = Duration::from_millis(20);
 /// How long the events of a subject are not sent, after a wait for it has ended early.
 const PAUSE: Duration = Duration::from_secs(5);
 /// How many subjects are remembered.
@@ -105,15 +107,20 @@ impl Silences {
         lookups: &Lookups,
         subject: &str,
     ) -> Coverage {
-        sleep(PATIENCE).await;
+        let patience = self.patience_for(subject);
+        sleep(patience).await;
         let lookup = lookups.of(subject);
         let coverage = Box::pin(lookup.get_or_init(|| look_up(context, subject))).await.clone();
-        sleep(PATIENCE).await;
+        sleep(patience).await;
 
         match coverage {
             Some(coverage) if self.is_suspect(subject, &coverage) => coverage,
             _ => std::future::pending().await,
         }
+    }
+
+    fn patience_for(&self, subject: &str) -> Duration {
+        if self.state().subjects.contains_key(subject) { PATIENCE_SHORT } else { PATIENCE }
     }
 
     fn is_suspect(&self, subject: &str, coverage: &Coverage) -> bool {
@@ -189,5 +196,20 @@ async fn look_up(context: &Context, subject: &str) -> Option<Coverage> {
             Some(Coverage::NoStream)
         }
         Err(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_silence_shortens_the_wait_only_for_its_subject_and_until_that_answers() {
+        let silences = Silences::default();
+        silences.note_silence("a", &Coverage::NoStream, PAUSE);
+        assert_eq!(["a", "b"].map(|it| silences.patience_for(it)), [PATIENCE_SHORT, PATIENCE]);
+
+        silences.note_answer("a", &PublishAck::default());
+        assert_eq!(silences.patience_for("a"), PATIENCE);
     }
 }

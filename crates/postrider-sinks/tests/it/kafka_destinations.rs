@@ -1,4 +1,4 @@
-//! A missing topic, or a partition without a leader, holds up only its own events.
+//! A missing topic, or a partition without a leader or enough replicas, holds up only its own events.
 
 use postrider_core::{Outgoing, Settings, Sink};
 use postrider_sinks::kafka;
@@ -19,6 +19,8 @@ use crate::support::{TIMEOUT, answers, answers_to_runs, keyed, with};
 /// Keys for the partitions 0 and 1 of a topic that has two.
 const KEYS: [&str; 2] = ["a", "d"];
 const NO_LEADER: &str = "unreachable: partition 1 of the topic `orders` has no leader";
+const TOO_FEW: &str =
+    "unreachable: partition 1 of the topic `copied` has 1 of the 2 replicas in sync that it needs";
 
 /// Sends a batch until it gets the expected answers.
 async fn until_answered(sink: &dyn Sink, batch: &[Outgoing], expected: &[&str]) {
@@ -84,7 +86,7 @@ async fn the_runs_for_a_missing_topic_do_not_cost_each_batch_a_new_client() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: takes long"]
-async fn only_the_partition_of_a_dead_broker_waits_until_that_returns() {
+async fn only_the_partitions_that_need_a_dead_broker_wait_until_that_returns() {
     let mut nodes = kafka_cluster::start("kafka").await;
     let servers = nodes.iter().map(Server::address).collect::<Vec<_>>().join(",");
     let topic = Topic { name: "orders".into(), servers };
@@ -94,22 +96,38 @@ async fn only_the_partition_of_a_dead_broker_waits_until_that_returns() {
     let mut config = ClientConfig::new();
     config.set("bootstrap.servers", &topic.servers);
     let admin: AdminClient<DefaultClientContext> = config.create().unwrap();
-    let new = NewTopic::new("orders", 2, TopicReplication::Variable(&[&[0], &[1]]));
-    let new = new.set("min.insync.replicas", "1");
+    let with_replicas = |name, replicas, needed| {
+        let new = NewTopic::new(name, 2, TopicReplication::Variable(replicas));
+        new.set("min.insync.replicas", needed)
+    };
+    let topics = [
+        with_replicas("orders", &[&[0], &[1]], "1"),
+        with_replicas("copied", &[&[0, 2], &[0, 1]], "2"),
+    ];
     let options = AdminOptions::new().request_timeout(Some(TIMEOUT));
-    wait_until("the brokers have joined, and take the topic", TIMEOUT, async || {
-        let created = admin.create_topics([&new], &options).await.unwrap().remove(0);
-        created.map_err(|error| format!("{error:?}"))
-    })
-    .await;
+    for new in &topics {
+        wait_until("the brokers have joined, and take the topic", TIMEOUT, async || {
+            let created = admin.create_topics([new], &options).await.unwrap().remove(0);
+            created.map_err(|error| format!("{error:?}"))
+        })
+        .await;
+    }
 
-    let sink = kafka().open(&with(&topic.plain_settings(), &[("timeout_ms", "10000")])).unwrap();
+    let [sink, copied] = ["orders", "copied"].map(|name| {
+        let settings = with(&topic.plain_settings(), &[("topic", name), ("timeout_ms", "10000")]);
+        kafka().open(&settings).unwrap()
+    });
     let batch = keyed(&KEYS);
     until_answered(&*sink, &batch, &["done"; 2]).await;
+    until_answered(&*copied, &batch, &["done"; 2]).await;
 
     nodes[1].end("KILL");
     until_answered(&*sink, &batch, &["done", NO_LEADER]).await;
+    until_answered(&*copied, &batch, &["done", TOO_FEW]).await;
+    let runs = keyed(&KEYS.repeat(2));
+    assert_eq!(answers_to_runs(&*copied, &runs).await, ["done", TOO_FEW, "done", "None"]);
 
     nodes[1].start_again().await;
     until_answered(&*sink, &batch, &["done"; 2]).await;
+    until_answered(&*copied, &batch, &["done"; 2]).await;
 }
