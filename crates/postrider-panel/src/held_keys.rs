@@ -106,7 +106,7 @@ fn actions(frame: &Frame, key: &HeldKey) -> Markup {
         return button(&frame.csrf, &path, "Try now", ButtonStyle::Plain, &key.key);
     }
 
-    let has_failed = matches!(key.held, Held::Blocked | Held::Parked);
+    let has_failed = matches!(key.held, Held::Blocked | Held::Parked) || key.job_id.is_some();
     let button = |word: &str, text: &str| {
         html! {
             form .plain method="post" action="/keys/release" {

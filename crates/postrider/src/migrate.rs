@@ -379,11 +379,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 66;
+const FUNCTIONS_REVISION: i32 = 67;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x0f99_3711_ed1b_b83b;
+const FUNCTIONS_HASH: u64 = 0x070d_ffa1_bccb_b5bd;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -18,7 +18,7 @@ use super::output::{Table, error_line, short, span, time_or_none};
 const LIST_HELP: &str = "\
 The jobs of a held key wait. A key is `parked` or `blocked` when its first
 delivery failed permanently, `failing` while it backs off from a failing
-receiver, and `paused` when it was paused manually.
+receiver or destination, and `paused` when it was paused manually.
 
 Examples:
   postrider keys list

@@ -12,7 +12,7 @@ use crate::model::count::Count;
 use crate::model::job::Retried;
 use crate::model::page::{PAGE_MAX, PageAfter, check_limit};
 use crate::store::{HeldLane, LaneName, Store};
-use crate::{Error, ErrorKind, Invalid, Rate};
+use crate::{Error, ErrorKind, Invalid, JobState, Rate};
 
 /// Identifies a lane of a subscription: the jobs of a tenant, of one of its keys, or all jobs.
 /// Fields that the subscription does not group its lanes by are ignored.
@@ -41,7 +41,7 @@ impl KeyRef<'_> {
 pub enum Held {
     /// An operator paused the key.
     Paused,
-    /// The receiver is failing, so deliveries are suspended for a while.
+    /// The receiver or the key's destination is failing, so deliveries wait for a while.
     Failing,
     /// The first delivery failed permanently and keeps being retried at the longest backoff.
     Blocked,
@@ -266,10 +266,9 @@ impl Admin {
         if let Some(job) = failed {
             match release {
                 Release::Retry => retry_failed(&store, job).await?,
-                Release::Skip if held.was == "blocked" => {
-                    store.cancel_job(job, "cancelled by a person").await?;
-                }
-                Release::Skip => {}
+                // A parked job has ended already.
+                Release::Skip if Held::parse(&held.was) == Held::Parked => {}
+                Release::Skip => _ = store.cancel_job(job, "cancelled by a person").await?,
             }
         }
 
@@ -314,6 +313,8 @@ impl Admin {
 async fn retry_failed(store: &Store, job: i64) -> Result<(), Error> {
     let reason = match store.retry_job(job).await? {
         Retried::DueNow | Retried::WasDue | Retried::Revived => return Ok(()),
+        // Its own retry has just begun.
+        Retried::Conflict(JobState::Running) => return Ok(()),
         Retried::Conflict(state) => format!("it is {}", state.as_str()),
         Retried::EventGone => "its event has expired".to_owned(),
         Retried::SubscriptionDeleted => "its subscription was deleted".to_owned(),

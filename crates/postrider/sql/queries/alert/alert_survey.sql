@@ -47,8 +47,7 @@ select t.alert_owed_max, t.alert_owed_age_max_s, t.alert_discarded_max, t.alert_
   exists (
     select from {schema}.subscription s
     where s.deleted_at is null
-      and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink)
-        not in ('handler', 'pull', 'webhook')) as sinks,
+      and {has_sink(subscription => s)}) as sinks,
 
   -- An engine may not read this table.
   pg_relation_size('{schema_in_literal}.adoption') > 0 as adoptions,

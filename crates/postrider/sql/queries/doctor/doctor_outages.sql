@@ -32,8 +32,7 @@ cross join lateral (
 ) j
 where s.deleted_at is null
   and (:subscription is null or s.name = :subscription)
-  and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink)
-    not in ('handler', 'pull', 'webhook')
+  and {has_sink(subscription => s)}
   and j.unreached_since is not null
 group by s.id
 order by min(j.unreached_since) limit :limit

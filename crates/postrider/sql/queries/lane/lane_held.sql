@@ -1,12 +1,19 @@
--- Finds why a lane is held, and by which job.
+-- Finds why a lane is held, and by which job. `lane_list` explains the cause `failing`.
 --
 -- Parameters:
 --   :subscription_id  integer
 --   :tenant           text     the lane's tenant
 --   :key              text     the lane's key
 --
--- Index: lane_pkey. No row: the lane is not held.
-select l.held::text as held, l.held_job_id
+-- Indexes: lane_pkey, job_place_in_lane. No row: the lane is not held.
+select coalesce(l.held::text, 'failing') as held,
+  case when l.held is null then j.id else l.held_job_id end as held_job_id
 from {schema}.subscription s
-join {schema}.lane l on l.id = {schema}.lane_of(s.id, s.lane_by, :tenant, :key)
-where s.id = :subscription_id and l.held is not null
+left join {schema}.lane l on l.id = {schema}.lane_of(s.id, s.lane_by, :tenant, :key)
+left join lateral (
+  select j.id, j.unreached_since
+  from {schema}.job j
+  where j.lane_id = {schema}.lane_of(s.id, s.lane_by, :tenant, :key) and j.place is not null
+  order by j.place, j.id
+  limit 1) j on {has_sink(subscription => s)}
+where s.id = :subscription_id and (l.held is not null or j.unreached_since is not null)

@@ -30,6 +30,9 @@ failed as materialized (
       and f.held = 'parked'
       and h.state = 'discarded'
     limit 1) w
+  -- The subscription may have given up its order while the job ran.
+  where (select s.lane_on_failure from {schema}.subscription s where s.id = w.subscription_id)
+    is not null
 ),
 
 -- Adds the lane's key. A delivery has its event's key, and an enqueued job its own or none.

@@ -1,4 +1,4 @@
--- Deletes the calls of deleted subscriptions, and their lanes in which no job runs.
+-- Deletes the calls and streams of deleted subscriptions, and their lanes in which no job runs.
 --
 -- Parameters:
 --   :rows_max  bigint  the most lanes, and the most calls, to delete
@@ -49,6 +49,12 @@ silent as (
   delete from {schema}.lane_call c
   where c.ctid = any(array(select address from unheard))
   returning 1
+),
+
+ownerless as (
+  delete from {schema}.stream t
+  using {schema}.subscription s
+  where s.id = t.subscription_id and s.deleted_at is not null
 )
 
 select greatest((select count(*) from gone), (select count(*) from silent)) as looked_at

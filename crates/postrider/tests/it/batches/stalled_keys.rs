@@ -176,3 +176,50 @@ async fn when_the_order_is_given_up_an_event_whose_filter_failed_is_discarded_an
         assert!(admin.held_keys(None).await.unwrap().is_empty());
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_whose_destination_is_missing_is_listed_and_can_be_retried_or_skipped() {
+    for (release, sent) in [(Release::Skip, &[1, 2][..]), (Release::Retry, &[1, 1, 2])] {
+        for mut way in ways(OnFailure::Park) {
+            way.policy.backoff = Backoff::list([PATIENCE * 10]).unwrap();
+            let fixture = super::declared(&[]).await;
+            let broker = Arc::<Broker>::default();
+            *broker.missing.lock().unwrap() = Some("a");
+            declare(&fixture, &broker, way).await;
+
+            let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
+            let admin = fixture.admin().await;
+            record(&fixture, ["a:1".into(), "a:2".into(), "b:1".into()]).await;
+            let reason = "the topic `a` does not exist".to_owned();
+            assert_eq!(wait_until_listed(&admin).await, (Held::Failing, reason));
+
+            *broker.missing.lock().unwrap() = None;
+            let released = admin.release_key(KEY_A, release).await.unwrap();
+            let first = super::job_of(&fixture, "s", "a:1").await;
+            assert_eq!(released.skipped.or(released.retried), Some(first));
+
+            fixture.wait_finished().await;
+            engine.shutdown().await;
+            assert_eq!(broker.sent("a"), sent);
+            assert!(admin.held_keys(None).await.unwrap().is_empty());
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_fails_after_its_subscription_has_given_up_the_order_holds_no_key() {
+    for way in ways(OnFailure::Park) {
+        let fixture = super::declared(&[]).await;
+        let broker = Broker::hanging(&["a:1"], false);
+        declare(&fixture, &broker, way).await;
+        let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
+        record(&fixture, ["a:1".into()]).await;
+        broker.gate().wait_for(1).await;
+
+        declare(&fixture, &broker, eager("s", &["a.b"], 1)).await;
+        broker.gate().open();
+        fixture.wait_finished().await;
+        engine.shutdown().await;
+        assert!(fixture.admin().await.held_keys(None).await.unwrap().is_empty());
+    }
+}
