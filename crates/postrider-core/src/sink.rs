@@ -92,6 +92,19 @@ pub trait Sink: Send + Sync {
         self.deliver(batch, answers)
     }
 
+    /// Returns the most events for one call of [`Sink::deliver_runs`], if that is not
+    /// [`SinkType::batch_max`].
+    fn runs_batch_max(&self) -> Option<usize> {
+        None
+    }
+
+    /// Returns whether the sink works on any Tokio runtime, and never blocks its thread for long. A
+    /// pipelined subscription then calls it on a thread of Postrider's own, which other sinks may
+    /// share. That is faster if the sink's client has a task for its connection.
+    fn is_portable(&self) -> bool {
+        false
+    }
+
     /// Checks whether the destination can accept events now. Returns a one-sentence status, or an
     /// error that describes the problem.
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>>;

@@ -219,6 +219,10 @@ impl Sink for Nats {
         })
     }
 
+    fn is_portable(&self) -> bool {
+        true
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
             let context = self.context().await?;

@@ -325,6 +325,10 @@ impl Sink for RabbitMq {
         })
     }
 
+    fn is_portable(&self) -> bool {
+        true
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
             let link = self.server.connect().await?;

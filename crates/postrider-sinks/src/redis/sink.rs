@@ -216,6 +216,10 @@ impl Sink for Redis {
         })
     }
 
+    fn is_portable(&self) -> bool {
+        true
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
             let mut link = self.link().await?;

@@ -40,6 +40,7 @@ mod run_end;
 mod runs;
 mod serial;
 mod sink;
+mod sink_threads;
 mod sinks;
 mod sql;
 mod step_calls;

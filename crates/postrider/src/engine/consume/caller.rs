@@ -5,14 +5,16 @@
 //! nothing about the receiver, and pauses nothing.
 
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use postrider_core::Outcome;
+use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::consumer::Consumer;
+use super::sink_threads;
 use super::supervisor::{CallMode, SupervisedJob, Supervisor, SupervisorContext};
 use crate::engine::lease::Status;
 use crate::engine::settle::{AttemptEnd, Unreached};
@@ -39,6 +41,9 @@ pub(super) struct SerialLimits {
 pub(super) struct Caller {
     pub(super) supervisor: Supervisor,
     pub(super) limits: SerialLimits,
+    engine_runtime: Handle,
+    /// The thread of a portable sink, once a stream has asked for it.
+    own_runtime: OnceLock<Handle>,
     consumer: Arc<dyn Consumer>,
     cooldown: Cooldown,
 }
@@ -51,7 +56,28 @@ impl Caller {
         session: SupervisorContext,
     ) -> Arc<Self> {
         let supervisor = Supervisor::new(name, Arc::clone(&consumer), session, CallMode::Serial);
-        Arc::new(Self { supervisor, limits, consumer, cooldown: Cooldown::default() })
+        Arc::new(Self {
+            supervisor,
+            limits,
+            engine_runtime: Handle::current(),
+            own_runtime: OnceLock::new(),
+            consumer,
+            cooldown: Cooldown::default(),
+        })
+    }
+
+    /// Where a stream makes its calls.
+    pub(super) fn stream_runtime(&self) -> Handle {
+        if self.consumer.is_portable() {
+            self.own_runtime.get_or_init(sink_threads::next).clone()
+        } else {
+            self.engine_runtime.clone()
+        }
+    }
+
+    /// The most jobs in one call of a stream.
+    pub(super) fn per_stream_call(&self) -> usize {
+        self.consumer.runs_batch_max().unwrap_or(self.limits.per_call)
     }
 
     /// The time until the sink should get jobs again.

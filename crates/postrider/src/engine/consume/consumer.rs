@@ -50,6 +50,16 @@ pub(crate) trait Consumer: Send + Sync {
         false
     }
 
+    /// See [`postrider_core::Sink::runs_batch_max`].
+    fn runs_batch_max(&self) -> Option<usize> {
+        None
+    }
+
+    /// See [`postrider_core::Sink::is_portable`].
+    fn is_portable(&self) -> bool {
+        false
+    }
+
     /// Finds out without a job whether the consumer's receiver answers.
     fn is_reachable(&self) -> BoxFuture<'_, bool> {
         Box::pin(async { true })

@@ -65,6 +65,14 @@ impl Consumer for SinkConsumer {
         self.sink.takes_runs()
     }
 
+    fn runs_batch_max(&self) -> Option<usize> {
+        self.sink.runs_batch_max().filter(|most| *most > 0 && self.takes_runs())
+    }
+
+    fn is_portable(&self) -> bool {
+        self.sink.is_portable()
+    }
+
     fn is_reachable(&self) -> BoxFuture<'_, bool> {
         Box::pin(async { self.sink.check().await.is_ok() })
     }

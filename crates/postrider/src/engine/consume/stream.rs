@@ -13,8 +13,9 @@
 //!
 //! 1. The database hands out the pending jobs of a key in order, and only to the owner. A claim
 //!    does so in `claim_by_key`, and a fan-out in `lease_to_owner`.
-//! 2. The line sends a job only after the job before it was delivered. After a refusal it *stops*
-//!    the key, and returns all of its later jobs unsent, also those that are still on their way.
+//! 2. The line sends a job only after the job before it was delivered, or with it in one call of a
+//!    sink that promises their order. After a refusal it *stops* the key, and returns all of its
+//!    later jobs unsent, also those that are still on their way.
 //! 3. The stop ends only when the refusal and those returns are written. A session makes one round
 //!    at a time, so no job is on its way at that moment, and 1 holds again.
 //! 4. Every running job is in the line, or else `may_lease_stream` hands out nothing: after a lost
@@ -47,8 +48,10 @@ use crate::engine::claim::{Booking, Capacity, QueueSlots, ReservedSlots};
 use crate::engine::settle::{AttemptEnd, AttemptResult};
 use crate::store::ClaimedJob;
 
-/// The length of a line, in calls of its sink.
-const CALLS_IN_LINE: usize = 4;
+/// The length of a line, in batches of its sink.
+const BATCHES_IN_LINE: usize = 4;
+/// The most jobs that come into a line at once, which is what one fan-out brings.
+const INTAKE_MAX: usize = 1_000;
 /// When a stream that has no slot looks again, because nothing tells it of a larger share of its
 /// queue.
 const SLOTS_AGAIN: Duration = Duration::from_millis(50);
@@ -88,10 +91,10 @@ struct Intake {
 }
 
 impl Stream {
-    /// Starts the task that makes the calls, which wakes the owner when there are ends to write.
+    /// Starts a stream, and the task that makes its calls.
     fn start(id: i32, caller: Arc<Caller>) -> Arc<Self> {
         let state = State {
-            line: Line::new(caller.limits.per_claim * CALLS_IN_LINE),
+            line: Line::new(jobs_in_line(&caller)),
             caller,
             capacity: None,
             booking: None,
@@ -101,20 +104,30 @@ impl Stream {
             is_guess: false,
         };
         let stream = Arc::new(Self { id, state: Mutex::new(state), has_work: Notify::new() });
-        tokio::spawn(Arc::clone(&stream).make_calls());
+        stream.spawn_calls();
         stream
     }
 
-    /// Makes calls until the owner has forgotten the stream.
-    async fn make_calls(self: Arc<Self>) {
+    /// Starts the task that makes the calls, where the current sink may run.
+    fn spawn_calls(self: &Arc<Self>) {
+        let caller = Arc::clone(&self.state().caller);
+        caller.stream_runtime().spawn(Arc::clone(self).make_calls(caller));
+    }
+
+    /// Makes calls until the owner has forgotten the stream, or has given it another caller. Wakes
+    /// the owner when there are ends to write.
+    async fn make_calls(self: Arc<Self>, caller: Arc<Caller>) {
         loop {
-            let (caller, mut jobs) = {
-                let State { line, caller, standing, .. } = &mut *self.state();
-                if standing.is_forgotten {
+            let mut jobs = {
+                let mut state = self.state();
+                if state.standing.is_forgotten {
                     return;
                 }
-                let jobs = line.next_call(caller.limits.per_call, caller.supervisor.takes_runs());
-                (Arc::clone(caller), jobs)
+                if !Arc::ptr_eq(&caller, &state.caller) {
+                    drop(state);
+                    return self.spawn_calls();
+                }
+                state.line.next_call(caller.per_stream_call(), caller.supervisor.takes_runs())
             };
             if jobs.is_empty() {
                 self.has_work.notified().await;
@@ -137,7 +150,7 @@ impl Stream {
     /// Reserves the free slots, if they are worth a trip to the database. Otherwise returns how
     /// long to wait, unless jobs are settled first.
     fn intake(self: &Arc<Self>) -> Result<Intake, Duration> {
-        let state = self.state();
+        let state = &mut *self.state();
         let (Some(capacity), Some(last_token), false) =
             (&state.capacity, state.standing.last_token, state.is_closed)
         else {
@@ -148,10 +161,15 @@ impl Stream {
             return Err(cooldown);
         }
 
+        state.line.slots = capacity.limit();
+        let limit = state.line.limit_now();
+        let room = limit.saturating_sub(capacity.in_use()).min(capacity.free());
+        let most = limit.div_ceil(2).min(INTAKE_MAX);
+
         let slots = if state.caller.is_probing() {
             capacity.reserve(usize::from(capacity.in_use() == 0))
-        } else if capacity.in_use() == 0 || capacity.free() * CALLS_IN_LINE >= capacity.limit() {
-            capacity.reserve(capacity.limit().div_ceil(2))
+        } else if capacity.in_use() == 0 || room * 2 >= most {
+            capacity.reserve(room.min(most))
         } else {
             return Err(SLOTS_AGAIN);
         };
@@ -181,16 +199,20 @@ impl Stream {
     }
 }
 
+fn jobs_in_line(caller: &Caller) -> usize {
+    caller.limits.per_claim.max(caller.per_stream_call()) * BATCHES_IN_LINE
+}
+
 impl State {
     /// Makes future jobs go to `caller`, and take their slots from `queue`.
     fn serve(&mut self, caller: Arc<Caller>, queue: Option<Arc<QueueSlots>>) {
-        let limit = caller.limits.per_claim * CALLS_IN_LINE;
-        let kept = self.capacity.take().filter(|_| limit == self.line.limit);
+        let limit = jobs_in_line(&caller);
+        let kept = self.capacity.take().filter(|_| limit == self.line.jobs_max);
         self.capacity = queue.map(|queue| {
             kept.filter(|kept| kept.is_in(&queue)).unwrap_or_else(|| Capacity::new(limit, queue))
         });
 
-        self.line.limit = limit;
+        self.line.jobs_max = limit;
         self.caller = caller;
         self.is_closed = false;
         self.expect_jobs(Instant::now());
@@ -227,6 +249,10 @@ impl Job for SupervisedJob {
 
     fn lease(&self) -> i64 {
         self.result.lease.token
+    }
+
+    fn bytes(&self) -> usize {
+        self.payload_bytes()
     }
 
     fn is_delivered(&self) -> bool {

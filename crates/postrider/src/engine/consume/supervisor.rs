@@ -35,7 +35,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
 
-use postrider_core::Outcome;
+use postrider_core::{Outcome, Payload};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use tracing::{Instrument as _, Span};
 
@@ -56,7 +56,7 @@ use crate::engine::settle::{
     AttemptEnd, AttemptResult, JobResources, SlotAction, neighbours_report,
 };
 use crate::engine::signals::Signals;
-use crate::store::ClaimedJob;
+use crate::store::{ClaimedJob, JobPayload};
 
 /// What a supervisor needs of its session.
 #[derive(Clone)]
@@ -107,6 +107,17 @@ impl SupervisedJob {
     /// Whether the job must run with no other in its process, because it was in repeated crashes.
     pub(super) fn is_isolated(&self) -> bool {
         self.input.as_ref().is_some_and(|input| input.is_isolated)
+    }
+
+    /// The size of its event's payload, until its call begins.
+    pub(super) fn payload_bytes(&self) -> usize {
+        match self.input.as_ref().map(|input| &input.payload) {
+            Some(JobPayload::Event(event)) => match &event.payload {
+                Payload::Json(json) => json.get().len(),
+                Payload::Bytes { body, .. } => body.len(),
+            },
+            _ => 0,
+        }
     }
 
     fn is_in_limited_queue(&self) -> bool {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use postrider::{EngineBuilder, Handle, Job, OnFailure};
+use postrider_testkit::wait_until;
 use serde_json::Value;
 
 use super::fan_out;
@@ -220,6 +221,25 @@ async fn a_stream_keeps_to_the_limit_of_its_queue() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_busy_key_leaves_the_other_keys_some_slots_of_a_limited_queue() {
+    let fixture = backlog(&to_broker(OnFailure::Block), &[], 0).await;
+    fixture.admin().await.limit_queue("default", Some(100)).await.unwrap();
+    let broker = Broker::hanging(&[], false);
+    let owner = engine(&fixture, "owner", &broker).start().await.unwrap();
+    wait_for_owner(&fixture, "owner", true).await;
+
+    record(&fixture, (1..=300).map(|n| format!("a:{n}"))).await;
+    broker.gate().wait_for(1).await;
+    record(&fixture, ["b:1".into()]).await;
+    fixture.wait_count(&format!("{RUNNING} and subject = 'b:1'"), 1).await;
+
+    broker.gate().open();
+    fixture.wait_finished().await;
+    owner.shutdown().await;
+    assert_eq!(broker.sent("a"), Vec::from_iter(1..=300));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_fan_out_leases_its_jobs_to_the_owner_unless_an_earlier_job_may_wait() {
     let (fixture, broker, owner) = with_busy_owner(|engine| engine).await;
     let insert = |id: i64, key: &str, session: &str| {
@@ -301,4 +321,71 @@ async fn a_stream_and_a_handler_with_backlogs_take_turns_in_a_queue_with_one_slo
 
     // If either kept the slot, it would have finished its backlog by now.
     assert!(fixture.count(&format!("select greatest({sent}, {handled})")).await < 5000);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_relay_becomes_the_leader_in_a_backlog_that_does_not_end() {
+    let fixture = backlog(&to_broker(OnFailure::Block), &[], 0).await;
+    record(&fixture, (1..=30).map(|n| format!("a:{n}"))).await;
+    fixture
+        .sql(
+            "create function public.refill() returns trigger language plpgsql as
+               $$ begin perform postrider.record('a.b', 'a:0'); return null; end $$;
+             create trigger refill after insert on postrider.fanout
+               for each row execute function public.refill()",
+        )
+        .await;
+
+    let owner = engine(&fixture, "first", &Arc::default()).relay_batch(10);
+    let owner = owner.start().await.unwrap();
+    fixture.wait_count("select count(*) from postrider.stream where rank = 4", 1).await;
+    owner.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_portable_sink_is_called_outside_of_the_engine_s_runtime() {
+    for is_portable in [true, false] {
+        let fixture = backlog(&to_broker(OnFailure::Block), &["a"], 1).await;
+        let broker = Broker::refusing(&[], !is_portable);
+        let owner = engine(&fixture, "first", &broker).start().await.unwrap();
+        fixture.wait_finished().await;
+        owner.shutdown().await;
+
+        let thread = broker.thread.lock().unwrap().clone();
+        assert_eq!(thread.as_deref() == Some("postrider-sink"), is_portable, "{thread:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sink_closes_when_its_engine_s_runtime_is_dropped() {
+    let fixture = backlog(&to_broker(OnFailure::Block), &["a"], 1).await;
+    let broker = Arc::<Broker>::default();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let owner = runtime.spawn(engine(&fixture, "first", &broker).start()).await.unwrap().unwrap();
+    fixture.wait_finished().await;
+
+    runtime.shutdown_background();
+    drop(owner);
+    wait_until("nothing else has the sink", PATIENCE, async || match Arc::strong_count(&broker) {
+        1 => Ok(()),
+        count => Err(format!("{count} have it")),
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn maintenance_forgets_the_stream_of_a_deleted_subscription() {
+    let fixture = backlog(&to_broker(OnFailure::Block), &["a"], 1).await;
+    let owner = engine(&fixture, "first", &Arc::default()).start().await.unwrap();
+    fixture.wait_finished().await;
+    owner.shutdown().await;
+
+    let other = fixture.engine().start().await.unwrap();
+    other.maintain().await.unwrap();
+    assert_eq!(fixture.count("select count(*) from postrider.stream").await, 1);
+
+    fixture.admin().await.delete_subscription("s").await.unwrap();
+    other.maintain().await.unwrap();
+    other.shutdown().await;
+    assert_eq!(fixture.count("select count(*) from postrider.stream").await, 0);
 }

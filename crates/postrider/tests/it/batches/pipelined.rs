@@ -42,6 +42,8 @@ pub(super) struct Broker {
     pub(super) is_down: AtomicBool,
     /// Each call passes this gate, if there is one.
     gate: Option<Gate>,
+    /// The name of the thread of the last call.
+    pub(super) thread: Mutex<Option<String>>,
     /// The subjects of each call.
     calls: Mutex<Vec<Vec<String>>>,
 }
@@ -106,6 +108,7 @@ impl Sink for Broker {
             return Box::pin(async {});
         }
 
+        *self.thread.lock().unwrap() = std::thread::current().name().map(str::to_owned);
         let subjects = Vec::from_iter(batch.iter().map(|outgoing| outgoing.event.subject.clone()));
         let missing = *self.missing.lock().unwrap();
         let mut refusing = self.refusing.lock().unwrap();
@@ -130,6 +133,11 @@ impl Sink for Broker {
 
     fn takes_runs(&self) -> bool {
         self.takes_runs
+    }
+
+    /// As with the real sinks, so that the tests cover both places for calls.
+    fn is_portable(&self) -> bool {
+        !self.takes_runs
     }
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {

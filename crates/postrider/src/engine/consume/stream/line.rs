@@ -20,6 +20,11 @@ use super::policy::{self, COUNTED_MAX, KeyFacts, LineFacts, Place};
 const GATHER: Duration = Duration::from_millis(100);
 /// How long the ends of a whole lease wait for a fan-out to take them along.
 const RIDE_WAIT: Duration = Duration::from_millis(50);
+/// A line holds more than `LIMIT_SAFE` jobs only as far as their payloads fit into `BYTES_MAX`.
+const LIMIT_SAFE: usize = 2_000;
+const BYTES_MAX: usize = 32 * 1024 * 1024;
+/// A call takes no further job once it has payloads of this size, so that it fits into a timeout.
+const CALL_BYTES: usize = 8 * 1024 * 1024;
 
 /// What the line needs to know of a job.
 pub(super) trait Job {
@@ -30,6 +35,9 @@ pub(super) trait Job {
     fn key(&self) -> i64;
 
     fn lease(&self) -> i64;
+
+    /// The size of its payload.
+    fn bytes(&self) -> usize;
 
     /// Whether a call has delivered it.
     fn is_delivered(&self) -> bool;
@@ -45,8 +53,12 @@ pub(super) trait Job {
 
 /// The jobs of one stream, from their claim until their ends are taken to be written.
 pub(super) struct Line<J: Job> {
-    /// The most jobs that claims bring into the line.
-    pub(super) limit: usize,
+    /// The most jobs that claims bring into the line, if their payloads are small.
+    pub(super) jobs_max: usize,
+    /// The most slots that the stream can have now. A queue's limit may leave it fewer than that.
+    pub(super) slots: usize,
+    /// The mean size of the payloads in the line, when jobs last came.
+    mean_bytes: usize,
     /// The first job of each key, unless that is in a call. Oldest first.
     ready: VecDeque<J>,
     /// Has an entry for each key with a job that is ready or in a call: the jobs behind that one,
@@ -64,6 +76,9 @@ pub(super) struct Line<J: Job> {
 /// The progress of one lease.
 struct Lease<E> {
     token: i64,
+    /// The number of jobs that it brought, and the size of their payloads.
+    jobs: usize,
+    bytes: usize,
     /// The number of its jobs that have not ended.
     unfinished: usize,
     ends: Vec<E>,
@@ -80,9 +95,11 @@ pub(super) struct Ends<E> {
 }
 
 impl<J: Job> Line<J> {
-    pub(super) fn new(limit: usize) -> Self {
+    pub(super) fn new(jobs_max: usize) -> Self {
         Self {
-            limit,
+            jobs_max,
+            slots: jobs_max,
+            mean_bytes: 0,
             ready: VecDeque::new(),
             queues: HashMap::new(),
             waiting: 0,
@@ -90,6 +107,12 @@ impl<J: Job> Line<J> {
             leases: VecDeque::new(),
             clock: Duration::ZERO,
         }
+    }
+
+    /// The most jobs that claims bring into the line now.
+    pub(super) fn limit_now(&self) -> usize {
+        let fitting = BYTES_MAX.checked_div(self.mean_bytes).unwrap_or(usize::MAX);
+        self.jobs_max.min(self.slots).min(fitting.max(LIMIT_SAFE))
     }
 
     /// Whether every job has ended, and every end has been taken.
@@ -102,11 +125,16 @@ impl<J: Job> Line<J> {
         let Some(first) = jobs.first() else { return };
         self.leases.push_back(Lease {
             token: first.lease(),
+            jobs: jobs.len(),
+            bytes: jobs.iter().map(J::bytes).sum(),
             unfinished: jobs.len(),
             ends: Vec::with_capacity(jobs.len()),
             may_ride: true,
             due_at: now + GATHER,
         });
+
+        let bytes: usize = self.leases.iter().map(|lease| lease.bytes).sum();
+        self.mean_bytes = bytes / self.leases.iter().map(|lease| lease.jobs).sum::<usize>();
 
         for job in jobs {
             if self.stopped.contains(&job.key()) {
@@ -131,10 +159,12 @@ impl<J: Job> Line<J> {
     /// queue. New jobs join the next call, so a long queue delays no other key.
     pub(super) fn next_call(&mut self, most: usize, takes_runs: bool) -> Vec<J> {
         let mut jobs: Vec<J> = Vec::with_capacity(most.min(self.ready.len()));
-        while jobs.len() < most {
+        let mut bytes = 0;
+        while jobs.len() < most && bytes < CALL_BYTES {
             let last = jobs.last().filter(|_| takes_runs);
             let next = last.and_then(|last| self.next_of(last.key()));
             let Some(next) = next.or_else(|| self.ready.pop_front()) else { break };
+            bytes += next.bytes();
             jobs.push(next);
         }
         jobs
@@ -229,7 +259,7 @@ impl<J: Job> Line<J> {
         let waited = queue.front().map_or(Duration::ZERO, |(came_at, _)| self.clock - *came_at);
         policy::place(
             KeyFacts { has_failed, waiting: queue.len(), waited },
-            LineFacts { waiting: self.waiting, limit: self.limit },
+            LineFacts { waiting: self.waiting, limit: self.limit_now() },
         )
     }
 
@@ -244,6 +274,9 @@ impl<J: Job> Line<J> {
             return;
         };
 
+        if lease.unfinished == lease.jobs {
+            lease.due_at = now + GATHER;
+        }
         lease.may_ride &= job.may_ride();
         lease.ends.push(job.end());
         lease.unfinished -= 1;

@@ -18,6 +18,7 @@ struct Event {
     /// Counts the events of the key from 0.
     number: usize,
     lease: i64,
+    bytes: usize,
     is_delivered: bool,
 }
 
@@ -30,6 +31,10 @@ impl Job for Event {
 
     fn lease(&self) -> i64 {
         self.lease
+    }
+
+    fn bytes(&self) -> usize {
+        self.bytes
     }
 
     fn is_delivered(&self) -> bool {
@@ -185,7 +190,8 @@ impl World {
                 && !away.contains(&key)
                 && let Some(number) = self.pending.entry(key).or_default().pop_first()
             {
-                events.push(Event { key, number, lease: self.leases, is_delivered: false });
+                let lease = self.leases;
+                events.push(Event { key, number, lease, bytes: 0, is_delivered: false });
                 self.running += 1;
             }
         }
@@ -218,4 +224,29 @@ fn every_event_reaches_the_broker_once_and_in_the_order_of_its_key() {
         has_diverted |= world.has_diverted;
     }
     assert!(has_diverted, "no schedule had a key leave");
+}
+
+#[test]
+fn a_long_line_gets_shorter_with_larger_payloads() {
+    let limit_with = |jobs_max, bytes| {
+        let mut line = Line::new(jobs_max);
+        let event = Event { key: 1, number: 0, lease: 1, bytes, is_delivered: false };
+        line.add(vec![event; 10], Instant::now());
+        line.limit_now()
+    };
+
+    let limits = [0, 4 << 10, 8 << 10, 1 << 20].map(|bytes| limit_with(8_000, bytes));
+    assert_eq!(limits, [8_000, 8_000, 4_096, 2_000]);
+    assert_eq!(limit_with(200, 1 << 20), 200);
+}
+
+#[test]
+fn large_payloads_make_a_call_shorter() {
+    let jobs_in_call = |bytes| {
+        let mut line = Line::new(100);
+        let event = Event { key: 1, number: 0, lease: 1, bytes, is_delivered: false };
+        line.add(vec![event; 50], Instant::now());
+        line.next_call(20, true).len()
+    };
+    assert_eq!([100, 1 << 20, 30 << 20].map(jobs_in_call), [20, 8, 1]);
 }

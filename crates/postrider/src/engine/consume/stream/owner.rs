@@ -111,6 +111,8 @@ impl Owner {
         let mut state = stream.state();
         let queue = state.standing.owned_since.map(|_| queue());
         state.serve(caller, queue);
+        // The task that makes the calls still has the previous sink, which should close.
+        stream.has_work.notify_one();
     }
 
     /// Gives up the streams that are not among those to `keep`.
@@ -405,5 +407,15 @@ impl Owner {
     fn locked_streams(&self) -> MutexGuard<'_, BTreeMap<i32, Arc<Stream>>> {
         // A panic cannot leave the map inconsistent.
         self.streams.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for Owner {
+    /// Ends the calls if the engine's runtime is dropped, which a stream's thread would outlive.
+    fn drop(&mut self) {
+        for stream in self.streams() {
+            stream.state().standing.is_forgotten = true;
+            stream.has_work.notify_one();
+        }
     }
 }

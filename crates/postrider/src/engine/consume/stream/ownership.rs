@@ -119,8 +119,10 @@ impl Owner {
 /// too, because a sink may pass its check and still deliver nothing.
 fn check_if_due(caller: &Arc<Caller>, due_at: Option<Instant>, now: Instant) -> Instant {
     if due_at.is_some_and(|at| at <= now) {
+        // A connection that the check opens stays on its runtime, and serves the calls.
+        let runtime = caller.stream_runtime();
         let caller = Arc::clone(caller);
-        tokio::spawn(tokio::time::timeout(CHECK_EVERY, async move { caller.check().await }));
+        runtime.spawn(async move { tokio::time::timeout(CHECK_EVERY, caller.check()).await });
     }
     due_at.filter(|at| *at > now).unwrap_or(now + CHECK_EVERY)
 }
