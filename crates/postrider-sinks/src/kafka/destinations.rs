@@ -130,7 +130,7 @@ impl Fault {
                 let partition = partition_of(key, *count);
                 Some(lacks.get(&partition)?.error_for(topic, partition))
             }
-            // A record without a key goes to any partition that has a leader, whatever else that lacks.
+            // A record without a key goes to any partition with a leader, whatever else it lacks.
             (Self::Partitions { count, lacks }, None) => {
                 match lacks.iter().find(|(_, lack)| **lack != Lack::Leader) {
                     Some((partition, lack)) => Some(lack.error_for(topic, *partition)),

@@ -1,4 +1,4 @@
-//! A missing topic, or a partition without a leader or enough replicas, holds up only its own events.
+//! A missing topic, or a partition that lacks a leader or replicas, holds up only its own events.
 
 use postrider_core::{Outgoing, Settings, Sink};
 use postrider_sinks::kafka;

@@ -248,8 +248,8 @@ impl Settler {
         unsettled
     }
 
-    /// Releases or passes on the slots of a chunk's jobs, and returns whether any is free now. A job
-    /// whose outcome was rejected keeps its slot, and is deferred.
+    /// Releases or passes on the slots of a chunk's jobs, and returns whether any is free now. A
+    /// job whose outcome was rejected keeps its slot, and is deferred.
     fn release_slots(&mut self, attempts: Vec<AttemptResult>, unsettled: &UnsettledJobs) -> bool {
         let mut has_freed = false;
         for mut attempt in attempts {
